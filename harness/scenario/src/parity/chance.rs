@@ -3,7 +3,7 @@
 
 use super::NotCompared;
 use super::runs::Comparison;
-use super::side::{Run, is_live};
+use super::side::{Run, is_live, median};
 use super::tolerance::Tolerance;
 use crate::plural::counted;
 use crate::timeline::Kind;
@@ -51,10 +51,7 @@ impl Samples<'_> {
         let nearest_high = *high.get(high.len() / VALUES_PER_OUTLIER)?;
         let nearest_low = *low.iter().nth_back(low.len() / VALUES_PER_OUTLIER)?;
         let gap = nearest_high - nearest_low;
-        let slack = match tolerance {
-            Tolerance::Ratio { slack, .. } => slack,
-            Tolerance::Exact | Tolerance::Free => None,
-        };
+        let slack = tolerance.slack();
         // A few requests decide a percentile, so it varies more than other times.
         let percentiles_are_close =
             is_percentile(self.name) && tolerance.broken_by(nearest_low, nearest_high).is_none();
@@ -89,7 +86,7 @@ impl Samples<'_> {
     fn values(&self, runs: &[Run]) -> Vec<f64> {
         let mut values: Vec<f64> = runs
             .iter()
-            .filter_map(|run| run.value_of(self.name))
+            .filter_map(|run| median(std::slice::from_ref(run), self.name))
             .collect();
         values.sort_by(f64::total_cmp);
         values
@@ -148,10 +145,7 @@ fn counts_lost_requests(name: &str) -> bool {
 /// a time.
 pub(super) fn widened(tolerance: Tolerance, name: &str, values: [f64; 2]) -> Tolerance {
     if counts_lost_requests(name) && values.iter().all(|value| *value > 0.0) {
-        return Tolerance::Ratio {
-            times: 2.0,
-            slack: Some(0.0),
-        };
+        return Tolerance::ratio(2.0, 0.0);
     }
     tolerance
 }

@@ -1,7 +1,7 @@
 //! Compares the configuration files of two clusters' agents key by key, with the positions of the values.
 //! Some values cannot be the same on both sides. They are listed with the reason, but are not drift.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use rehearse_jobspec::jobspec::duration;
 use serde::Serialize;
@@ -19,6 +19,20 @@ pub struct Agent {
     pub role: Role,
     /// Its settings. If a key is set twice, the last value counts.
     pub settings: Vec<Setting>,
+}
+
+impl Agent {
+    fn setting(&self, key: &str) -> Option<&Setting> {
+        self.settings.iter().rfind(|setting| setting.key == key)
+    }
+
+    /// Returns the value of a key, or Nomad's default.
+    pub(super) fn value(&self, key: &str) -> Option<Json> {
+        match self.setting(key) {
+            Some(setting) => Some(setting.value.clone()),
+            None => default_of(key),
+        }
+    }
 }
 
 /// A key with its value.
@@ -201,24 +215,15 @@ fn compare_agent(
     declared: &dyn Fn(&Agent, &str) -> Option<String>,
     outcome: &mut Configurations,
 ) {
-    fn by_key(agent: &Agent) -> BTreeMap<&str, &Setting> {
-        let settings = agent.settings.iter();
-        settings
-            .map(|setting| (setting.key.as_str(), setting))
-            .collect()
-    }
-    let (ours, theirs) = (by_key(agent), by_key(counterpart));
-    let keys: BTreeSet<&str> = ours.keys().chain(theirs.keys()).copied().collect();
+    let settings = agent.settings.iter().chain(&counterpart.settings);
+    let keys: BTreeSet<&str> = settings.map(|setting| setting.key.as_str()).collect();
     for key in keys {
         // Different names are not a difference.
         if key == "name" {
             continue;
         }
-        let (our_setting, their_setting) = (ours.get(key).copied(), theirs.get(key).copied());
-        let own = value_or_default(our_setting, key);
-        let other = value_or_default(their_setting, key);
         let secret = is_secret(key);
-        let same = match (&own, &other) {
+        let same = match (&agent.value(key), &counterpart.value(key)) {
             (Some(own), Some(other)) => secret || are_equivalent(own, other),
             (own, other) => own == other,
         };
@@ -229,8 +234,8 @@ fn compare_agent(
         let difference = Difference {
             key: key.to_owned(),
             agents: vec![agent.name.clone()],
-            here: sourced_value(own, our_setting, secret),
-            there: sourced_value(other, their_setting, secret),
+            here: sourced_value(agent, key),
+            there: sourced_value(counterpart, key),
             // Different keys are not drift, but it is drift if only one side encrypts its gossip.
             declared: declared(agent, key).or_else(|| {
                 let reason = why_always_different(key).filter(|_| !secret);
@@ -241,19 +246,12 @@ fn compare_agent(
     }
 }
 
-fn value_or_default(setting: Option<&Setting>, key: &str) -> Option<Json> {
-    match setting {
-        Some(setting) => Some(setting.value.clone()),
-        None => default_of(key),
-    }
-}
-
 /// Returns a value as it is shown, with the place that sets it. A secret is only shown as `set`.
-fn sourced_value(value: Option<Json>, setting: Option<&Setting>, is_secret: bool) -> SourcedValue {
-    let shown = value.map(|value| {
+fn sourced_value(agent: &Agent, key: &str) -> SourcedValue {
+    let shown = agent.value(key).map(|value| {
         let text = value.to_string();
         // Join addresses can contain credentials of a cloud account.
-        if is_secret || text.contains("secret_access_key") {
+        if is_secret(key) || text.contains("secret_access_key") {
             "set".to_owned()
         } else {
             text
@@ -261,7 +259,7 @@ fn sourced_value(value: Option<Json>, setting: Option<&Setting>, is_secret: bool
     });
     SourcedValue {
         value: shown,
-        place: setting.and_then(|setting| setting.place.clone()),
+        place: agent.setting(key).and_then(|setting| setting.place.clone()),
     }
 }
 

@@ -1,34 +1,35 @@
 //! Formats a comparison of configuration files for a terminal, as an HTML page, or for the summary of a
 //! build.
 
+use std::iter::repeat;
+
 use super::config::{Configurations, Difference, SourcedValue};
 use super::windows::{Span, Window};
 use crate::escape::{self, markdown as cell};
-use crate::report::html::tables::{section, table};
+use crate::plural::counted;
+use crate::report::html::tables::{section, table, table_row};
 use crate::report::html::{escaped, escaped_with_code, page};
+use crate::report::markdown;
 
 /// Returns the comparison as text for a terminal.
 #[must_use]
 pub fn to_text(outcome: &Configurations) -> String {
-    let mut text = String::new();
+    let mut lines = Vec::new();
     for declared in &outcome.differences {
         if declared.declared.is_some() {
-            text.push_str(&difference(declared));
+            lines.push(difference(declared));
         }
     }
     for window in &outcome.windows {
-        let predicted = format!("predicted: {}", format_prediction(window));
-        text.push_str(&(escape::line(&predicted) + "\n"));
+        lines.push(format!("predicted: {}", format_prediction(window)));
     }
     for (word, reason) in not_compared(outcome) {
-        let left = format!("{word}: {reason}");
-        text.push_str(&(escape::line(&left) + "\n"));
+        lines.push(format!("{word}: {reason}"));
     }
     // The drift comes last, where it is visible in a terminal.
-    for drift in outcome.drifts() {
-        text.push_str(&difference(drift));
-    }
-    text + &count_line(outcome) + "\n"
+    lines.extend(outcome.drifts().map(difference));
+    lines.push(count_line(outcome));
+    escape::joined(&lines) + "\n"
 }
 
 fn difference(found: &Difference) -> String {
@@ -36,9 +37,8 @@ fn difference(found: &Difference) -> String {
         None => ("drift", String::new()),
         Some(why) => ("declared", format!(": {why}")),
     };
-    let of = subject(found);
-    let (here, there) = (format_value(&found.here), format_value(&found.there));
-    escape::line(&format!("{word}: {of}: {here} here, {there} there{why}")) + "\n"
+    let [of, here, there] = cells(found);
+    format!("{word}: {of}: {here} here, {there} there{why}")
 }
 
 /// Returns the comparison as an HTML page. `sides` is a description of the two sides.
@@ -71,22 +71,14 @@ fn difference_row(difference: &Difference) -> String {
         Some(_) => "",
         None => " class=\"beyond\"",
     };
-    format!(
-        "<tr><td>{}</td><td{class}>{}</td><td{class}>{}</td><td>{}</td></tr>\n",
-        escaped(&subject(difference)),
-        escaped(&format_value(&difference.here)),
-        escaped(&format_value(&difference.there)),
-        escaped(difference.declared.as_deref().unwrap_or("drift")),
-    )
+    let [of, here, there] = cells(difference).map(|text| escaped(&text));
+    let why = escaped(difference.declared.as_deref().unwrap_or("drift"));
+    format!("<tr><td>{of}</td><td{class}>{here}</td><td{class}>{there}</td><td>{why}</td></tr>\n")
 }
 
 fn window_row(window: &Window) -> String {
-    format!(
-        "<tr><td>{}</td><td>{}</td><td>{}</td><td></td></tr>\n",
-        escaped(&window.what),
-        format_span(window.here),
-        format_span(window.there),
-    )
+    let (here, there) = (format_span(window.here), format_span(window.there));
+    table_row(&[escaped(&window.what), here, there, String::new()])
 }
 
 /// Returns the comparison in Markdown for the summary of a build. `sides` is a description of the two sides.
@@ -98,13 +90,9 @@ pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
         cell(sides)
     );
     for difference in &outcome.differences {
-        text.push_str(&format!(
-            "| {} | {} | {} | {} |\n",
-            cell(&subject(difference)),
-            cell(&format_value(&difference.here)),
-            cell(&format_value(&difference.there)),
-            cell(difference.declared.as_deref().unwrap_or("**drift**")),
-        ));
+        let [of, here, there] = cells(difference);
+        let why = difference.declared.as_deref().unwrap_or("**drift**");
+        text += &markdown::table_row(&[of, here, there, why.to_owned()]);
     }
     for window in &outcome.windows {
         let (here, there) = (format_span(window.here), format_span(window.there));
@@ -121,22 +109,18 @@ pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
 
 /// Returns what was not compared, and the machines whose user data was not executed, each with a heading.
 fn not_compared(outcome: &Configurations) -> impl Iterator<Item = (&'static str, &String)> {
-    let executed = outcome
-        .not_executed
-        .iter()
-        .map(|reason| ("not executed", reason));
-    let compared = outcome
-        .not_compared
-        .iter()
-        .map(|reason| ("not compared", reason));
-    executed.chain(compared)
+    let executed = repeat("not executed").zip(&outcome.not_executed);
+    executed.chain(repeat("not compared").zip(&outcome.not_compared))
 }
 
-fn subject(difference: &Difference) -> String {
-    match difference.agents.len() {
+/// Returns what differs, and the values of both sides.
+fn cells(difference: &Difference) -> [String; 3] {
+    let of = match difference.agents.len() {
         0 => difference.key.clone(),
         _ => format!("{} of {}", difference.key, difference.agents.join(", ")),
-    }
+    };
+    let [here, there] = [&difference.here, &difference.there].map(format_value);
+    [of, here, there]
 }
 
 fn format_value(sourced: &SourcedValue) -> String {
@@ -147,16 +131,13 @@ fn format_value(sourced: &SourcedValue) -> String {
     }
 }
 
-fn format_span(span: Option<Span>) -> String {
+pub(super) fn format_span(span: Option<Span>) -> String {
     span.map_or_else(|| "not known".to_owned(), |span| span.to_string())
 }
 
 fn format_prediction(window: &Window) -> String {
-    let (what, here, there) = (
-        &window.what,
-        format_span(window.here),
-        format_span(window.there),
-    );
+    let what = &window.what;
+    let (here, there) = (format_span(window.here), format_span(window.there));
     if here == there {
         format!("{what} {here} on both sides")
     } else {
@@ -167,9 +148,9 @@ fn format_prediction(window: &Window) -> String {
 fn count_line(outcome: &Configurations) -> String {
     let drifts = outcome.drifts().count();
     format!(
-        "{} keys match, {drifts} drift{}, {} declared differences",
+        "{} keys match, {}, {} declared differences",
         outcome.alike,
-        if drifts == 1 { "" } else { "s" },
+        counted(drifts, "drift"),
         outcome.differences.len() - drifts
     )
 }

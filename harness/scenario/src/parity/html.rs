@@ -5,6 +5,7 @@ use super::runs::Comparison;
 use super::table::{Cell, Mark, Row};
 use crate::exit::Exit;
 use crate::plural::counted;
+use crate::report::html::tables::{enclosed, folded, list, section};
 use crate::report::html::{escaped, escaped_with_code, page};
 
 /// Returns the page.
@@ -45,54 +46,33 @@ pub fn to_html(comparison: &Comparison) -> String {
 
 /// Returns all of the page but its head.
 pub(crate) fn sections(comparison: &Comparison) -> String {
-    let mut body = drifts(comparison);
-    body.push_str(&unsure(comparison));
-    body.push_str(&table(comparison, "Results", &comparison.rows()));
+    let drifts = comparison.drifts.iter();
+    let drifts = list(drifts.map(|drift| escaped_with_code(&comparison.describe(drift))));
+    let open = "<section class=\"card failed\">\n<h2>Drift</h2>\n";
+    let mut body = enclosed(open, &drifts, "</section>\n");
+    body += &section("Unsure", &list(comparison.unsure().map(list_item)));
+    body += &section("Results", &table(comparison, &comparison.rows()));
     let timers = comparison.timer_rows();
-    body.push_str(&table(comparison, "What the timers predict", &timers));
-    body.push_str(&left_out(comparison));
-    body
-}
-
-fn drifts(comparison: &Comparison) -> String {
-    if comparison.drifts.is_empty() {
-        return String::new();
-    }
-    let items: String = comparison
-        .drifts
-        .iter()
-        .map(|drift| escaped_with_code(&comparison.describe(drift)))
-        .map(|drift| format!("<li>{drift}</li>\n"))
-        .collect();
-    format!("<section class=\"card failed\">\n<h2>Drift</h2>\n<ul>\n{items}</ul>\n</section>\n")
-}
-
-fn unsure(comparison: &Comparison) -> String {
-    let items: String = comparison.unsure().map(list_item).collect();
-    if items.is_empty() {
-        return items;
-    }
-    format!("<section class=\"card\">\n<h2>Unsure</h2>\n<ul>\n{items}</ul>\n</section>\n")
+    body += &section("What the timers predict", &table(comparison, &timers));
+    let left_out = &comparison.not_compared;
+    let title = format!("{} not compared", counted(left_out.len(), "item"));
+    body + &folded(&title, &list(left_out.iter().map(list_item)))
 }
 
 fn list_item(item: &NotCompared) -> String {
     let (of, why) = (escaped_with_code(&item.of), escaped_with_code(&item.why));
-    format!("<li>{of}: {why}</li>\n")
+    format!("{of}: {why}")
 }
 
-fn table(comparison: &Comparison, title: &str, rows: &[Row]) -> String {
-    if rows.is_empty() {
-        return String::new();
-    }
+fn table(comparison: &Comparison, rows: &[Row]) -> String {
     let head: String = (comparison.labels().iter())
         .map(|label| format!("<th><b>{}</b></th>", escaped(label)))
         .collect();
     let rows: String = rows.iter().map(table_row).collect();
-    format!(
-        "<section class=\"card\">\n<h2>{title}</h2>\n<div class=\"wide\"><table class=\"sides\">\n\
-         <thead><tr><th></th>{head}</tr></thead>\n<tbody>\n{rows}</tbody>\n</table></div>\n\
-         </section>\n"
-    )
+    let open = format!(
+        "<div class=\"wide\"><table class=\"sides\">\n<thead><tr><th></th>{head}</tr></thead>\n<tbody>\n"
+    );
+    enclosed(&open, &rows, "</tbody>\n</table></div>\n")
 }
 
 fn table_row(row: &Row) -> String {
@@ -118,16 +98,4 @@ fn cell(cell: &Cell) -> String {
         Some(mark @ Mark::NotCompared) => format!("<td>{html} <small>{}</small></td>", mark.word()),
         Some(mark) => format!("<td class=\"{0}\">{html} <b>{0}</b></td>", mark.word()),
     }
-}
-
-fn left_out(comparison: &Comparison) -> String {
-    if comparison.not_compared.is_empty() {
-        return String::new();
-    }
-    let items: String = comparison.not_compared.iter().map(list_item).collect();
-    let count = counted(comparison.not_compared.len(), "item");
-    format!(
-        "<details class=\"card\">\n<summary>{count} not compared</summary>\n<ul>\n{items}\
-         </ul>\n</details>\n"
-    )
 }

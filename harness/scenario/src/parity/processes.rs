@@ -17,7 +17,7 @@ const LAST_PORT: &str = "client.max_dynamic_port";
 
 /// Returns whether a client of a run has the value that `rehearse` chooses for a key that depends on the target.
 pub(super) fn has_own_value(report: &Report, client: &Agent, key: &str) -> bool {
-    let is_process = value_of(client, DRIVERS) == Some(json!(DRIVERS_OF_PROCESSES));
+    let is_process = client.value(DRIVERS) == Some(json!(DRIVERS_OF_PROCESSES));
     let own = match (key, is_process) {
         (DRIVERS, true) => Some(json!(DRIVERS_OF_PROCESSES)),
         (DRIVERS, false) => Some(json!(DRIVERS_OF_CONTAINERS)),
@@ -26,22 +26,12 @@ pub(super) fn has_own_value(report: &Report, client: &Agent, key: &str) -> bool 
         (FIRST_PORT | LAST_PORT, false) => default_of(key),
         _ => None,
     };
-    own.is_some() && own == value_of(client, key)
-}
-
-fn value_of(agent: &Agent, key: &str) -> Option<Value> {
-    match agent.settings.iter().find(|setting| setting.key == key) {
-        Some(setting) => Some(setting.value.clone()),
-        None => default_of(key),
-    }
+    own.is_some() && own == client.value(key)
 }
 
 /// Returns the first and the last port of a client's share of Nomad's default range.
 fn ports_of(report: &Report, client: &Agent) -> Option<(Value, Value)> {
-    let clients = report
-        .agents
-        .iter()
-        .filter(|agent| agent.role == Role::Client);
+    let clients = report.agents_of(Role::Client);
     let (index, _) = (0..)
         .zip(clients.clone())
         .find(|(_, agent)| agent.name.as_str() == client.name)?;

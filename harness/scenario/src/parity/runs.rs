@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 
 use super::chance::{self, Samples};
 use super::configured::TimerRow;
-use super::side::{Run, Side, combined_verdict, is_live, median_measures, value_of, was_busy};
+use super::side::{Run, Side, combined_verdict, is_live, median, was_busy};
 use super::tolerance::{Tolerance, Tolerances};
 use super::{Drift, NotCompared, known, order};
 use crate::exit::Exit;
-use crate::measure::Measure;
 use crate::report::Verdict;
+use crate::report::text::format_number;
 
 /// The version of the format of `compare.json`. It is increased when a field is removed or changes its
 /// meaning.
@@ -130,6 +130,20 @@ pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
     comparison
 }
 
+impl Drift {
+    fn new(area: &str, of: &str, other: usize, [here, there]: [String; 2]) -> Self {
+        Self {
+            area: area.to_owned(),
+            of: of.to_owned(),
+            sides: (0, other),
+            here,
+            there,
+            beyond: None,
+            place: None,
+        }
+    }
+}
+
 fn side_report(side: &Side) -> SideReport {
     SideReport {
         name: side.name.clone(),
@@ -180,14 +194,13 @@ impl Comparison {
     }
 
     fn compare_scenario(&mut self, name: &str, runs: &[&[Run]], tolerances: &Tolerances) {
-        let medians: Vec<Vec<Measure>> = runs.iter().map(|side| median_measures(side)).collect();
         let mut row = ScenarioRow {
             scenario: name.to_owned(),
             verdicts: runs
                 .iter()
                 .map(|side| (!side.is_empty()).then(|| combined_verdict(side)))
                 .collect(),
-            measures: measure_rows(&medians),
+            measures: measure_rows(runs),
         };
         for other in 1..runs.len() {
             if self.compare_verdicts(name, runs, other) {
@@ -228,7 +241,7 @@ impl Comparison {
                     None => verdict.to_string(),
                 }
             });
-            self.add_drift("verdict", name, (0, other), values);
+            self.add_drift("verdict", name, other, values);
             return false;
         }
         true
@@ -257,7 +270,7 @@ impl Comparison {
                 Some(doubt) => {
                     self.add_unsure(of, other, &format!("{there} against {here}, but {doubt}"))
                 }
-                None => self.add_drift("order", &of, (0, other), [here, there]),
+                None => self.add_drift("order", &of, other, [here, there]),
             }
         }
         for what in others.keys().filter(|what| !own.contains_key(*what)) {
@@ -326,33 +339,13 @@ impl Comparison {
         if chance::is_time(&row.name) && was_busy(runs[high]) {
             beyond = format!("{beyond}; {} ran on a busy machine", self.label(high));
         }
-        self.drifts.push(Drift {
-            area: "measure".to_owned(),
-            of,
-            sides: (0, other),
-            here,
-            there,
-            beyond: Some(beyond),
-            place: None,
-        });
+        let mut drift = Drift::new("measure", &of, other, [here, there]);
+        drift.beyond = Some(beyond);
+        self.drifts.push(drift);
     }
 
-    pub(super) fn add_drift(
-        &mut self,
-        area: &str,
-        of: &str,
-        sides: (usize, usize),
-        [here, there]: [String; 2],
-    ) {
-        self.drifts.push(Drift {
-            area: area.to_owned(),
-            of: of.to_owned(),
-            sides,
-            here,
-            there,
-            beyond: None,
-            place: None,
-        });
+    pub(super) fn add_drift(&mut self, area: &str, of: &str, other: usize, values: [String; 2]) {
+        self.drifts.push(Drift::new(area, of, other, values));
     }
 
     pub(super) fn add_not_compared(&mut self, of: &str, why: &str) {
@@ -381,25 +374,20 @@ fn why_not_comparable(tolerance: Tolerance, sides: [&[Run]; 2]) -> Option<&'stat
     }
 }
 
-fn measure_rows(medians: &[Vec<Measure>]) -> Vec<MeasureRow> {
+fn measure_rows(sides: &[&[Run]]) -> Vec<MeasureRow> {
     let mut rows: Vec<MeasureRow> = Vec::new();
-    for measure in medians.iter().flatten() {
+    let runs = sides.iter().copied().flatten();
+    for measure in runs.flat_map(|run| &run.report.measures) {
         if rows.iter().all(|row| row.name != measure.name) {
             rows.push(MeasureRow {
                 name: measure.name.clone(),
-                values: medians
+                values: sides
                     .iter()
-                    .map(|side| value_of(side, &measure.name))
+                    .map(|runs| median(runs, &measure.name))
                     .collect(),
-                ratios: vec![None; medians.len()],
+                ratios: vec![None; sides.len()],
             });
         }
     }
     rows
-}
-
-/// Formats a number: counts without a fraction, milliseconds with one decimal.
-pub(super) fn format_number(value: f64) -> String {
-    let digits = usize::from(value.fract() != 0.0);
-    format!("{value:.digits$}")
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 
 use crate::finding::Finding;
-use crate::measure::{Measure, quantile};
+use crate::measure::quantile;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 use crate::timeline::{Kind, Timeline};
 
@@ -119,10 +119,7 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
     if result.is_file() {
         return read_file(&result);
     }
-    let failed = |source| SideError::Read {
-        path: path.to_owned(),
-        source,
-    };
+    let failed = |source| unreadable(path, source);
     let mut below: Vec<PathBuf> = Vec::new();
     for entry in std::fs::read_dir(path).map_err(failed)? {
         below.push(entry.map_err(failed)?.path());
@@ -169,10 +166,12 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
 }
 
 fn read_text(path: &Path) -> Result<String, SideError> {
-    std::fs::read_to_string(path).map_err(|source| SideError::Read {
-        path: path.to_owned(),
-        source,
-    })
+    std::fs::read_to_string(path).map_err(|source| unreadable(path, source))
+}
+
+fn unreadable(path: &Path, source: std::io::Error) -> SideError {
+    let path = path.to_owned();
+    SideError::Read { path, source }
 }
 
 fn parse_json<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, SideError> {
@@ -189,16 +188,6 @@ impl Run {
             .as_ref()
             .is_some_and(|timeline| timeline.of(Kind::Stalled).next().is_some())
     }
-
-    /// Returns the median of its measurements with this name.
-    pub(super) fn value_of(&self, name: &str) -> Option<f64> {
-        value_of(&median_measures(std::slice::from_ref(self)), name)
-    }
-}
-
-pub(super) fn value_of(measures: &[Measure], name: &str) -> Option<f64> {
-    let found = measures.iter().find(|measure| measure.name == name);
-    found.map(|measure| measure.value)
 }
 
 /// Returns whether the machine was too busy during any of the runs.
@@ -216,25 +205,12 @@ pub(super) fn combined_verdict(runs: &[Run]) -> Verdict {
     Verdict::combine(runs.iter().map(|run| run.report.verdict))
 }
 
-/// Returns the median of each measurement over several runs, in the order of the first run. If a run has
-/// several values with the same name, all of them are used.
-pub(super) fn median_measures(runs: &[Run]) -> Vec<Measure> {
+/// Returns the median of a measurement over several runs. If a run has several values with this name, all of them
+/// are used.
+pub(super) fn median(runs: &[Run], name: &str) -> Option<f64> {
     let measures = runs.iter().flat_map(|run| &run.report.measures);
-    let mut medians: Vec<Measure> = Vec::new();
-    for measure in measures.clone() {
-        if medians.iter().any(|known| known.name == measure.name) {
-            continue;
-        }
-        let mut values: Vec<f64> = measures
-            .clone()
-            .filter(|other| other.name == measure.name)
-            .map(|other| other.value)
-            .collect();
-        values.sort_by(f64::total_cmp);
-        medians.push(Measure {
-            value: quantile(&values, 0.5).unwrap_or(f64::NAN),
-            ..measure.clone()
-        });
-    }
-    medians
+    let named = measures.filter(|measure| measure.name == name);
+    let mut values: Vec<f64> = named.map(|measure| measure.value).collect();
+    values.sort_by(f64::total_cmp);
+    quantile(&values, 0.5)
 }

@@ -1,9 +1,10 @@
 //! The table of a comparison of runs, with its differences marked. All formats show the same one.
 
 use super::configured::TimerRow;
-use super::runs::{Comparison, MeasureRow, ScenarioRow, format_number};
+use super::runs::{Comparison, MeasureRow, ScenarioRow};
 use super::{Drift, known};
 use crate::report::Verdict;
+use crate::report::text::format_number;
 
 /// What a cell shows, compared with the first side.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,7 +86,7 @@ impl Comparison {
 
     fn timer_cell(&self, timer: &TimerRow, side: usize) -> Cell {
         let span = timer.spans[side];
-        let value = span.map_or_else(|| "not known".to_owned(), |span| span.to_string());
+        let value = super::drifts::format_span(span);
         let mut drifts = self.drifts_of("timers", side);
         let mark = if span == timer.spans[0] {
             None

@@ -30,20 +30,8 @@ pub struct Tolerances(Vec<(String, Tolerance)>);
 /// So the time without a leader can easily be twice as long.
 const DEFAULTS: &[(&str, Tolerance)] = &[
     ("*", Tolerance::Exact),
-    (
-        "*_ms",
-        Tolerance::Ratio {
-            times: 2.0,
-            slack: Some(500.0),
-        },
-    ),
-    (
-        "*_ms_p*",
-        Tolerance::Ratio {
-            times: 2.0,
-            slack: Some(50.0),
-        },
-    ),
+    ("*_ms", Tolerance::ratio(2.0, 500.0)),
+    ("*_ms_p*", Tolerance::ratio(2.0, 50.0)),
     ("writes_acknowledged", Tolerance::Free),
     ("writes_failed", Tolerance::Free),
     // For a service of the user, these names begin with the service's.
@@ -53,10 +41,7 @@ const DEFAULTS: &[(&str, Tolerance)] = &[
     ("terms_led", ONE_APART),
 ];
 
-const ONE_APART: Tolerance = Tolerance::Ratio {
-    times: 1.0,
-    slack: Some(1.0),
-};
+const ONE_APART: Tolerance = Tolerance::ratio(1.0, 1.0);
 
 /// A tolerance is not valid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -125,26 +110,30 @@ impl Tolerances {
         let patterns = self.0.iter().rev();
         let mut matching =
             patterns.filter(|(pattern, _)| Wildcards::Star.matches(pattern, measure));
-        match matching
-            .next()
-            .map_or(Tolerance::Exact, |(_, tolerance)| *tolerance)
-        {
-            Tolerance::Ratio { times, slack: None } => {
-                let before = matching.find_map(|(_, tolerance)| match tolerance {
-                    Tolerance::Ratio { slack, .. } => *slack,
-                    Tolerance::Exact | Tolerance::Free => None,
-                });
-                Tolerance::Ratio {
-                    times,
-                    slack: before.or(Some(0.0)),
-                }
+        match matching.next() {
+            Some(&(_, Tolerance::Ratio { times, slack: None })) => {
+                let before = matching.find_map(|(_, tolerance)| tolerance.slack());
+                Tolerance::ratio(times, before.unwrap_or(0.0))
             }
-            tolerance => tolerance,
+            Some(&(_, tolerance)) => tolerance,
+            None => Tolerance::Exact,
         }
     }
 }
 
 impl Tolerance {
+    pub(super) const fn ratio(times: f64, slack: f64) -> Self {
+        let slack = Some(slack);
+        Self::Ratio { times, slack }
+    }
+
+    pub(super) fn slack(self) -> Option<f64> {
+        match self {
+            Self::Ratio { slack, .. } => slack,
+            Self::Exact | Self::Free => None,
+        }
+    }
+
     /// Returns a message if two values differ too much; `None` if not.
     #[must_use]
     pub fn broken_by(self, value: f64, other: f64) -> Option<String> {

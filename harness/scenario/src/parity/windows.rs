@@ -6,7 +6,6 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::config::Agent;
-use super::defaults::default_of;
 use crate::spec::Role;
 
 /// An event, and the time in which it happens on each side.
@@ -175,7 +174,7 @@ fn client_drains(client: &Agent) -> Option<Span> {
         .settings
         .iter()
         .any(|setting| setting.key.starts_with(block));
-    let limit = match (is_set, value(client, deadline)) {
+    let limit = match (is_set, client.value(deadline)) {
         (false, _) => 0,
         (true, None) => 3_600_000,
         (true, Some(_)) => millis(client, deadline)?,
@@ -183,25 +182,15 @@ fn client_drains(client: &Agent) -> Option<Span> {
     Some(Span::new(limit, limit))
 }
 
-fn value(server: &Agent, key: &str) -> Option<serde_json::Value> {
-    let set = server
-        .settings
-        .iter()
-        .rev()
-        .find(|setting| setting.key == key);
-    set.map(|setting| setting.value.clone())
-        .or_else(|| default_of(key))
-}
-
 /// In Nomad, 0 means the default.
 fn multiplier(server: &Agent) -> Option<u64> {
-    let value = value(server, "server.raft_multiplier")?;
+    let value = server.value("server.raft_multiplier")?;
     let text = value.as_str().map(str::parse).and_then(Result::ok);
     value.as_u64().or(text).map(|times| times.max(1))
 }
 
 fn millis(server: &Agent, key: &str) -> Option<u64> {
-    let value = value(server, key)?;
+    let value = server.value(key)?;
     let nanos = rehearse_jobspec::jobspec::duration::parse(value.as_str()?).ok()?;
     u64::try_from(nanos / 1_000_000).ok()
 }

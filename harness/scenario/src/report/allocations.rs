@@ -75,6 +75,14 @@ impl TaskEvent {
         self.details.get(name).map_or("", String::as_str)
     }
 
+    pub(crate) fn is_sigkill(&self) -> bool {
+        self.detail("signal") == "9" || self.detail("exit_code") == "137"
+    }
+
+    pub(crate) fn is_out_of_memory(&self) -> bool {
+        self.detail("oom_killed") == "true"
+    }
+
     pub(crate) fn is_restart(&self) -> bool {
         self.kind == RESTART_SIGNALED
     }
@@ -82,7 +90,15 @@ impl TaskEvent {
 
 impl Task {
     pub(crate) fn is_running(&self) -> bool {
-        self.lives().last().is_some_and(|life| life.end.is_none())
+        self.last_life().is_some_and(|life| life.end.is_none())
+    }
+
+    pub(crate) fn last_life(&self) -> Option<Life<'_>> {
+        self.lives().pop()
+    }
+
+    pub(crate) fn has_crashed(&self) -> bool {
+        self.lives().iter().any(|life| life.has_crashed)
     }
 
     /// Returns the events since its last start, the newest first.
@@ -160,6 +176,28 @@ impl Allocation {
         self.tasks.values().flat_map(Task::lives)
     }
 
+    /// Returns the last start of each of its tasks.
+    pub(crate) fn last_lives(&self) -> impl Iterator<Item = Life<'_>> {
+        self.tasks.values().filter_map(Task::last_life)
+    }
+
+    pub(crate) fn start_errors(&self) -> impl Iterator<Item = &TaskEvent> {
+        self.tasks.values().filter_map(Task::start_error)
+    }
+
+    pub(crate) fn missing_data(&self) -> impl Iterator<Item = &TaskEvent> {
+        self.tasks.values().filter_map(Task::missing_data)
+    }
+
+    pub(crate) fn runs(&self, task: &str) -> bool {
+        self.tasks.get(task).is_some_and(Task::is_running)
+    }
+
+    /// Returns whether it was created later than another one, in its place.
+    pub(crate) fn follows(&self, other: &Self) -> bool {
+        self.name == other.name && self.created_ms > other.created_ms
+    }
+
     /// Returns when the last of its tasks first started.
     pub(crate) fn started_ms(&self) -> Option<f64> {
         let starts = self
@@ -171,10 +209,7 @@ impl Allocation {
 
     /// Returns when it stopped running, if it did.
     pub(crate) fn ended_ms(&self) -> Option<f64> {
-        let ends = self
-            .tasks
-            .values()
-            .filter_map(|task| Some(task.lives().last()?.end?.at_ms));
+        let ends = self.last_lives().filter_map(|life| Some(life.end?.at_ms));
         match self.status.as_str() {
             "pending" | "running" => None,
             "lost" | "unknown" => self.stop_ms,

@@ -54,9 +54,7 @@ impl<'r> Row<'r> {
             .all(Kind::Cause)
             .find(|cause| !run.not_run && run.jobs() == [job] && cause.jobs().next().is_none());
         let cause = run.cause_in(job).or(of_run);
-        let was_cut = run
-            .all(Kind::Cause)
-            .all(|cause| cause.jobs().next().is_none());
+        let was_cut = !run.blames_job();
         let verdict = match cause.map(|cause| cause.kind) {
             None | Some(Kind::Doubt) => Verdict::Inconclusive,
             Some(Kind::Problem) if was_cut => Verdict::Failed,
@@ -244,8 +242,7 @@ impl<'r> AppTable<'r> {
     pub(super) fn markdown(&self) -> String {
         let mut text = format!("| {} |\n{}|\n", HEAD.join(" | "), "|---".repeat(HEAD.len()));
         for row in &self.rows {
-            let cells = Vec::from_iter(row.cells(true).iter().map(|cell| escape::markdown(cell)));
-            text += &format!("| {} |\n", cells.join(" | "));
+            text += &super::markdown::table_row(&row.cells(true));
         }
         for (sentence, _) in assumptions::grouped(&self.assumptions) {
             text += &format!("\n- assumed: {}", escape::markdown(&sentence));
@@ -295,35 +292,17 @@ impl<'r> AppTable<'r> {
         }
         assumed += &preformatted(&assumptions::answers(&self.assumptions));
         let remarks = list(self.tested().iter().chain(&self.remarks));
-        for (title, body) in [
-            ("Remarks", remarks),
-            ("Assumptions", assumed),
-            ("Other runs", others),
-        ] {
-            if !body.is_empty() {
-                html += &tables::section(title, &body);
-            }
-        }
-        html
+        html += &tables::section("Remarks", &remarks);
+        html += &tables::section("Assumptions", &assumed);
+        html + &tables::section("Other runs", &others)
     }
 }
 
 fn list<'t>(texts: impl Iterator<Item = &'t String>) -> String {
-    let items: String = texts
-        .map(|text| format!("<li>{}</li>\n", escaped_with_code(text)))
-        .collect();
-    if items.is_empty() {
-        items
-    } else {
-        format!("<ul>\n{items}</ul>\n")
-    }
+    tables::list(texts.map(|text| escaped_with_code(text)))
 }
 
 fn preformatted(lines: &[String]) -> String {
     let text = Vec::from_iter(lines.iter().map(|line| escaped(line))).join("\n");
-    if text.is_empty() {
-        text
-    } else {
-        format!("<pre class=\"answers\">{text}</pre>")
-    }
+    tables::enclosed("<pre class=\"answers\">", &text, "</pre>")
 }

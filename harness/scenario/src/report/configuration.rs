@@ -63,32 +63,25 @@ impl Configuration {
         let mut all = Self::default();
         for (name, role, answer) in answers {
             match answer {
-                Ok((settings, inert)) => all.add(name, role, settings, inert),
+                Ok((settings, inert)) => all.add(Configured {
+                    role,
+                    names: vec![name],
+                    settings,
+                    inert,
+                }),
                 Err(why) => all.not_read.push(NotRead { agent: name, why }),
             }
         }
         all
     }
 
-    fn add(
-        &mut self,
-        name: AgentName,
-        role: Role,
-        settings: BTreeMap<String, Value>,
-        inert: Vec<String>,
-    ) {
-        let same = self
-            .agents
-            .iter_mut()
-            .find(|group| group.role == role && group.settings == settings && group.inert == inert);
+    fn add(&mut self, new: Configured) {
+        let same = self.agents.iter_mut().find(|group| {
+            group.role == new.role && group.settings == new.settings && group.inert == new.inert
+        });
         match same {
-            Some(known) => known.names.push(name),
-            None => self.agents.push(Configured {
-                role,
-                names: vec![name],
-                settings,
-                inert,
-            }),
+            Some(known) => known.names.extend(new.names),
+            None => self.agents.push(new),
         }
     }
 }

@@ -56,7 +56,7 @@ impl DerefMut for FullReport {
 impl FullReport {
     /// Returns its findings of one kind.
     pub fn all(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(move |found| found.kind == kind)
+        of_kind(&self.findings, kind)
     }
 
     /// Returns its findings of these kinds as notes.
@@ -93,15 +93,17 @@ impl FullReport {
                 .any(|passed| passed.is_about(job))
     }
 
+    /// Returns whether a cause of its failure is about a job.
+    pub(super) fn blames_job(&self) -> bool {
+        self.all(Kind::Cause)
+            .any(|cause| cause.jobs().next().is_some())
+    }
+
     /// If some jobs have failed, names the others. They must have got through all steps.
     pub(crate) fn add_passed_jobs(&mut self) {
         let mut jobs = Vec::from_iter(self.jobs().into_iter().map(str::to_owned));
         jobs.retain(|job| self.cause_in(job).is_none());
-        if !jobs.is_empty()
-            && self
-                .all(Kind::Cause)
-                .any(|cause| cause.jobs().next().is_some())
-        {
+        if !jobs.is_empty() && self.blames_job() {
             self.findings.push(Kind::PassedJobs.listing(&jobs));
         }
     }
@@ -124,6 +126,10 @@ impl FullReport {
         );
         (!texts.is_empty()).then(|| texts.join("; "))
     }
+}
+
+pub(super) fn of_kind(findings: &[Finding], kind: Kind) -> impl Iterator<Item = &Finding> {
+    findings.iter().filter(move |found| found.kind == kind)
 }
 
 /// Returns the findings of one kind in these reports, each once.

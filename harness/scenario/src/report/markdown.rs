@@ -87,6 +87,12 @@ fn details(report: &FullReport) -> String {
     text
 }
 
+/// Escapes the cells.
+pub(crate) fn table_row(cells: &[impl AsRef<str>]) -> String {
+    let cells = Vec::from_iter(cells.iter().map(|cell| plain(cell.as_ref())));
+    format!("| {} |\n", cells.join(" | "))
+}
+
 fn mark(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Passed => "✅",

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::html::{escaped, escaped_with_code, page, tables};
 use super::text::details_of_cause;
-use super::{FullReport, Verdict};
+use super::{FullReport, Verdict, markdown};
 use crate::escape;
 use crate::finding::Kind;
 use crate::parity::{self, Comparison, Side, Tolerances};
@@ -89,27 +89,24 @@ impl MatrixReport {
         runs
     }
 
+    fn cells_with(&self, verdict: Verdict) -> impl Iterator<Item = &CellReport> {
+        let cells = self.cells.iter();
+        cells.filter(move |cell| cell.verdict() == verdict)
+    }
+
     fn answer(&self) -> String {
         let mut parts = Vec::new();
         for verdict in [Verdict::Failed, Verdict::Inconclusive, Verdict::Skipped] {
-            let cells = self.cells.iter().filter(|cell| cell.verdict() == verdict);
+            let cells = self.cells_with(verdict);
             let names: Vec<&str> = cells.map(|cell| cell.name.as_str()).collect();
             if !names.is_empty() {
                 parts.push(format!("{verdict}: `{}`", names.join("`, `")));
             }
         }
-        let passed: Vec<_> = self
-            .cells
-            .iter()
-            .filter(|cell| cell.verdict() == Verdict::Passed)
-            .collect();
-        parts.push(format!(
-            "{} of {} cells passed",
-            passed.len(),
-            self.cells.len()
-        ));
-        match passed
-            .iter()
+        let passed = self.cells_with(Verdict::Passed).count();
+        parts.push(format!("{passed} of {} cells passed", self.cells.len()));
+        match self
+            .cells_with(Verdict::Passed)
             .filter(|cell| cell.runs.iter().any(|run| run.engine.simulated))
             .count()
         {
@@ -167,24 +164,14 @@ impl MatrixReport {
     fn problems(&self) -> Vec<(String, &FullReport)> {
         let mut problems = Vec::new();
         for cell in &self.cells {
-            for run in cell
-                .runs
-                .iter()
-                .filter(|run| run.verdict > Verdict::Skipped)
-            {
-                let scenario = if run.not_run {
-                    String::new()
-                } else {
-                    format!(", {}", run.title())
+            for run in &cell.runs {
+                let (name, reason) = (&cell.name, run.reason.as_deref().unwrap_or_default());
+                let problem = match run.verdict {
+                    Verdict::Passed | Verdict::Skipped => continue,
+                    _ if run.not_run => format!("`{name}`: {reason}"),
+                    _ => format!("`{name}`, {}: {reason}", run.title()),
                 };
-                problems.push((
-                    format!(
-                        "`{}`{scenario}: {}",
-                        cell.name,
-                        run.reason.as_deref().unwrap_or_default()
-                    ),
-                    run,
-                ));
+                problems.push((problem, run));
             }
         }
         problems.dedup_by(|later, earlier| later.0 == earlier.0);
@@ -236,14 +223,9 @@ impl MatrixReport {
 
     pub fn markdown(&self) -> String {
         let mut text = format!("### {}\n\n", escape::markdown(&self.answer()));
-        let head = self.head().into_iter().map(str::to_owned).collect();
-        for (index, row) in std::iter::once(head).chain(self.text_rows()).enumerate() {
-            let cells: Vec<String> = row.iter().map(|cell| escape::markdown(cell)).collect();
-            text += &format!("| {} |\n", cells.join(" | "));
-            if index == 0 {
-                text += &format!("{}|\n", "|---".repeat(row.len()));
-            }
-        }
+        text += &markdown::table_row(&self.head());
+        text += &format!("{}|\n", "|---".repeat(self.head().len()));
+        text.extend(self.text_rows().iter().map(|row| markdown::table_row(row)));
         let problems = self.problems().into_iter().map(|(problem, _)| problem);
         for line in problems.chain(self.remarks()).chain(self.compared()) {
             text += &format!("\n- {}", escape::markdown(&line));
@@ -281,7 +263,7 @@ impl MatrixReport {
         let mut rows = String::new();
         for row in self.kind_rows() {
             let cells: Vec<String> = row.iter().map(|text| escaped(text)).collect();
-            rows += &format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"));
+            rows += &tables::table_row(&cells);
         }
         for (title, runs) in self.scenario_rows() {
             rows += &format!("<tr><td>{}</td>", escaped(&title));

@@ -352,6 +352,10 @@ impl Report {
         Vec::from_iter(labels).join(", ")
     }
 
+    pub(crate) fn agents_of(&self, role: Role) -> impl Iterator<Item = &AgentReport> + Clone {
+        self.agents.iter().filter(move |agent| agent.role == role)
+    }
+
     /// Returns whether any agent was emulated.
     #[must_use]
     pub fn is_emulated(&self) -> bool {

@@ -1,5 +1,6 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
+use super::full::of_kind;
 use super::{FullReport, Verdict, distinct, outages, verdict_counts};
 use crate::escape;
 use crate::finding::{Finding, Kind};
@@ -34,14 +35,11 @@ pub fn live_line(engine: &EngineInfo, agents: &[AgentInfo], event: &Event) -> Op
         | EventKind::Deployment
         | EventKind::Measured => return None,
     };
-    let who =
-        event
-            .agent
-            .as_ref()
-            .map_or_else(String::new, |agent| match platform(agents, agent) {
-                Some(platform) => format!("`{agent}` on {platform} "),
-                None => format!("`{agent}` "),
-            });
+    let mut who = String::new();
+    if let Some(agent) = &event.agent {
+        who = format!("`{agent}` ");
+        who.extend(platform(agents, agent).map(|platform| format!("on {platform} ")));
+    }
     let words = match event.kind {
         EventKind::Injected => format!("{who}injected: {}", event.detail),
         EventKind::Healed => format!("{who}healed: {}", event.detail),
@@ -90,7 +88,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
             lines.push(format!("    {}", measure_line(measure)));
         }
         if report.verdict != Verdict::Passed {
-            lines.extend(failure_lines(report));
+            lines.push(failure_line(report));
         }
         lines.extend(details_of_cause(&report.findings));
         for warning in report.notes_of(&[Kind::Doubt, Kind::Warning]) {
@@ -108,10 +106,8 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
         if let Some(evidence) = &report.evidence {
             lines.push(format!("    evidence: {evidence}"));
         }
-        if let Some(again) = report
-            .again
-            .as_ref()
-            .filter(|_| report.verdict > Verdict::Skipped)
+        if report.verdict > Verdict::Skipped
+            && let Some(again) = &report.again
         {
             lines.push(format!("    rerun: {again}"));
         }
@@ -136,14 +132,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
 pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
     let (mut lines, mut shown) = (Vec::new(), Vec::new());
-    let causes = findings
-        .iter()
-        .filter(|finding| finding.kind == Kind::Cause);
-    for reason in causes.chain(
-        findings
-            .iter()
-            .filter(|finding| finding.kind == Kind::Problem),
-    ) {
+    for reason in of_kind(findings, Kind::Cause).chain(of_kind(findings, Kind::Problem)) {
         if reason.kind == Kind::Problem {
             lines.push(reason.to_string());
         }
@@ -161,10 +150,7 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
 pub(super) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
     for kind in [Kind::Line, Kind::Seen, Kind::Output] {
-        for finding in findings
-            .iter()
-            .filter(|finding| finding.kind == kind && finding.jobs().next() == job)
-        {
+        for finding in of_kind(findings, kind).filter(|finding| finding.jobs().next() == job) {
             match (kind, finding.places.first()) {
                 (Kind::Line, _) if finding.text.is_empty() => {}
                 (Kind::Line, Some(place)) => {
@@ -230,12 +216,9 @@ pub(super) fn format_limits(measure: &Measure, format: impl Fn(f64) -> String) -
 }
 
 /// Formats a number: counts without a fraction, milliseconds with one decimal.
-pub(super) fn format_number(value: f64) -> String {
-    if value.fract() == 0.0 {
-        format!("{value:.0}")
-    } else {
-        format!("{value:.1}")
-    }
+pub(crate) fn format_number(value: f64) -> String {
+    let digits = usize::from(value.fract() != 0.0);
+    format!("{value:.digits$}")
 }
 
 /// Returns the step at which a run ended, if it did not pass.
@@ -247,13 +230,10 @@ pub(super) fn failed_step(report: &FullReport) -> String {
     })
 }
 
-fn failure_lines(report: &FullReport) -> Vec<String> {
+fn failure_line(report: &FullReport) -> String {
     let reason = report.reason.as_deref().unwrap_or("no reason given");
     let place = failed_step(report);
-    vec![format!(
-        "{}: `{}`{place}: {reason}",
-        report.verdict, report.scenario
-    )]
+    format!("{}: `{}`{place}: {reason}", report.verdict, report.scenario)
 }
 
 /// If Nomad took less time than this (in milliseconds), the overhead of this program is not reported.
@@ -281,8 +261,7 @@ pub(super) fn total_line(reports: &[FullReport]) -> String {
     };
     let assumed = match distinct(Kind::Assumed, reports).len() {
         0 => String::new(),
-        1 => ", with 1 assumption".to_owned(),
-        count => format!(", with {count} assumptions"),
+        count => format!(", with {}", crate::plural::counted(count, "assumption")),
     };
     format!("{}{assumed}{simulated}", verdict_counts(reports.iter()))
 }

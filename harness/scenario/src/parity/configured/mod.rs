@@ -60,22 +60,6 @@ struct Mismatches {
     restored: BTreeSet<String>,
 }
 
-impl Mismatches {
-    fn add_drift(&mut self, scenario: &str, area: &'static str, of: String, values: [String; 2]) {
-        self.add(scenario, Mismatch::Drift { area, of, values });
-    }
-
-    fn add_not_compared(&mut self, scenario: &str, of: impl Into<String>, why: impl Into<String>) {
-        let (of, why) = (of.into(), why.into());
-        self.add(scenario, Mismatch::NotCompared { of, why });
-    }
-
-    fn add(&mut self, scenario: &str, mismatch: Mismatch) {
-        let scenarios = self.mismatches.entry(mismatch).or_default();
-        scenarios.insert(scenario.to_owned());
-    }
-}
-
 /// The two runs of a scenario that are compared.
 struct ReportPair<'a> {
     scenario: &'a str,
@@ -83,6 +67,7 @@ struct ReportPair<'a> {
     sides: [&'a str; 2],
     reports: [&'a Report; 2],
     findings: [&'a [Finding]; 2],
+    found: &'a mut Mismatches,
 }
 
 impl Comparison {
@@ -95,22 +80,27 @@ impl Comparison {
         for other in 1..sides.len() {
             let mut found = Mismatches::default();
             let labels = [self.label(0), self.label(other)];
-            let common = common_scenarios(&sides[0], &sides[other]);
-            for (scenario, runs) in &common {
-                let [Some(here), Some(there)] = runs else {
+            let mut common = 0;
+            for (scenario, runs) in &sides[0].runs {
+                let Some(others) = sides[other].runs.get(scenario) else {
                     continue;
                 };
-                let pair = ReportPair {
+                common += 1;
+                let (Some(here), Some(there)) = (best(runs), best(others)) else {
+                    continue;
+                };
+                let mut pair = ReportPair {
                     scenario,
                     sides: [&labels[0], &labels[1]],
                     reports: [&here.report, &there.report],
                     findings: [&here.findings, &there.findings],
+                    found: &mut found,
                 };
-                pair.compare(&mut found);
+                pair.compare();
             }
             compared.append(&mut found.compared);
             restored.append(&mut found.restored);
-            self.add_mismatches(found, other, common.len());
+            self.add_mismatches(found, other, common);
         }
         self.settings = compared.len();
         if !restored.is_empty() {
@@ -132,7 +122,7 @@ impl Comparison {
             };
             match mismatch {
                 Mismatch::Drift { area, of, values } => {
-                    self.add_drift(area, &(of + &within), (0, other), values);
+                    self.add_drift(area, &(of + &within), other, values);
                 }
                 Mismatch::NotCompared { of, why } => self.add_not_compared(&(of + &within), &why),
             }
@@ -140,37 +130,43 @@ impl Comparison {
     }
 }
 
-/// Returns the scenarios that were run on both sides, with one run of each: the first with a
-/// configuration, if there is one.
-fn common_scenarios<'a>(side: &'a Side, other: &'a Side) -> Vec<(&'a str, [Option<&'a Run>; 2])> {
-    fn best(runs: &[Run]) -> Option<&Run> {
-        runs.iter()
-            .min_by_key(|run| run.report.configuration.is_none())
-    }
-    let both = side.runs.iter().filter_map(|(name, here)| {
-        let there = other.runs.get(name)?;
-        Some((name.as_str(), [best(here), best(there)]))
-    });
-    both.collect()
+/// Returns the first run with a configuration, or else the first one.
+fn best(runs: &[Run]) -> Option<&Run> {
+    runs.iter()
+        .min_by_key(|run| run.report.configuration.is_none())
 }
 
 impl ReportPair<'_> {
-    fn compare(&self, found: &mut Mismatches) {
+    fn add_drift(&mut self, area: &'static str, of: String, values: [String; 2]) {
+        self.add(Mismatch::Drift { area, of, values });
+    }
+
+    fn add_not_compared(&mut self, of: impl Into<String>, why: impl Into<String>) {
+        let (of, why) = (of.into(), why.into());
+        self.add(Mismatch::NotCompared { of, why });
+    }
+
+    fn add(&mut self, mismatch: Mismatch) {
+        let scenarios = self.found.mismatches.entry(mismatch).or_default();
+        scenarios.insert(self.scenario.to_owned());
+    }
+
+    fn compare(&mut self) {
         let [here, there] = self.reports;
         let (Some(own), Some(other)) = (&here.configuration, &there.configuration) else {
-            self.report_missing_configuration(found);
+            self.report_missing_configuration();
             return;
         };
-        found.add_not_compared(self.scenario, NEVER_IN_REPORTS, WHY_NEVER_IN_REPORTS);
-        self.compare_agent_counts(found);
+        self.add_not_compared(NEVER_IN_REPORTS, WHY_NEVER_IN_REPORTS);
+        self.compare_agent_counts();
         for (side, configuration) in self.sides.into_iter().zip([own, other]) {
             for unread in &configuration.not_read {
                 let of = format!("configuration of `{}`", unread.agent);
                 let why = format!("it was not read in {side}: {}", unread.why);
-                found.add_not_compared(self.scenario, of, why);
+                self.add_not_compared(of, why);
             }
         }
-        self.report_ignored_settings([own, other], found);
+        self.report_ignored_settings([own, other]);
         let is_inert = |key: &str| {
             own.agents
                 .iter()
@@ -182,7 +178,7 @@ impl ReportPair<'_> {
         let mut own_names = BTreeMap::new();
         if is_live(here) || is_live(there) {
             for (findings, agents) in self.findings.into_iter().zip([&mut own, &mut other]) {
-                found
+                self.found
                     .restored
                     .extend(live::restore_originals(findings, agents, &is_inert));
             }
@@ -192,7 +188,7 @@ impl ReportPair<'_> {
         for agent in own.iter().chain(&other) {
             if has_role(&own, agent.role) && has_role(&other, agent.role) {
                 let keys = agent.settings.iter().map(|setting| setting.key.clone());
-                found.compared.extend(keys);
+                self.found.compared.extend(keys);
             }
         }
         for difference in &outcome.differences {
@@ -205,34 +201,28 @@ impl ReportPair<'_> {
             } else {
                 ranges(names.map(String::as_str))
             };
-            self.add_difference(difference, &names, [&own, &other], found);
+            self.add_difference(difference, &names, [&own, &other]);
         }
-        self.compare_timers([&own, &other], found);
+        self.compare_timers([&own, &other]);
     }
 
     /// Compares the number of agents, which does not depend on the answers of the agents.
-    fn compare_agent_counts(&self, found: &mut Mismatches) {
+    fn compare_agent_counts(&mut self) {
         let [here, there] = self.reports;
         if here.agents.is_empty() || there.agents.is_empty() {
             return;
         }
         for role in [Role::Server, Role::Client] {
-            let counts = self.reports.map(|report| {
-                report
-                    .agents
-                    .iter()
-                    .filter(|agent| agent.role == role)
-                    .count()
-            });
-            found.compared.insert(format!("{role}s"));
+            let counts = self.reports.map(|report| report.agents_of(role).count());
+            self.found.compared.insert(format!("{role}s"));
             if counts[0] != counts[1] {
                 let values = counts.map(|count| count.to_string());
-                found.add_drift(self.scenario, "configuration", format!("{role}s"), values);
+                self.add_drift("configuration", format!("{role}s"), values);
             }
         }
     }
 
-    fn report_missing_configuration(&self, found: &mut Mismatches) {
+    fn report_missing_configuration(&mut self) {
         for (side, report) in self.sides.into_iter().zip(self.reports) {
             if report.configuration.is_some() {
                 continue;
@@ -243,11 +233,11 @@ impl ReportPair<'_> {
                     "the report of {side} does not contain them: an earlier version of rehearse wrote it"
                 ),
             };
-            found.add_not_compared(self.scenario, "configuration and timers", why);
+            self.add_not_compared("configuration and timers", why);
         }
     }
 
-    fn report_ignored_settings(&self, configurations: [&Configuration; 2], found: &mut Mismatches) {
+    fn report_ignored_settings(&mut self, configurations: [&Configuration; 2]) {
         for (side, configuration) in self.sides.into_iter().zip(configurations) {
             let keys = configuration.agents.iter().flat_map(|group| {
                 let keys = group.settings.keys().map(String::as_str);
@@ -260,18 +250,12 @@ impl ReportPair<'_> {
                     "set, but ignored by the simulator in {side}: {}",
                     keys.join(", ")
                 );
-                found.add_not_compared(self.scenario, "settings", why);
+                self.add_not_compared("settings", why);
             }
         }
     }
 
-    fn add_difference(
-        &self,
-        difference: &Difference,
-        names: &str,
-        agents: [&[Agent]; 2],
-        found: &mut Mismatches,
-    ) {
+    fn add_difference(&mut self, difference: &Difference, names: &str, agents: [&[Agent]; 2]) {
         let of = format!("{} of {names}", difference.key);
         let raw_values = [&difference.here, &difference.there].map(|side| side.value.as_deref());
         let values = raw_values.map(display_value);
@@ -294,15 +278,15 @@ impl ReportPair<'_> {
                 "Nomad's default is unknown"
             }
             _ => {
-                found.add_drift(self.scenario, "configuration", of, values);
+                self.add_drift("configuration", of, values);
                 return;
             }
         };
         let [here, there] = values;
         let [first, second] = self.sides;
         let why = format!("{here} in {first}, {there} in {second}: {why}");
-        found.compared.remove(&difference.key);
-        found.add_not_compared(self.scenario, of, why);
+        self.found.compared.remove(&difference.key);
+        self.add_not_compared(of, why);
     }
 
     /// Returns whether all agents with a difference have the values that `rehearse` chooses for their target.
@@ -316,31 +300,29 @@ impl ReportPair<'_> {
         })
     }
 
-    fn compare_timers(&self, agents: [&[Agent]; 2], found: &mut Mismatches) {
+    fn compare_timers(&mut self, agents: [&[Agent]; 2]) {
         let scales = self.reports.map(|report| report.engine.time_scale);
         if scales[0] != scales[1] {
             let [here, there] = scales;
             let why =
                 format!("the sides' timers ran at different time scales ({here} and {there})");
-            found.add_not_compared(self.scenario, "timers", why);
+            self.add_not_compared("timers", why);
             return;
         }
         for (what, spans) in windows::predict_for_sides(&agents) {
-            let [Some(here), Some(there)] = spans[..] else {
-                continue;
-            };
-            match (here, there) {
-                (Some(here), Some(there)) => {
-                    found.compared.insert(what.to_owned());
+            match spans[..] {
+                [Some(Some(here)), Some(Some(there))] => {
+                    self.found.compared.insert(what.to_owned());
                     if here != there {
                         let values = [here, there]
                             .map(|span| span.map(|time| scales[0].exact(time)).to_string());
-                        found.add_drift(self.scenario, "timers", what.to_owned(), values);
+                        self.add_drift("timers", what.to_owned(), values);
                     }
                 }
-                _ => {
-                    found.add_not_compared(self.scenario, what, "one of its timers cannot be read")
+                [Some(_), Some(_)] => {
+                    self.add_not_compared(what, "one of its timers cannot be read")
                 }
+                _ => {}
             }
         }
     }
@@ -349,26 +331,23 @@ impl ReportPair<'_> {
 /// Returns the times that follow from each side's timers, from its first run with a configuration; empty if
 /// there is none.
 fn timers(sides: &[Side]) -> Vec<TimerRow> {
-    let sides_with_scale = sides.iter().map(|side| {
+    let sides = sides.iter().map(|side| {
         let report = side.reports().find(|report| report.configuration.is_some());
         let configuration = report.and_then(|report| report.configuration.as_ref());
         let agents = configuration.map(|configuration| to_agents(configuration, &|_| false));
         let scale = report.map(|report| report.engine.time_scale);
         (agents.unwrap_or_default(), scale.unwrap_or_default())
     });
-    let sides_with_scale: Vec<_> = sides_with_scale.collect();
-    let all: Vec<&[Agent]> = sides_with_scale
-        .iter()
-        .map(|(agents, _)| agents.as_slice())
-        .collect();
+    let (agents, scales): (Vec<_>, Vec<_>) = sides.unzip();
+    let all: Vec<&[Agent]> = agents.iter().map(Vec::as_slice).collect();
     let mut rows = Vec::new();
     for (what, spans) in windows::predict_for_sides(&all) {
         rows.push(TimerRow {
             what: what.to_owned(),
             spans: spans
                 .into_iter()
-                .zip(&sides_with_scale)
-                .map(|(span, (_, scale))| Some(span.flatten()?.map(|time| scale.exact(time))))
+                .zip(&scales)
+                .map(|(span, scale)| Some(span.flatten()?.map(|time| scale.exact(time))))
                 .collect(),
         });
     }
@@ -380,24 +359,20 @@ fn has_role(agents: &[Agent], role: Role) -> bool {
 }
 
 fn to_agents(configuration: &Configuration, left_out: &dyn Fn(&str) -> bool) -> Vec<Agent> {
-    let groups = configuration.agents.iter();
-    let agents = groups.flat_map(|group| group.names.iter().map(move |name| (group, name)));
-    let mut agents: Vec<Agent> = agents
-        .map(|(group, name)| Agent {
+    let mut agents = Vec::new();
+    for group in &configuration.agents {
+        let kept = group.settings.iter().filter(|(key, _)| !left_out(key));
+        let settings = kept.map(|(key, value)| Setting {
+            key: key.clone(),
+            value: value.clone(),
+            place: None,
+        });
+        agents.extend(group.names.iter().map(|name| Agent {
             name: name.to_string(),
             role: group.role,
-            settings: group
-                .settings
-                .iter()
-                .filter(|(key, _)| !left_out(key))
-                .map(|(key, value)| Setting {
-                    key: key.clone(),
-                    value: value.clone(),
-                    place: None,
-                })
-                .collect(),
-        })
-        .collect();
+            settings: settings.clone().collect(),
+        }));
+    }
     // Corresponding agents are found by their order, so those of one group must be next to each other.
     agents.sort_by(|agent, other| agent.name.cmp(&other.name));
     agents

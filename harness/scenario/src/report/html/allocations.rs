@@ -2,7 +2,7 @@
 
 use super::lanes::{dot_at, lane};
 use super::scale::Scale;
-use super::tables::{section, table};
+use super::tables::{folded, section, table, table_row};
 use super::{escaped, format_ms};
 use crate::report::allocations::Allocation;
 
@@ -13,12 +13,6 @@ pub(super) fn lanes(scale: Scale, all: &[Allocation]) -> String {
 fn row(scale: Scale, alloc: &Allocation) -> String {
     let end = alloc.ended_ms().unwrap_or(scale.end_ms);
     let stop = alloc.stop_ms.unwrap_or(end).min(end);
-    let bar = |class: &str, from: f64, to: f64| {
-        format!(
-            "<i class=\"{class}\" style=\"{}\"></i>",
-            scale.span(from, to)
-        )
-    };
     let mut inside = String::new();
     if let Some(start) = alloc.started_ms() {
         let stop = stop.max(start);
@@ -26,27 +20,23 @@ fn row(scale: Scale, alloc: &Allocation) -> String {
             .healthy_ms
             .filter(|_| !alloc.is_unhealthy)
             .map(|at| at.clamp(start, stop));
-        inside.push_str(&bar(
-            if alloc.is_unhealthy {
-                "unhealthy"
-            } else {
-                "unchecked"
-            },
-            start,
-            healthy.unwrap_or(stop),
-        ));
+        let class = if alloc.is_unhealthy {
+            "unhealthy"
+        } else {
+            "unchecked"
+        };
+        inside.push_str(&scale.bar(class, start, healthy.unwrap_or(stop)));
         if let Some(healthy) = healthy {
-            inside.push_str(&bar("running", healthy, stop));
+            inside.push_str(&scale.bar("running", healthy, stop));
         }
-        inside.push_str(&bar("stopping", stop, end.max(start)));
+        inside.push_str(&scale.bar("stopping", stop, end.max(start)));
     }
     for (name, task) in &alloc.tasks {
         let lives = task.lives();
         for (life, next) in lives.iter().zip(lives.iter().skip(1)) {
-            inside.extend(
-                life.end
-                    .map(|end| bar("waiting", end.at_ms, next.start.at_ms)),
-            );
+            if let Some(end) = life.end {
+                inside += &scale.bar("waiting", end.at_ms, next.start.at_ms);
+            }
         }
         for life in lives {
             let events = [
@@ -56,14 +46,10 @@ fn row(scale: Scale, alloc: &Allocation) -> String {
             ];
             for (event, is_crash) in events {
                 let class = if is_crash { "dot died" } else { "dot" };
-                inside.extend(event.map(|event| {
-                    dot_at(
-                        scale,
-                        class,
-                        event.at_ms,
-                        &format!("{name}: {}", event.message),
-                    )
-                }));
+                if let Some(event) = event {
+                    let text = format!("{name}: {}", event.message);
+                    inside += &dot_at(scale, class, event.at_ms, &text);
+                }
             }
         }
     }
@@ -95,34 +81,25 @@ pub(super) fn outputs(all: &[Allocation]) -> String {
             ));
         }
     }
-    if inside.is_empty() {
-        inside
-    } else {
-        section("Last output of the tasks", &inside)
-    }
+    section("Last output of the tasks", &inside)
 }
 
 pub(super) fn events(all: &[Allocation]) -> String {
     let mut rows = Vec::new();
     for alloc in all {
-        for (task, event) in alloc
-            .tasks
-            .iter()
-            .flat_map(|(name, task)| task.events.iter().map(move |event| (name, event)))
-        {
-            let cells = [
-                &format_ms(event.at_ms),
-                &alloc.name,
-                &alloc.node,
-                task,
-                &event.kind,
-                &event.message,
-            ];
-            let cells: String = cells
-                .iter()
-                .map(|cell| format!("<td>{}</td>", escaped(cell)))
-                .collect();
-            rows.push((event.at_ms, format!("<tr>{cells}</tr>\n")));
+        for (name, task) in &alloc.tasks {
+            for event in &task.events {
+                let at = format_ms(event.at_ms);
+                let cells = [
+                    &at,
+                    &alloc.name,
+                    &alloc.node,
+                    name,
+                    &event.kind,
+                    &event.message,
+                ];
+                rows.push((event.at_ms, table_row(&cells.map(|cell| escaped(cell)))));
+            }
         }
     }
     if rows.is_empty() {
@@ -131,9 +108,6 @@ pub(super) fn events(all: &[Allocation]) -> String {
     rows.sort_by(|row, other| row.0.total_cmp(&other.0));
     let count = rows.len();
     let rows: String = rows.into_iter().map(|(_, row)| row).collect();
-    let table = table(
-        &["at", "allocation", "node", "task", "event", "message"],
-        &rows,
-    );
-    format!("<details class=\"card\">\n<summary>{count} task events</summary>\n{table}</details>\n")
+    let head = ["at", "allocation", "node", "task", "event", "message"];
+    folded(&format!("{count} task events"), &table(&head, &rows))
 }

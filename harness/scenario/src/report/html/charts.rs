@@ -6,9 +6,7 @@ use super::{escaped_with_code, format_ms};
 use crate::timeline::{Series, Slice};
 
 pub(super) fn lanes(scale: Scale, series: &Series) -> String {
-    let mut html = counts(scale, series);
-    html.push_str(&latencies(scale, series));
-    html
+    counts(scale, series) + &latencies(scale, series)
 }
 
 fn svg(inside: &str) -> String {
@@ -70,16 +68,11 @@ fn rectangle(left: f64, right: f64, from: f64, to: f64) -> String {
 }
 
 fn latencies(scale: Scale, series: &Series) -> String {
-    let lowest = series
-        .slices
-        .iter()
-        .filter_map(|slice| slice.p50_ms)
-        .fold(f64::MAX, f64::min);
-    let highest = series
-        .slices
-        .iter()
-        .filter_map(|slice| slice.worst_ms)
-        .fold(0.0, f64::max);
+    let (mut lowest, mut highest) = (f64::MAX, 0.0_f64);
+    for slice in &series.slices {
+        lowest = lowest.min(slice.p50_ms.unwrap_or(lowest));
+        highest = highest.max(slice.worst_ms.unwrap_or(highest));
+    }
     if highest <= 0.0 {
         return String::new();
     }

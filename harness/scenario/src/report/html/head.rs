@@ -1,5 +1,6 @@
 //! The head of a run's page: the verdict, the cluster, and the command that repeats the run.
 
+use super::tables::{code, enclosed};
 use super::{escaped, escaped_with_code, format_ms};
 use crate::finding::Kind;
 use crate::plural::counted;
@@ -54,7 +55,7 @@ pub(super) fn head(report: &FullReport) -> String {
         ));
     }
     let again = match &report.again {
-        Some(command) => format!("<code>{}</code>", escaped(command)),
+        Some(command) => code(command),
         None => format!(
             "<code>rehearse run {} --seed {}</code> with the same options",
             escaped(&report.scenario),
@@ -89,10 +90,7 @@ fn details_of_cause(report: &FullReport) -> String {
     for note in report.notes_of(&[Kind::Seen, Kind::Output]) {
         lines.push(escaped(&note));
     }
-    if lines.is_empty() {
-        return String::new();
-    }
-    format!("<pre>{}</pre>\n", lines.join("\n"))
+    enclosed("<pre>", &lines.join("\n"), "</pre>\n")
 }
 
 /// Returns warnings about simulated and emulated agents.
@@ -119,10 +117,8 @@ pub(super) fn banners(report: &FullReport) -> String {
 }
 
 fn facts(report: &FullReport) -> Vec<(&'static str, String)> {
-    let [servers, clients] = [Role::Server, Role::Client].map(|role| {
-        let agents = report.agents.iter().filter(|agent| agent.role == role);
-        counted(agents.count(), &role.to_string())
-    });
+    let [servers, clients] = [Role::Server, Role::Client]
+        .map(|role| counted(report.agents_of(role).count(), &role.to_string()));
     let mut facts = vec![("Engine", report.engine_label.clone())];
     if !report.agents.is_empty() {
         facts.push(("Architecture", report.arch_label()));

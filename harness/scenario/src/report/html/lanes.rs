@@ -28,12 +28,9 @@ pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[Allocation])
     for agent in agents(report, timeline) {
         html.push_str(&agent_lane(scale, &agent, timeline, &faults));
     }
-    let deployments: Vec<&Event> = timeline.of(Kind::Deployment).collect();
-    if !deployments.is_empty() {
-        let marks = deployments
-            .iter()
-            .map(|event| dot(scale, event))
-            .collect::<String>();
+    let deployments = timeline.of(Kind::Deployment);
+    let marks: String = deployments.map(|event| dot(scale, event)).collect();
+    if !marks.is_empty() {
         html.push_str(&lane("deployments", "marks", &marks));
     }
     html.push_str(&allocations::lanes(scale, all));
@@ -70,35 +67,23 @@ fn overlay(scale: Scale, faults: &[FaultWindow], timeline: &Timeline) -> String 
         html.push_str(&format!("<i class=\"line\" style=\"left:{left:.3}%\"></i>"));
     }
     for fault in faults {
-        let span = scale.span(fault.from_ms, fault.to_ms);
-        html.push_str(&format!("<i class=\"band fault\" style=\"{span}\"></i>"));
+        html += &scale.bar("band fault", fault.from_ms, fault.to_ms);
     }
     for gap in leaderless(timeline) {
         let to_ms = gap.end.map_or(scale.end_ms, |(at, _)| at);
-        let span = scale.span(gap.from_ms, to_ms);
-        html.push_str(&format!(
-            "<i class=\"band leaderless\" style=\"{span}\"></i>"
-        ));
+        html += &scale.bar("band leaderless", gap.from_ms, to_ms);
     }
     html.push_str("\n</div>\n");
     html
 }
 
 fn axis(scale: Scale) -> String {
-    let marks: String = scale
-        .marks()
-        .into_iter()
-        .map(|seconds| {
-            let left = scale.position(seconds * 1_000.0);
-            format!(
-                "<span style=\"left:{left:.3}%\">{}</span>",
-                format_mark(seconds)
-            )
-        })
-        .collect();
-    format!(
-        "<div class=\"row axis\"><div class=\"label\"></div><div class=\"track\">{marks}</div></div>\n"
-    )
+    let mut marks = String::new();
+    for seconds in scale.marks() {
+        let (left, label) = (scale.position(seconds * 1_000.0), format_mark(seconds));
+        marks += &format!("<span style=\"left:{left:.3}%\">{label}</span>");
+    }
+    lane("", "axis", &marks)
 }
 
 /// Returns a row with its label.

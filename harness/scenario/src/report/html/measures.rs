@@ -1,25 +1,20 @@
 //! Shows the measurements of a run, each as a bar with its limits.
 
+use super::tables::{enclosed, section};
 use super::{escaped, format_ms};
 use crate::measure::Measure;
 use crate::report::text::{format_limits, format_number};
 
 pub(super) fn measures(all: &[Measure]) -> String {
-    if all.is_empty() {
-        return String::new();
-    }
     // Measurements with limits come first.
     let (limited, unlimited): (Vec<_>, Vec<_>) =
         all.iter().partition(|measure| is_limited(measure));
-    let mut html = String::from("<section class=\"card\">\n<h2>Measured</h2>\n");
+    let mut html = String::new();
     for group in [limited, unlimited] {
-        if !group.is_empty() {
-            let rows: String = group.into_iter().map(row).collect();
-            html.push_str(&format!("<div class=\"measures\">\n{rows}</div>\n"));
-        }
+        let rows: String = group.into_iter().map(row).collect();
+        html += &enclosed("<div class=\"measures\">\n", &rows, "</div>\n");
     }
-    html.push_str("</section>\n");
-    html
+    section("Measured", &html)
 }
 
 /// The measurements whose names alone say too little. A name may begin with that of a job or a region.
@@ -100,26 +95,16 @@ fn limits(measure: &Measure) -> String {
 
 /// Returns the value as a bar that starts at 0, with a mark at each limit.
 fn bar(measure: &Measure) -> String {
-    let limits = [measure.at_least, measure.at_most];
-    let longest = limits
-        .into_iter()
-        .flatten()
-        .chain([measure.value])
-        .fold(0.0, f64::max);
+    let limits = measure.at_least.into_iter().chain(measure.at_most);
+    let longest = limits.clone().chain([measure.value]).fold(0.0, f64::max);
     // If the value and its limits are 0, there is nothing to draw.
     if longest <= 0.0 {
         return "<span class=\"bar none\"></span>".to_owned();
     }
     let percent = |value: f64| (value / longest * 92.0).clamp(0.0, 92.0);
     let marks: String = limits
-        .into_iter()
-        .flatten()
-        .map(|limit| {
-            format!(
-                "<i class=\"mark\" style=\"left:{:.2}%\"></i>",
-                percent(limit)
-            )
-        })
+        .map(percent)
+        .map(|left| format!("<i class=\"mark\" style=\"left:{left:.2}%\"></i>"))
         .collect();
     format!(
         "<span class=\"bar\"><i class=\"fill\" style=\"width:{:.2}%\"></i>{marks}</span>",

@@ -21,21 +21,15 @@ pub(crate) fn page(title: &str, body: &str) -> String {
 
 /// Like [`escaped`], but formats text between backticks as code.
 pub(crate) fn escaped_with_code(raw: &str) -> String {
-    let mut parts = raw.split('`');
-    let mut html = escaped(parts.next().unwrap_or_default());
-    let rest: Vec<&str> = parts.collect();
-    for (place, part) in rest.iter().enumerate() {
-        let is_code = place % 2 == 0;
-        if is_code && place + 1 < rest.len() {
-            html.push_str(&format!("<code>{}</code>", escaped(part)))
-        } else if is_code {
-            // A single backtick is shown as it is.
-            html.push_str(&format!("`{}", escaped(part)))
-        } else {
-            html.push_str(&escaped(part))
-        }
+    let (mut html, mut rest) = (String::new(), raw);
+    while let Some((before, after)) = rest.split_once('`')
+        && let Some((code, after)) = after.split_once('`')
+    {
+        html += &format!("{}<code>{}</code>", escaped(before), escaped(code));
+        rest = after;
     }
-    html
+    // A single backtick is shown as it is.
+    html + &escaped(rest)
 }
 
 /// Formats a duration, e.g. `83 ms`, `1.93 s` or `4 min 10 s`.

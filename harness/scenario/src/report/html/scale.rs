@@ -35,6 +35,12 @@ impl Scale {
         format!("left:{from:.3}%;width:{width:.3}%")
     }
 
+    /// Returns an empty element that covers a period.
+    pub(super) fn bar(self, class: &str, from_ms: f64, to_ms: f64) -> String {
+        let span = self.span(from_ms, to_ms);
+        format!("<i class=\"{class}\" style=\"{span}\"></i>")
+    }
+
     /// Returns the marks of the axis, in seconds.
     pub(super) fn marks(self) -> Vec<f64> {
         let length = self.end_ms / 1_000.0;

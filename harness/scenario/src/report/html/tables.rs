@@ -16,7 +16,7 @@ pub(super) fn steps(report: &Report) -> String {
     if report.steps.is_empty() {
         return String::new();
     }
-    let mut html = String::from("<section class=\"card\">\n<h2>Steps</h2>\n<ol class=\"steps\">\n");
+    let mut html = String::new();
     for step in &report.steps {
         html.push_str(&format!(
             "<li class=\"{}\" value=\"{}\"><span class=\"what\">{}</span>\
@@ -40,53 +40,32 @@ pub(super) fn steps(report: &Report) -> String {
             "<li class=\"left\">{left} more were not reached</li>\n"
         ));
     }
-    html.push_str("</ol>\n</section>\n");
-    html
+    section("Steps", &format!("<ol class=\"steps\">\n{html}</ol>\n"))
 }
 
 pub(super) fn elections(timeline: &Timeline) -> String {
-    let found = leaderless(timeline);
-    if found.is_empty() {
-        return String::new();
+    let mut rows = String::new();
+    for election in leaderless(timeline) {
+        let (then, took) = match &election.end {
+            Some((at, new)) => (
+                code(new.as_str()),
+                format!("about {}", format_ms(at - election.from_ms)),
+            ),
+            None => ("no server".to_owned(), "to the end".to_owned()),
+        };
+        let old = code(election.old.as_str());
+        rows += &table_row(&[format_ms(election.from_ms), old, then, took]);
     }
-    let rows: String = found
-        .iter()
-        .map(|election| {
-            let (then, took) = match &election.end {
-                Some((at, new)) => (
-                    format!("<code>{}</code>", escaped(new.as_str())),
-                    format!("about {}", format_ms(at - election.from_ms)),
-                ),
-                None => ("no server".to_owned(), "to the end".to_owned()),
-            };
-            format!(
-                "<tr><td>{}</td><td><code>{}</code></td><td>{then}</td><td>{took}</td></tr>\n",
-                format_ms(election.from_ms),
-                escaped(election.old.as_str()),
-            )
-        })
-        .collect();
-    section(
-        "Elections",
-        &table(
-            &["at", "old leader", "new leader", "without a leader"],
-            &rows,
-        ),
-    )
+    let head = ["at", "old leader", "new leader", "without a leader"];
+    table_section("Elections", &head, &rows)
 }
 
 pub(super) fn deployments(timeline: &Timeline) -> String {
     let rows: String = timeline
         .of(Kind::Deployment)
-        .map(|event| {
-            let (at, detail) = (format_ms(event.at_ms), escaped_with_code(&event.detail));
-            format!("<tr><td>{at}</td><td>{detail}</td></tr>\n")
-        })
+        .map(|event| table_row(&[format_ms(event.at_ms), escaped_with_code(&event.detail)]))
         .collect();
-    if rows.is_empty() {
-        return String::new();
-    }
-    section("Deployments", &table(&["at", "deployment"], &rows))
+    table_section("Deployments", &["at", "deployment"], &rows)
 }
 
 pub(super) fn notes(report: &FullReport) -> String {
@@ -96,14 +75,7 @@ pub(super) fn notes(report: &FullReport) -> String {
     if let Some(evidence) = &report.evidence {
         items.push(format!("evidence: <code>{}</code>", escaped(evidence)));
     }
-    if items.is_empty() {
-        return String::new();
-    }
-    let items: String = items
-        .iter()
-        .map(|item| format!("<li>{item}</li>\n"))
-        .collect();
-    section("Notes", &format!("<ul>\n{items}</ul>\n"))
+    section("Notes", &list(items))
 }
 
 /// Returns the configuration that the agents reported.
@@ -113,13 +85,8 @@ pub(super) fn configuration(report: &Report) -> String {
     };
     let mut inside = String::new();
     for unread in &configuration.not_read {
-        let (agent, why) = (
-            escaped(unread.agent.as_str()),
-            escaped_with_code(&unread.why),
-        );
-        inside.push_str(&format!(
-            "<p><code>{agent}</code> was not read: {why}</p>\n"
-        ));
+        let (agent, why) = (code(unread.agent.as_str()), escaped_with_code(&unread.why));
+        inside += &format!("<p>{agent} was not read: {why}</p>\n");
     }
     for group in &configuration.agents {
         let names = escaped(&ranges(group.names.iter().map(AgentName::as_str)));
@@ -132,18 +99,12 @@ pub(super) fn configuration(report: &Report) -> String {
             } else {
                 "ignored by the simulator"
             };
-            let (key, value) = (escaped(key), escaped(&value));
-            format!("<tr><td><code>{key}</code></td><td>{value}</td><td>{effect}</td></tr>\n")
+            table_row(&[code(key), escaped(&value), effect.to_owned()])
         });
         let rows: String = rows.collect();
         inside.push_str(&table(&[&names, "set, or Nomad's default", ""], &rows));
     }
-    if inside.is_empty() {
-        return String::new();
-    }
-    format!(
-        "<details class=\"card\">\n<summary>Configuration of the agents</summary>\n{inside}</details>\n"
-    )
+    folded("Configuration of the agents", &inside)
 }
 
 pub(super) fn events(timeline: &Timeline) -> String {
@@ -156,10 +117,8 @@ pub(super) fn events(timeline: &Timeline) -> String {
         0 => String::new(),
         more => format!("<p>{more} more are in <code>timeline.json</code>.</p>\n"),
     };
-    format!(
-        "<details class=\"card\">\n<summary>All {count} events</summary>\n{}{more}</details>\n",
-        table(&["at", "agent", "what", "detail"], &rows)
-    )
+    let table = table(&["at", "agent", "what", "detail"], &rows);
+    folded(&format!("All {count} events"), &(table + &more))
 }
 
 fn row(event: &Event) -> String {
@@ -179,8 +138,45 @@ pub(super) fn kind_name(kind: Kind) -> String {
     word.as_str().unwrap_or_default().to_owned()
 }
 
+pub(super) fn code(text: &str) -> String {
+    format!("<code>{}</code>", escaped(text))
+}
+
+/// Puts HTML between tags. Without any, the tags are left out, too.
+pub(crate) fn enclosed(open: &str, inside: &str, close: &str) -> String {
+    if inside.is_empty() {
+        return String::new();
+    }
+    format!("{open}{inside}{close}")
+}
+
 pub(crate) fn section(title: &str, inside: &str) -> String {
-    format!("<section class=\"card\">\n<h2>{title}</h2>\n{inside}</section>\n")
+    let open = format!("<section class=\"card\">\n<h2>{title}</h2>\n");
+    enclosed(&open, inside, "</section>\n")
+}
+
+/// Returns a section that is closed until the reader opens it.
+pub(crate) fn folded(title: &str, inside: &str) -> String {
+    let open = format!("<details class=\"card\">\n<summary>{title}</summary>\n");
+    enclosed(&open, inside, "</details>\n")
+}
+
+/// The items are HTML.
+pub(crate) fn list(items: impl IntoIterator<Item = String>) -> String {
+    let items = items.into_iter().map(|item| format!("<li>{item}</li>\n"));
+    enclosed("<ul>\n", &String::from_iter(items), "</ul>\n")
+}
+
+/// The cells are HTML.
+pub(crate) fn table_row(cells: &[String]) -> String {
+    format!("<tr><td>{}</td></tr>\n", cells.join("</td><td>"))
+}
+
+fn table_section(title: &str, head: &[&str], rows: &str) -> String {
+    if rows.is_empty() {
+        return String::new();
+    }
+    section(title, &table(head, rows))
 }
 
 pub(crate) fn table(head: &[&str], rows: &str) -> String {
