@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
-use super::{Finding, problem};
+use super::{Finding, fixable, problem};
 use crate::adapt::json::{blocks, list, program_inputs, services, text};
 use crate::adapt::{Spot, has_word, is_stand_in, queries};
 use crate::spelling::nearest;
@@ -56,11 +56,10 @@ impl Instance<'_> {
     }
 
     fn clue_in_line_number(&self, task: &InstanceTask<'_>) -> Option<Finding> {
-        let output = task
-            .seen
-            .output
-            .as_ref()
-            .filter(|_| task.seen.lives().iter().any(|life| life.has_crashed))?;
+        let output = task.seen.output.as_ref()?;
+        if !task.seen.has_crashed() {
+            return None;
+        }
         let place = output
             .iter()
             .rev()
@@ -109,17 +108,11 @@ impl Instance<'_> {
         let mut known = Vec::new();
         for group in self.seen.groups() {
             let version = group.job.last();
-            let started = group
-                .allocations
-                .iter()
-                .filter_map(|alloc| alloc.started_ms())
-                .reduce(f64::max);
-            known.extend(services(version.group(group.name)).map(|(spot, service)| {
-                (
-                    queries::registered_name(service, &version.job, &spot),
-                    started,
-                )
-            }));
+            let started = group.starts_ms().reduce(f64::max);
+            for (spot, service) in services(version.group(group.name)) {
+                let name = queries::registered_name(service, &version.job, &spot);
+                known.push((name, started));
+            }
         }
         let all = queries::of_job(&self.group.version(self.alloc).job);
         all.iter().filter(|query| query.block.owner == task.spot.owner).find_map(|query| {
@@ -135,7 +128,7 @@ impl Instance<'_> {
             if let Some(mount) = query.stale_mount().filter(|_| has_moved && mode != "restart") {
                 let place = self.place(&mount);
                 let text = format!("the addresses of `{name}` have changed, but a file that is mounted alone keeps its old content");
-                return Some(problem(text).with_remedy(": ", "mount its folder").naming(place));
+                return Some(fixable(text, "mount its folder", place));
             }
             let is_once = self.outline().has(&query.block.join("once"));
             let is_untold = is_once || mode == "noop" || query.template.envvars && mode != "restart";
@@ -146,11 +139,8 @@ impl Instance<'_> {
     }
 
     fn clue_in_templates(&self, task: &InstanceTask<'_>) -> Option<Finding> {
-        let rendered = self
-            .inspection()
-            .into_iter()
-            .flat_map(|inspection| &inspection.templates);
-        if let Some(template) = rendered.into_iter().find(|template| {
+        let rendered = self.inspection().map_or(&[][..], |seen| &seen.templates);
+        if let Some(template) = rendered.iter().find(|template| {
             template.spot.owner == task.spot.owner && (template.lacks_value || template.lines == 0)
         }) {
             let what = if template.lacks_value {
@@ -179,7 +169,7 @@ impl Instance<'_> {
             let place = self.place(&task.spot.join("config.image"));
             return Some(problem("a stand-in runs in place of its program").naming(place));
         }
-        let has_crashed = task.seen.lives().iter().any(|life| life.has_crashed);
+        let has_crashed = task.seen.has_crashed();
         let output = task.seen.output.as_ref()?;
         for (age, line) in output[..=super::output::cause(output)?]
             .iter()
@@ -196,11 +186,7 @@ impl Instance<'_> {
                 .flat_map(|(_, settings)| *settings)
             {
                 let owners = [task.spot.clone(), Spot::new(self.group.name, "")];
-                if let Some(place) = owners
-                    .iter()
-                    .flat_map(|owner| self.outline().search(&owner.with_text(setting)))
-                    .next()
-                {
+                if let Some(place) = self.outline().first_in(&owners, setting) {
                     let text = format!("`{setting}` ({place}) can cause this error");
                     return Some(problem(text).at(place));
                 }
@@ -278,13 +264,12 @@ impl Instance<'_> {
 fn is_used(template: &Value, task: &Value) -> bool {
     let path = text(template, "DestPath");
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
-    let is_named = program_inputs(task)
-        .iter()
-        .any(|input| has_word(input, name));
+    let inputs = program_inputs(task);
+    let is_named = inputs.iter().any(|input| has_word(input, name));
     let folder = folder
         .replace("${NOMAD_TASK_DIR}", "local")
         .replace("${NOMAD_SECRETS_DIR}", "secrets");
-    let mut words = program_inputs(task)
+    let mut words = inputs
         .into_iter()
         .flat_map(|input| input.split([' ', ':', '=', ';', '*', '\n']));
     let has_folder = words.any(|word| {

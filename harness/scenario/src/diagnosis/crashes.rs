@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
-use super::{Diagnosis, Finding, Group, Seen, problem, seconds, with_clue};
+use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds, with_clue};
 use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
 use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
@@ -45,8 +45,8 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             life.request.unwrap_or(end).at_ms,
             again.or(group.next_start(alloc, end.at_ms)),
         );
+        let instance = Instance { seen, group, alloc };
         if life.has_crashed {
-            let instance = Instance { seen, group, alloc };
             let crash = describe_crash(&instance, task, life.start, end);
             let weight = weigh_crash(&instance, task, end);
             found.push(
@@ -56,24 +56,7 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
         } else if let Some(request) = life.request.filter(|request| {
             request.is_restart() && !request.message.starts_with("User requested")
         }) {
-            let restarted = group
-                .allocations
-                .iter()
-                .filter(|other| was_restarted_near(other, request.at_ms))
-                .count();
-            let running = group.running_at(request.at_ms).count();
-            let is_all = restarted > 1 && restarted >= running;
-            let which = if is_all {
-                format!("all {restarted} instances of {} at once", group.title())
-            } else {
-                group.task_title(alloc, task)
-            };
-            let (restart, is_template) = describe_restart(group, alloc, task, request, &which);
-            let weight = if is_all || !is_template {
-                Weight::Warns
-            } else {
-                Weight::None
-            };
+            let (restart, weight) = describe_restart(&instance, task, request);
             found.push(Incident::new(group, Cause::Restart, time, restart, weight));
         }
     }
@@ -101,7 +84,6 @@ fn weigh_crash(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Weight {
     let was_healthy = alloc.healthy_ms.is_some_and(|at| at < end.at_ms);
     let fails = if !group.job.is_service() {
         group
-            .allocations
             .iter()
             .all(|other| other.status != "complete" || other.name != alloc.name)
     } else if was_healthy {
@@ -155,25 +137,20 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
             .recent_events()
             .next()
             .filter(|event| event.at_ms > 0.0)?;
-        let (finding, spot) = match event.kind.as_str() {
-            "Task hook failed" if query.template.change_mode == "script" => (
-                problem(format!(
-                    "the `change_script` of `{name}` fails: {}",
-                    shortened(&event.message)
-                )),
-                query.block.join("change_script.command"),
-            ),
-            "Signaling" | "Task hook message" => (
-                problem(format!(
-                    "`{name}` was told to reload, but {}",
-                    queries::STALE_MOUNT
-                ))
-                .with_remedy(": ", "mount its folder"),
-                query.stale_mount()?,
-            ),
-            _ => return None,
-        };
-        Some(finding.naming(version.lines.outline.place(&spot)))
+        let outline = &version.lines.outline;
+        match event.kind.as_str() {
+            "Task hook failed" if query.template.change_mode == "script" => {
+                let why = shortened(&event.message);
+                let place = outline.place(&query.block.join("change_script.command"));
+                Some(problem(format!("the `change_script` of `{name}` fails: {why}")).naming(place))
+            }
+            "Signaling" | "Task hook message" => {
+                let text = format!("`{name}` was told to reload, but {}", queries::STALE_MOUNT);
+                let place = outline.place(&query.stale_mount()?);
+                Some(fixable(text, "mount its folder", place))
+            }
+            _ => None,
+        }
     })
 }
 
@@ -184,11 +161,9 @@ fn describe_crash(
     end: &TaskEvent,
 ) -> Finding {
     let Instance { group, alloc, .. } = instance;
-    let (title, after) = (
-        group.task_title(alloc, task),
-        seconds(end.at_ms - start.at_ms),
-    );
-    if end.detail("oom_killed") == "true" {
+    let title = group.task_title(alloc, task);
+    let after = seconds(end.at_ms - start.at_ms);
+    if end.is_out_of_memory() {
         let place = group.place(alloc, &Setting::Memory(task.to_owned()));
         let text = format!(
             "{title} was killed {after} after its start, because it needed more than its `memory`"
@@ -231,7 +206,7 @@ fn describe_crash(
 /// Returns the setting that has to do with the end of a program.
 fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Finding> {
     let Instance { group, alloc, .. } = instance;
-    let spot = Spot::new(&format!("{}.{task}", group.name), "");
+    let spot = group.task_spot(task);
     if was_signalled(alloc, task, end) {
         let place = instance.place(&spot.with_text("change_signal"));
         return Some(problem("a template had just sent it its `change_signal`").naming(place));
@@ -250,20 +225,25 @@ fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Fin
     Some(ended.naming(instance.place(&Spot::new("", "type"))))
 }
 
-/// Also returns whether a template has asked for the restart.
-fn describe_restart(
-    group: &Group<'_>,
-    alloc: &Allocation,
-    task: &str,
-    request: &TaskEvent,
-    which: &str,
-) -> (Finding, bool) {
+fn describe_restart(instance: &Instance<'_>, task: &str, request: &TaskEvent) -> (Finding, Weight) {
+    let Instance { group, alloc, .. } = instance;
+    let restarted = group
+        .iter()
+        .filter(|other| was_restarted_near(other, request.at_ms))
+        .count();
+    let is_all = restarted > 1 && restarted >= group.running_at(request.at_ms).count();
+    let which = if is_all {
+        format!("all {restarted} instances of {} at once", group.title())
+    } else {
+        group.task_title(alloc, task)
+    };
     // Nomad tells the reason only as a text.
     if request.message.starts_with("Template") {
         let place = group.place(alloc, &Setting::Template(task.to_owned()));
         let text = format!("a template ({place}) changed and restarted {which}");
         let remedy = "reload with `change_mode = \"signal\"`, or give it a long `splay`";
-        return (problem(text).at(place).with_remedy(": ", remedy), true);
+        let weight = if is_all { Weight::Warns } else { Weight::None };
+        return (problem(text).at(place).with_remedy(": ", remedy), weight);
     }
     let outline = &group.version(alloc).lines.outline;
     let mut checks = crate::adapt::json::services(group.written(alloc))
@@ -272,7 +252,7 @@ fn describe_restart(
         .next()
         .unwrap_or(group.place(alloc, &Setting::Service));
     let text = format!("Nomad restarted {which} ({place}): {}", request.message);
-    (problem(text).at(place), false)
+    (problem(text).at(place), Weight::Warns)
 }
 
 /// Returns a warning if a task has ignored its signal to end.
@@ -281,8 +261,7 @@ pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagno
         let end = life.request.and(life.end)?;
         let written = group.version(alloc).task(group.name, task);
         let signal = written["KillSignal"].as_str().filter(|name| !name.is_empty());
-        let was_killed = end.detail("signal") == "9" || end.detail("exit_code") == "137";
-        if !was_killed || signal == Some("SIGKILL") || end.detail("oom_killed") == "true" {
+        if !end.is_sigkill() || signal == Some("SIGKILL") || end.is_out_of_memory() {
             return None;
         }
         let place = group.place(alloc, &Setting::KillTimeout(task.to_owned()));

@@ -3,10 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Diagnosis, Finding, Group, Seen, problem};
-use crate::adapt::{Spot, path_in_task_dir, volume_of_client, writable_volumes};
+use super::instance::Instance;
+use super::{Diagnosis, Finding, Group, Seen, fixable, problem};
+use crate::adapt::json::{field_texts, list, text};
+use crate::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
 use crate::nomad::{Api, ApiError, Query, segment};
-use crate::own_job::{Setting, list_field, text_field};
+use crate::own_job::Setting;
 use crate::report::allocations::Allocation;
 use crate::spec::AgentName;
 use crate::target::Target;
@@ -34,19 +36,16 @@ pub(super) async fn written_files(
     groups: [&Value; 2],
 ) -> Result<Vec<String>, ApiError> {
     let (mut folders, mut of_nomad) = (vec!["alloc/data".to_owned()], Vec::new());
-    for task in groups.iter().flat_map(|group| list_field(group, "Tasks")) {
-        let local = format!("{}/local", text_field(task, "Name"));
-        for path in list_field(task, "Templates")
-            .iter()
-            .map(|template| text_field(template, "DestPath"))
-        {
+    for task in groups.iter().flat_map(|group| list(group, "Tasks")) {
+        let local = format!("{}/local", text(task, "Name"));
+        for path in field_texts(task, "Templates", "DestPath") {
             of_nomad.push(match path.rsplit_once("/data/") {
                 Some((_, rest)) if path_in_task_dir(path).is_none() => format!("alloc/data/{rest}"),
                 _ => format!("{local}/{}", path_in_task_dir(path).unwrap_or(path)),
             });
         }
         // Nothing tells downloaded files from written ones.
-        if list_field(task, "Artifacts").is_empty() && !folders.contains(&local) {
+        if list(task, "Artifacts").is_empty() && !folders.contains(&local) {
             folders.push(local);
         }
     }
@@ -116,11 +115,11 @@ pub(super) async fn unsaved(
         "tmp",
     ];
     let client = &AgentName(alloc.node.clone());
-    for written in list_field(group, "Tasks") {
+    for written in list(group, "Tasks") {
         if written["Driver"] != "docker" {
             continue;
         }
-        let task = text_field(written, "Name").to_owned();
+        let task = text(written, "Name").to_owned();
         let container = &format!("{task}-{}", alloc.id);
         let mut paths = target.unsaved_paths(client, container).await;
         paths.retain(|path| {
@@ -134,7 +133,7 @@ pub(super) async fn unsaved(
             }
             let mut empty_volume = None;
             for volume in Vec::from_iter(writable_volumes(written)) {
-                let folder = text_field(volume, "target");
+                let folder = text(volume, "target");
                 let is_empty = target.is_empty_path(client, container, folder).await == Some(true);
                 empty_volume = is_empty.then(|| folder.to_owned());
                 if !is_empty {
@@ -155,9 +154,8 @@ pub(super) async fn unsaved(
 /// its only instance should have kept it.
 pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     let in_container = group
-        .allocations
         .iter()
-        .find_map(|alloc| lost_with_container(seen, group, alloc));
+        .find_map(|alloc| lost_with_container(&Instance { seen, group, alloc }));
     let (finding, fails) = left_behind(seen, group)
         .into_iter()
         .chain(in_container)
@@ -169,11 +167,8 @@ pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     ))
 }
 
-fn lost_with_container(
-    seen: &Seen,
-    group: &Group<'_>,
-    alloc: &Allocation,
-) -> Option<(Finding, bool)> {
+fn lost_with_container(instance: &Instance<'_>) -> Option<(Finding, bool)> {
+    let Instance { seen, group, alloc } = instance;
     let Unsaved {
         task,
         path,
@@ -186,53 +181,35 @@ fn lost_with_container(
         .iter()
         .find(|life| life.request.is_some())?;
     let (version, is_data) = (group.version(alloc), looks_like_data(path));
-    let lost = problem(format!(
+    let mut lost = format!(
         "data was lost: `{}` had written `{path}`, which ends with its container",
         alloc.name
-    ));
-    let spot = Spot::new(&format!("{}.{task}", group.name), "");
-    let (finding, is_promised) = if let Some(folder) = empty_volume {
-        let lost = lost.followed_by(format!(", while its volume at `{folder}` stayed empty"));
-        let place = version.lines.outline.place(&spot.with_text(folder));
-        (
-            lost.with_remedy(": ", "mount the volume where the program writes")
-                .naming(place),
-            true,
-        )
+    );
+    let spot = group.task_spot(task);
+    let (remedy, place, is_promised) = if let Some(folder) = empty_volume {
+        lost += &format!(", while its volume at `{folder}` stayed empty");
+        let place = instance.place(&spot.with_text(folder));
+        ("mount the volume where the program writes", place, true)
     } else if group.written(alloc)["EphemeralDisk"]["Sticky"] == true
         && alloc.files.is_empty()
         && writable_volumes(version.task(group.name, task))
             .next()
             .is_none()
     {
-        let place = group.place(alloc, &Setting::EphemeralDisk);
-        (
-            lost.with_remedy(
-                ": ",
-                "write to `/alloc/data`, which its `ephemeral_disk` keeps",
-            )
-            .naming(place),
-            true,
-        )
+        let remedy = "write to `/alloc/data`, which its `ephemeral_disk` keeps";
+        (remedy, group.place(alloc, &Setting::EphemeralDisk), true)
     } else {
-        (
-            lost.with_remedy(": ", "mount a volume there")
-                .naming(version.lines.outline.place(&spot)),
-            false,
-        )
+        ("mount a volume there", instance.place(&spot), false)
     };
     // The next version may be the one that mends it.
     let fails = is_data && is_promised && !group.job.has_next();
-    (is_data || is_promised).then_some((finding, fails))
+    (is_data || is_promised).then_some((fixable(lost, remedy, place), fails))
 }
 
 /// Describes the first allocation of a group whose replacement did not get its data.
 fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
     group.allocations.iter().find_map(|old| {
-        let mut later = group
-            .allocations
-            .iter()
-            .filter(|alloc| alloc.name == old.name && alloc.created_ms > old.created_ms);
+        let mut later = group.iter().filter(|alloc| alloc.follows(old));
         let new = later.next().filter(|_| old.stop_ms.is_some() && group.job.is_service())?;
         let (name, written) = (&old.name, group.version(new).group(group.name));
         let (disk, is_same_node) = (&written["EphemeralDisk"], new.node == old.node);
@@ -249,11 +226,11 @@ fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
                 "use a volume, or add `ephemeral_disk { migrate = true }` to its group"
             };
             // Several tasks, and downloads, also use this folder for what is made at each start.
-            let is_own = matches!(list_field(written, "Tasks"), [task] if list_field(task, "Artifacts").is_empty());
+            let is_own = matches!(list(written, "Tasks"), [task] if list(task, "Artifacts").is_empty());
             let fails = is_own && group.job.is_single(group.name) && old.files.iter().any(|file| looks_like_data(file));
-            return Some((problem(text).with_remedy(": ", remedy).naming(place), fails));
+            return Some((fixable(text, remedy, place), fails));
         }
-        let volume = list_field(written, "Tasks").iter().find_map(volume_of_client).filter(|_| !is_same_node)?;
+        let volume = list(written, "Tasks").iter().find_map(volume_of_client).filter(|_| !is_same_node)?;
         let text = format!(
             "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
             old.node, new.node

@@ -2,33 +2,34 @@
 
 use serde_json::Value;
 
+use super::instance::Instance;
 use super::requests::{Cause, Incident, LATE_MS, Weight};
-use super::{Diagnosis, Finding, Group, Seen, problem, seconds};
+use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
 use crate::adapt::Spot;
-use crate::adapt::json::group_and_tasks;
+use crate::adapt::json::{group_and_tasks, list};
 use crate::nomad::cause;
-use crate::own_job::{JobKind, OwnJob, Setting, list_field};
+use crate::own_job::{JobKind, OwnJob, Setting};
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
 
 impl<'s> Group<'s> {
     /// Returns the allocations that ran, and were meant to, at a time.
     pub(super) fn running_at(&self, at_ms: f64) -> impl Iterator<Item = &'s Allocation> {
-        self.allocations.iter().copied().filter(move |alloc| {
+        self.iter().filter(move |alloc| {
             let end = alloc.stop_ms.or(alloc.ended_ms());
             alloc.started_ms().is_some_and(|start| start <= at_ms)
                 && end.is_none_or(|end| end > at_ms)
         })
     }
 
+    pub(super) fn starts_ms(&self) -> impl Iterator<Item = f64> {
+        self.iter().filter_map(Allocation::started_ms)
+    }
+
     /// Returns when another allocation, or this one again, first started after a time.
     pub(super) fn next_start(&self, alloc: &Allocation, after_ms: f64) -> Option<f64> {
-        let others = self
-            .allocations
-            .iter()
-            .filter_map(|alloc| alloc.started_ms());
         let own = alloc.lives().map(|life| life.start.at_ms);
-        others
+        self.starts_ms()
             .chain(own)
             .filter(|start| *start > after_ms)
             .reduce(f64::min)
@@ -39,15 +40,10 @@ impl<'s> Group<'s> {
 pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
     let mut found = Vec::new();
     for &alloc in group.allocations.iter().filter(|_| group.job.is_service()) {
+        let instance = Instance { seen, group, alloc };
         if let Some(at) = seen.struck_ms(alloc) {
             if group.running_at(at).all(|other| other.node == alloc.node) {
-                found.push(outage(
-                    seen,
-                    group,
-                    alloc,
-                    at,
-                    &format!("`{}` was lost", alloc.node),
-                ));
+                found.push(outage(&instance, at, &format!("`{}` was lost", alloc.node)));
             }
         } else if let Some(at) = alloc.stop_ms {
             if group
@@ -63,7 +59,7 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
                 } else {
                     "it was updated".to_owned()
                 };
-                found.push(outage(seen, group, alloc, at, &when));
+                found.push(outage(&instance, at, &when));
             }
             found.push(stop(group, alloc, at));
         }
@@ -111,25 +107,20 @@ pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> 
             );
             let remedy = "give its service a `check`, with `health_check = \"checks\"`";
             let place = group.place(alloc, &Setting::HealthCheck);
-            incidents.push(Incident::new(
-                group,
-                Cause::Outage,
-                (healthy, Some(ready)),
-                problem(text).with_remedy(": ", remedy).naming(place),
-                Weight::None,
-            ));
+            let (time, why) = ((healthy, Some(ready)), fixable(text, remedy, place));
+            incidents.push(Incident::new(group, Cause::Outage, time, why, Weight::None));
         }
     }
     incidents
 }
 
 /// Describes a time without any instance, which began when `alloc` was lost or stopped.
-fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: &str) -> Incident {
+fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
+    let Instance { seen, group, alloc } = instance;
     let (title, version) = (group.title(), group.version(alloc));
     let before: Vec<_> = group.running_at(at_ms - seen.together_ms).collect();
     let is_hit = seen.hits.iter().any(|hit| hit.node == alloc.node);
     let has_moved = group
-        .allocations
         .iter()
         .any(|other| other.node != alloc.node && other.created_ms > at_ms - seen.together_ms);
     let finding = if is_hit && !has_moved && version.lines.has(group.name, &Setting::HostVolume) {
@@ -139,7 +130,7 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
         );
         problem(text).naming(place)
     } else if group.job.is_single(group.name) {
-        only_instance(group, alloc, when, is_hit, has_moved)
+        only_instance(instance, when, is_hit, has_moved)
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
         let mut place = group.place(alloc, &Setting::Affinity);
         let remedy = if version.lines.has(group.name, &Setting::Affinity) {
@@ -165,9 +156,7 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
             None => group.place(alloc, &Setting::MaxParallel),
         };
         let text = format!("Nomad stopped all instances of {title} at once when {when}");
-        problem(text)
-            .with_remedy(": ", "lower `max_parallel`")
-            .naming(place)
+        fixable(text, "lower `max_parallel`", place)
     };
     let end = group.next_start(alloc, at_ms);
     let is_cause = seen.has_failed_for(&group.job.id)
@@ -185,13 +174,8 @@ fn outage(seen: &Seen, group: &Group<'_>, alloc: &Allocation, at_ms: f64, when: 
     Incident::new(group, Cause::Outage, (at_ms, end), finding, weight)
 }
 
-fn only_instance(
-    group: &Group<'_>,
-    alloc: &Allocation,
-    when: &str,
-    is_hit: bool,
-    has_moved: bool,
-) -> Finding {
+fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: bool) -> Finding {
+    let Instance { group, alloc, .. } = instance;
     let (title, lines) = (group.title(), &group.version(alloc).lines);
     if is_hit && !has_moved && lines.has(group.name, &Setting::Constraint) {
         let text = format!(
@@ -202,7 +186,7 @@ fn only_instance(
     let place = group.place(alloc, &Setting::Count);
     let text = format!("{title} has one instance (`count`, {place}), so none answered when {when}");
     let or = if is_hit { "" } else { ", or use a `canary`" };
-    let mut volumes = list_field(group.written(alloc), "Tasks")
+    let mut volumes = list(group.written(alloc), "Tasks")
         .iter()
         .flat_map(crate::adapt::writable_volumes);
     let remedy = if volumes.next().is_some() || lines.has(group.name, &Setting::HostVolume) {
@@ -220,46 +204,41 @@ fn has_shutdown_delay(group_or_task: &Value) -> bool {
 fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
     let written = group.version(alloc).group(group.name);
     let (name, place) = (&alloc.name, group.place(alloc, &Setting::ShutdownDelay));
-    let tasks = list_field(written, "Tasks");
+    let tasks = list(written, "Tasks");
     let cut_short = alloc.tasks.iter().find_map(|(task, seen)| {
         let end = seen.lives().last()?.end?;
-        (task != crate::adapt::NETWORK_TASK
-            && (end.detail("signal") == "9" || end.detail("exit_code") == "137"))
-            .then_some(task)
+        (task != crate::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
     });
     let mut cause = Cause::DelayedStop;
     let finding = if let Some(task) = cut_short
         && (has_shutdown_delay(written)
             || has_shutdown_delay(group.version(alloc).task(group.name, task)))
     {
-        let killed = problem(format!(
-            "`{name}` was killed while it still worked on requests"
-        ));
+        let killed = format!("`{name}` was killed while it still worked on requests");
         if group.version(alloc).task(group.name, task)["KillSignal"] == "SIGKILL" {
-            let signal = Spot::new(&format!("{}.{task}", group.name), "kill_signal");
-            killed
-                .with_remedy(": ", "give it a `kill_signal` that it can handle")
-                .naming(group.version(alloc).lines.outline.place(&signal))
+            let signal = group.task_spot(task).join("kill_signal");
+            let place = group.version(alloc).lines.outline.place(&signal);
+            fixable(killed, "give it a `kill_signal` that it can handle", place)
         } else {
             let timeout = group.place(alloc, &Setting::KillTimeout(task.clone()));
             let remedy = format!("raise its `kill_timeout` ({timeout}) or its `shutdown_delay`");
-            killed.at(timeout).with_remedy(": ", remedy).naming(place)
+            let killed = problem(killed).at(timeout);
+            killed.with_remedy(": ", remedy).naming(place)
         }
     } else if has_shutdown_delay(written)
         || tasks.iter().any(has_shutdown_delay)
             && tasks
                 .iter()
-                .all(|task| has_shutdown_delay(task) || list_field(task, "Services").is_empty())
+                .all(|task| has_shutdown_delay(task) || list(task, "Services").is_empty())
     {
-        problem(format!("`{name}` still got requests when it ended"))
-            .with_remedy(": ", "raise its `shutdown_delay`")
-            .naming(place)
+        let text = format!("`{name}` still got requests when it ended");
+        fixable(text, "raise its `shutdown_delay`", place)
     } else {
         cause = Cause::Stop;
         let text =
             format!("`{name}` ended while it still got requests, as it will in every deployment");
         let remedy = "add `shutdown_delay = \"10s\"` to its group";
-        problem(text).with_remedy(": ", remedy).naming(place)
+        fixable(text, remedy, place)
     };
     let time = (at_ms, alloc.ended_ms().or(Some(at_ms)));
     Incident::new(group, cause, time, finding, Weight::None).of(alloc)
@@ -318,11 +297,7 @@ fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
         .collect();
     let (mut found, mut places) = (Vec::new(), Vec::new());
     for (_, setting) in SETTINGS.iter().filter(|(word, _)| why.contains(word)) {
-        if let Some(place) = owners
-            .iter()
-            .flat_map(|owner| lines.outline.search(&owner.with_text(setting)))
-            .next()
-        {
+        if let Some(place) = lines.outline.first_in(&owners, setting) {
             found.push(format!("`{setting}`, {place}"));
             places.push(place);
         }

@@ -11,7 +11,7 @@ use tokio::task::JoinSet;
 use super::data;
 use crate::directory::Directory;
 use crate::nomad::types::AllocStub;
-use crate::own_job::{JobKind, JobsAtStart};
+use crate::own_job::{JobKind, JobsAtStart, OwnJob};
 use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
 use crate::runner::RunRequest;
@@ -71,11 +71,8 @@ impl History {
             head_start,
             past: Arc::default(),
         };
-        if scene
-            .request
-            .application
-            .as_ref()
-            .is_some_and(|application| application.at_start == JobsAtStart::Running)
+        if let Some(application) = &scene.request.application
+            && application.at_start == JobsAtStart::Running
         {
             reader.read_own_jobs().await;
             reader.past = Arc::new(reader.forget_past());
@@ -109,11 +106,10 @@ impl History {
         let reader = self.reader;
         reader.read_own_jobs().await;
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
-        let own = reader.request.application.iter().flat_map(|all| &all.jobs);
         let jobs = scene.jobs();
         let others = jobs
             .iter()
-            .filter(|job| job.region.is_none() && own.clone().all(|own| own.id != job.id));
+            .filter(|job| job.region.is_none() && reader.own_jobs().all(|own| own.id != job.id));
         join_all(others.map(|job| reader.read_job(&job.id, &job.id))).await;
         let mut all: Vec<Allocation> = std::mem::take(&mut *reader.lock()).into_values().collect();
         all.sort_by(|a, b| {
@@ -128,6 +124,11 @@ impl History {
 impl Reader {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Allocation>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn own_jobs(&self) -> std::slice::Iter<'_, OwnJob> {
+        let application = self.request.application.as_ref();
+        application.map(|all| all.jobs.iter()).unwrap_or_default()
     }
 
     fn forget_past(&self) -> Past {
@@ -152,8 +153,7 @@ impl Reader {
     }
 
     async fn read_own_jobs(&self) {
-        let jobs = self.request.application.iter().flat_map(|all| &all.jobs);
-        let reads = jobs.map(|job| async move {
+        let reads = self.own_jobs().map(|job| async move {
             if job.kind != JobKind::Periodic {
                 return self.read_job(&job.id, &job.id).await;
             }
@@ -191,10 +191,8 @@ impl Reader {
                     .await)
             });
             let lines = lines.await.unwrap_or_default();
-            if let Some(task) = self
-                .lock()
-                .get_mut(alloc)
-                .and_then(|alloc| alloc.tasks.get_mut(task))
+            if let Some(alloc) = self.lock().get_mut(alloc)
+                && let Some(task) = alloc.tasks.get_mut(task)
             {
                 task.output = Some(lines);
             }
@@ -246,15 +244,10 @@ impl Reader {
         for (name, state) in &stub.task_states {
             let task = alloc.tasks.entry(name.clone()).or_default();
             let since = self.past.starts.get(&(stub.id.clone(), name.clone()));
-            for event in state
-                .events
-                .iter()
-                .filter(|event| Some(&event.time) >= since)
-            {
-                if task
-                    .events
-                    .iter()
-                    .all(|known| (known.nanos, &known.kind) != (event.time, &event.event_type))
+            for event in &state.events {
+                let mut known = task.events.iter().map(|known| (known.nanos, &known.kind));
+                if Some(&event.time) >= since
+                    && known.all(|known| known != (event.time, &event.event_type))
                 {
                     let mut details = event.details.clone();
                     details.retain(|name, _| DETAILS.contains(&name.as_str()));
@@ -267,9 +260,7 @@ impl Reader {
                     });
                 }
             }
-            if task.output.is_none()
-                && (state.failed || task.lives().iter().any(|life| life.has_crashed))
-            {
+            if task.output.is_none() && (state.failed || task.has_crashed()) {
                 failed.push((stub.id.clone(), name.clone()));
             }
         }
@@ -278,9 +269,6 @@ impl Reader {
 
     /// Lists what these allocations of the user's services have written, unless something was found before.
     async fn read_files(&self, is_wanted: fn(&Allocation) -> bool) {
-        let Some(application) = &self.request.application else {
-            return;
-        };
         let unread: Vec<Allocation> = self
             .lock()
             .values()
@@ -288,9 +276,8 @@ impl Reader {
             .cloned()
             .collect();
         let reads = unread.iter().map(|alloc| async move {
-            let job = application
-                .jobs
-                .iter()
+            let job = self
+                .own_jobs()
                 .find(|job| job.id == alloc.job && job.is_service())?;
             let groups = [
                 job.first.group(&alloc.group),

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::adapt::json::{blocks, list, ports, services, tasks, text};
+use crate::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
 use crate::adapt::{Spot, path_in_task_dir};
 use crate::companion::Product;
 use crate::own_job::{Endpoint, request_of};
@@ -36,6 +36,12 @@ pub(super) struct Inspection {
     /// What Nomad or Consul say of checks that fail.
     pub(super) failing_checks: Vec<String>,
     pub(super) templates: Vec<Rendered>,
+}
+
+impl Inspection {
+    pub(super) fn first_refused(&self) -> Option<&Answer> {
+        self.answers.iter().find(|answer| answer.refusal.is_some())
+    }
 }
 
 /// The answer to a check, or to a connection to the port of a service.
@@ -81,15 +87,13 @@ pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value
             }
         }
     }
-    let is_silent = inspection.answers.iter().any(|answer| {
-        answer
-            .refusal
-            .as_ref()
-            .is_some_and(|refusal| refusal.status().is_none())
-    });
+    let is_silent = inspection
+        .answers
+        .iter()
+        .any(|answer| matches!(&answer.refusal, Some(refusal) if refusal.status().is_none()));
     for (spot, task) in Vec::from_iter(tasks(group)) {
         let name = text(task, "Name");
-        if is_silent && alloc.tasks.get(name).is_some_and(|task| task.is_running()) {
+        if is_silent && alloc.runs(name) {
             let container = (task["Driver"] == "docker").then(|| format!("{name}-{}", alloc.id));
             if let Some(mut open) = scene
                 .target
@@ -124,9 +128,7 @@ async fn ask(
     [service, check]: [&Value; 2],
     spot: Spot,
 ) -> Option<Answer> {
-    let label = Some(text(check, "PortLabel"))
-        .filter(|own| !own.is_empty())
-        .unwrap_or(text(service, "PortLabel"));
+    let label = text_or(check, "PortLabel", text(service, "PortLabel"));
     let at = place(&scene.agents, &alloc.id, label).await.ok()?.at?;
     let to = ports(group)
         .find(|port| port["Label"] == label)
@@ -139,11 +141,7 @@ async fn ask(
         ),
         None => (format!("its {} check", text(check, "Type")), Question::Open),
     };
-    let limit = |name: &str| {
-        check[name]
-            .as_u64()
-            .map(|nanos| millis(Duration::from_nanos(nanos)))
-    };
+    let limit = |name: &str| Some(millis(Duration::from_nanos(check[name].as_u64()?)));
     let began = Instant::now();
     let refusal = Port::of(&scene.agents, at)
         .ask(&question, ANSWER_WITHIN)
@@ -195,6 +193,11 @@ async fn read_template(
     })
 }
 
+fn values(object: &Value) -> impl Iterator<Item = Value> {
+    let fields = object.as_object().into_iter().flatten();
+    fields.map(|(_, value)| value.clone())
+}
+
 async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation, only_scripts: bool) -> Vec<String> {
     let path = &format!("client/allocation/{}/checks", alloc.id);
     let of_nomad = scene.agents.ask(|api| async move {
@@ -203,23 +206,13 @@ async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation, only_scripts: boo
             .await
     });
     let of_nomad = of_nomad.await.map(|reply| reply.value).unwrap_or_default();
-    let mut results: Vec<Value> = of_nomad
-        .as_object()
-        .into_iter()
-        .flat_map(|all| all.values().cloned())
-        .collect();
+    let mut results: Vec<Value> = values(&of_nomad).collect();
     if let Some(consul) = scene.agents.companions().iter().find(|companion| {
         companion.name == Product::Consul.on(Some(&AgentName(alloc.node.clone())))
     }) {
         // The servers get a new output only every five minutes.
         let all = consul.get("agent/checks").await.unwrap_or_default();
-        results.extend(
-            all.as_object()
-                .into_iter()
-                .flat_map(|all| all.values())
-                .filter(|check| text(check, "ServiceID").contains(&alloc.id))
-                .cloned(),
-        );
+        results.extend(values(&all).filter(|check| text(check, "ServiceID").contains(&alloc.id)));
     }
     results.retain(|result| !only_scripts || result["Type"] == "ttl");
     results.retain(|result| matches!(text(result, "Status"), "failure" | "critical" | "warning"));

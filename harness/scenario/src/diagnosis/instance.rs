@@ -20,6 +20,7 @@ pub(super) struct Instance<'s> {
 }
 
 pub(super) struct InstanceTask<'s> {
+    pub(super) name: &'s str,
     pub(super) spot: Spot,
     pub(super) written: &'s Value,
     pub(super) seen: &'s Task,
@@ -30,17 +31,18 @@ impl<'s> Instance<'s> {
         let own =
             tasks(self.group.written(self.alloc)).filter(|(_, task)| task["Name"] != NETWORK_TASK);
         own.filter_map(|(spot, written)| {
+            let name = text(written, "Name");
             Some(InstanceTask {
+                name,
                 spot,
                 written,
-                seen: self.alloc.tasks.get(text(written, "Name"))?,
+                seen: self.alloc.tasks.get(name)?,
             })
         })
     }
 
     pub(super) fn title(&self, task: &InstanceTask<'_>) -> String {
-        self.group
-            .task_title(self.alloc, text(task.written, "Name"))
+        self.group.task_title(self.alloc, task.name)
     }
 
     pub(super) fn outline(&self) -> &'s Outline {
@@ -73,35 +75,29 @@ impl<'s> Instance<'s> {
 
     /// Returns the last words of each task. With `with_facts`, all else that was seen comes first.
     pub(super) fn details(&self, with_facts: bool) -> Vec<Finding> {
-        let mut details: Vec<_> = self
-            .facts()
-            .iter()
-            .filter(|_| with_facts)
-            .map(|fact| Kind::Seen.with(fact))
-            .collect();
+        let job = Subject::Job(self.group.job.id.clone());
+        let mut details = Vec::new();
+        if with_facts {
+            for fact in self.facts() {
+                details.push(Kind::Seen.with(fact).about(job.clone()));
+            }
+        }
         for task in self.tasks() {
             let mut lines = task.seen.output.clone().unwrap_or_default();
             lines.dedup();
             lines.truncate(super::output::cause(&lines).map_or(0, |at| at + 1));
             for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
-                details.push(Kind::Output.with(format!(
-                    "{}: {}",
-                    text(task.written, "Name"),
-                    shortened(line)
-                )));
+                let text = format!("{}: {}", task.name, shortened(line));
+                details.push(Kind::Output.with(text).about(job.clone()));
             }
         }
-        let job = Subject::Job(self.group.job.id.clone());
         details
-            .into_iter()
-            .map(|detail| detail.about(job.clone()))
-            .collect()
     }
 
     fn facts(&self) -> Vec<String> {
         let mut facts = Vec::new();
         for task in self.tasks() {
-            let name = text(task.written, "Name");
+            let name = task.name;
             let state = match (task.seen.lives().len(), task.seen.is_running()) {
                 (0, _) => "never started".to_owned(),
                 (1, true) => "runs".to_owned(),

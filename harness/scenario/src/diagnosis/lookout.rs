@@ -11,7 +11,7 @@ use crate::failure_kind::FailureKind;
 use crate::own_job::healthy_deadline;
 use crate::poll;
 use crate::probe::Condition;
-use crate::report::allocations::{Allocation, Task};
+use crate::report::allocations::{Allocation, TaskEvent};
 use crate::step::{Scene, Step, StepError, StepPosition};
 use crate::timeline::{Kind, millis};
 
@@ -125,10 +125,9 @@ impl Lookout {
     }
 
     async fn hopeless_jobs(&mut self, scene: &Scene<'_>) -> Vec<String> {
-        let (now, patience) = (
-            millis(scene.recorder.elapsed()),
-            millis(scene.allowed(REACTS_WITHIN) + scene.extra_time(REACTS_WITHIN, Instant::now())),
-        );
+        let now = millis(scene.recorder.elapsed());
+        let patience =
+            millis(scene.allowed(REACTS_WITHIN) + scene.extra_time(REACTS_WITHIN, Instant::now()));
         (self.seen.allocations, self.seen.end_ms) = (self.history.so_far(), now);
         let dropped = scene.dropped_jobs();
         self.seen
@@ -160,14 +159,9 @@ impl Lookout {
         }
         let mut blocked = Vec::new();
         for found in gaps::unplaced(&self.seen) {
-            blocked.extend(
-                found
-                    .finding
-                    .jobs()
-                    .filter(|job| !dropped.contains_key(*job))
-                    .map(str::to_owned),
-            );
+            blocked.extend(found.finding.jobs().map(str::to_owned));
         }
+        blocked.retain(|job| !dropped.contains_key(job));
         let is_blocked = is_calm && !blocked.is_empty();
         self.blocked_since_ms = is_blocked.then(|| self.blocked_since_ms.unwrap_or(now));
         let is_hopeless = self
@@ -195,11 +189,9 @@ impl Lookout {
                 .iter()
                 .filter(|other| group.job.needs.contains(&other.job.id));
             let may_wait = needed.any(|other| {
-                other.allocations.iter().all(|alloc| {
-                    other
-                        .ready_ms(alloc, now)
-                        .is_none_or(|ready| now < ready + patience_ms)
-                })
+                other
+                    .ready_times(now)
+                    .all(|ready| now < ready + patience_ms)
             });
             let wait_ms = if may_wait {
                 f64::INFINITY
@@ -229,12 +221,7 @@ impl Lookout {
     /// A task may crash or wait until another job is up. So nothing is certain while any instance can still become ready.
     fn cannot_start(&self, patience_ms: f64) -> Vec<String> {
         let (groups, now) = (self.seen.groups(), self.seen.end_ms);
-        let ready = groups.iter().flat_map(|group| {
-            group
-                .allocations
-                .iter()
-                .filter_map(|alloc| group.ready_ms(alloc, now))
-        });
+        let ready = groups.iter().flat_map(|group| group.ready_times(now));
         let settled_ms = ready.fold(0.0, f64::max);
         let (mut stuck, mut is_starting) = (Vec::new(), false);
         for group in &groups {
@@ -309,14 +296,10 @@ fn waits_for_jobs(step: &Step, scene: &Scene<'_>) -> bool {
 
 /// Returns whether an instance fails whatever the other jobs do.
 fn is_beyond_help(alloc: &Allocation) -> bool {
-    let is_out_of_memory = alloc
-        .events()
-        .any(|event| event.detail("oom_killed") == "true");
+    let is_out_of_memory = alloc.events().any(TaskEvent::is_out_of_memory);
     // A template may fail because a service is not there yet, and so may a driver that gets its values.
     let is_invalid = alloc
-        .tasks
-        .values()
-        .filter_map(Task::start_error)
+        .start_errors()
         .any(|event| event.kind == "Failed Validation");
     is_out_of_memory || is_invalid
 }
@@ -329,16 +312,11 @@ fn is_stuck(
     patience_ms: f64,
 ) -> bool {
     if alloc.status == "failed" {
-        let starts = alloc
-            .tasks
-            .values()
-            .filter_map(|task| Some(task.lives().last()?.start.at_ms));
+        let starts = alloc.last_lives().map(|life| life.start.at_ms);
         return starts.fold(alloc.created_ms, f64::max) >= settled_ms;
     }
     let waits_in_vain = alloc
-        .tasks
-        .values()
-        .filter_map(Task::missing_data)
+        .missing_data()
         .any(|event| now > event.at_ms.max(settled_ms) + patience_ms);
     let lives = alloc.lives();
     let crashes: Vec<f64> = lives

@@ -25,10 +25,11 @@ use self::history::History;
 pub(crate) use self::lookout::Lookout;
 pub use self::lookout::SUSPECTED;
 pub(crate) use self::observe::{Seen, observe};
-use crate::adapt::{NETWORK_TASK, is_stand_in};
+use crate::adapt::json::{list, text};
+use crate::adapt::{NETWORK_TASK, Spot, is_stand_in};
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
-use crate::own_job::{OwnJob, Setting, Version, list_field, text_field};
+use crate::own_job::{OwnJob, Setting, Version};
 use crate::report::allocations::Allocation;
 use crate::runner::RunRequest;
 use crate::scenario::Scenario;
@@ -70,6 +71,11 @@ fn problem(text: impl Into<String>) -> Finding {
     Kind::Problem.with(text)
 }
 
+/// Returns a problem that ends with its remedy, and with the place to change.
+fn fixable(text: impl Into<String>, remedy: &str, place: &str) -> Finding {
+    problem(text).with_remedy(": ", remedy).naming(place)
+}
+
 /// Continues a finding with a clue, if there is one.
 fn with_clue(mut finding: Finding, clue: Option<Finding>) -> Finding {
     let Some(clue) = clue else { return finding };
@@ -105,10 +111,7 @@ impl Seen {
 
     /// Returns whether Nomad may have given this port of a client to one of the jobs.
     fn may_be_assigned(&self, number: u16) -> bool {
-        let groups = self
-            .jobs
-            .iter()
-            .flat_map(|job| list_field(&job.last().job, "TaskGroups"));
+        let groups = self.jobs.iter().flat_map(|job| job.last().groups());
         number >= 20_000
             || groups
                 .flat_map(crate::adapt::json::ports)
@@ -131,15 +134,17 @@ impl Seen {
 }
 
 impl<'s> Group<'s> {
+    fn iter(&self) -> impl DoubleEndedIterator<Item = &'s Allocation> {
+        self.allocations.iter().copied()
+    }
+
     /// Returns its name for messages, e.g. `` `web.api` ``.
     fn title(&self) -> String {
         format!("`{}.{}`", self.job.id, self.name)
     }
 
     fn is_updated(&self, alloc: &Allocation) -> bool {
-        self.allocations
-            .iter()
-            .any(|other| other.version < alloc.version)
+        self.iter().any(|other| other.version < alloc.version)
     }
 
     /// Returns the version of the job that an allocation runs.
@@ -157,15 +162,10 @@ impl<'s> Group<'s> {
     }
 
     fn runs_main_tasks(&self, alloc: &Allocation) -> bool {
-        let mut main = list_field(self.written(alloc), "Tasks")
+        let mut main = list(self.written(alloc), "Tasks")
             .iter()
             .filter(|task| task["Lifecycle"].is_null());
-        main.all(|task| {
-            alloc
-                .tasks
-                .get(text_field(task, "Name"))
-                .is_some_and(|task| task.is_running())
-        })
+        main.all(|task| alloc.runs(text(task, "Name")))
     }
 
     /// Returns since when other jobs can rely on an instance.
@@ -180,36 +180,31 @@ impl<'s> Group<'s> {
         if alloc.healthy_ms.is_some() || is_judged || !self.runs_main_tasks(alloc) {
             return alloc.healthy_ms;
         }
-        let starts = alloc
-            .tasks
-            .values()
-            .filter_map(|task| Some(task.lives().last()?.start.at_ms));
+        let starts = alloc.last_lives().map(|life| life.start.at_ms);
         starts
             .reduce(f64::max)
             .filter(|start| *start == 0.0 || now_ms > start + STABLE_MS)
     }
 
+    fn ready_times(&self, now_ms: f64) -> impl Iterator<Item = f64> {
+        self.iter()
+            .filter_map(move |alloc| self.ready_ms(alloc, now_ms))
+    }
+
     /// Returns the instances that Nomad still waits for, or that have failed and are not replaced yet.
     fn unready(&self, now_ms: f64) -> impl Iterator<Item = &'s Allocation> {
-        self.allocations.iter().copied().filter(move |alloc| {
-            let is_replaced = alloc.status == "failed"
-                && self
-                    .allocations
-                    .iter()
-                    .any(|other| other.name == alloc.name && other.created_ms > alloc.created_ms);
+        self.iter().filter(move |alloc| {
+            let is_replaced =
+                alloc.status == "failed" && self.iter().any(|other| other.follows(alloc));
             alloc.stop_ms.is_none() && !is_replaced && self.ready_ms(alloc, now_ms).is_none()
         })
     }
 
     /// Returns the instance that best shows why a step has waited in vain.
     fn troubled(&self, seen: &Seen) -> Option<&'s Allocation> {
-        let given_up = self.allocations.iter().copied().filter(|alloc| {
+        let given_up = self.iter().filter(|alloc| {
             // Without a deployment, nothing calls it unhealthy, and its replacement may not have failed yet.
-            let never_started = alloc.status == "failed"
-                && alloc
-                    .tasks
-                    .values()
-                    .any(|task| task.start_error().is_some());
+            let never_started = alloc.status == "failed" && alloc.start_errors().next().is_some();
             (alloc.is_unhealthy || never_started)
                 && seen.struck_ms(alloc).is_none()
                 && !self.has_recovered(alloc)
@@ -217,10 +212,7 @@ impl<'s> Group<'s> {
         let waiting = self.unready(seen.end_ms).filter(|alloc| {
             alloc.status == "failed"
                 || seen.hits.is_empty() && self.job.is_service()
-                || alloc
-                    .tasks
-                    .values()
-                    .any(|task| task.missing_data().is_some())
+                || alloc.missing_data().next().is_some()
         });
         given_up
             .chain(waiting)
@@ -235,12 +227,15 @@ impl<'s> Group<'s> {
 
     /// Returns whether a later allocation of the same name and version became healthy or completed.
     fn has_recovered(&self, alloc: &Allocation) -> bool {
-        self.allocations.iter().any(|other| {
-            other.name == alloc.name
+        self.iter().any(|other| {
+            other.follows(alloc)
                 && other.version == alloc.version
-                && other.created_ms > alloc.created_ms
                 && (other.healthy_ms.is_some() || other.status == "complete")
         })
+    }
+
+    fn task_spot(&self, task: &str) -> Spot {
+        Spot::new(&format!("{}.{task}", self.name), "")
     }
 
     fn place(&self, alloc: &Allocation, setting: &Setting) -> &'s str {
@@ -284,8 +279,15 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     let unready = groups
         .iter()
         .filter_map(|group| unready::explain(seen, group));
-    let (mut findings, symptoms): (Vec<_>, Vec<_>) =
+    let (causes, symptoms): (Vec<_>, Vec<_>) =
         unready.partition(|finding| finding.kind == FailureKind::CannotRun);
+    let mut findings = Vec::new();
+    for mistake in &seen.mistakes {
+        for job in mistake.jobs() {
+            findings.push(Diagnosis::note(job, mistake.clone()));
+        }
+    }
+    findings.extend(causes);
     let unplaced = || {
         gaps::unplaced(seen)
             .filter(|found| found.finding.jobs().all(|job| seen.has_failed_for(job)))
@@ -326,14 +328,6 @@ fn pause(sent: &Sent) -> Option<Diagnosis> {
 
 /// Gives each job that has dropped out a cause, and tells those that need it.
 fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
-    for mistake in seen.mistakes.iter().rev() {
-        findings.splice(
-            0..0,
-            mistake
-                .jobs()
-                .map(|job| Diagnosis::note(job, mistake.clone())),
-        );
-    }
     for job in &seen.jobs {
         let id = &job.id;
         let is_own = |found: &Diagnosis| found.fails() && found.finding.is_about(id);
@@ -372,23 +366,23 @@ pub(crate) fn tested(
     let Some(application) = &request.application else {
         return Vec::new();
     };
-    let started = allocations.iter().flat_map(|alloc| {
-        let tasks = alloc
-            .tasks
-            .iter()
-            .filter(|(_, task)| !task.lives().is_empty());
-        tasks.map(|(name, _)| (alloc.job.as_str(), alloc.group.as_str(), name.as_str()))
-    });
-    let started: BTreeSet<_> = started.collect();
+    let mut started = BTreeSet::new();
+    for alloc in allocations {
+        for (name, task) in &alloc.tasks {
+            if task.last_life().is_some() {
+                started.insert((alloc.job.as_str(), alloc.group.as_str(), name.as_str()));
+            }
+        }
+    }
     let (mut all, mut own) = (0, 0);
     for job in &application.jobs {
-        for group in list_field(&job.first.job, "TaskGroups") {
-            let name = text_field(group, "Name");
-            for task in list_field(group, "Tasks")
+        for group in list(&job.first.job, "TaskGroups") {
+            let name = text(group, "Name");
+            for task in list(group, "Tasks")
                 .iter()
                 .filter(|task| task["Name"] != NETWORK_TASK)
             {
-                let task_name = text_field(task, "Name");
+                let task_name = text(task, "Name");
                 let is_own = !is_stand_in(task) && !is_stand_in(job.last().task(name, task_name));
                 all += 1;
                 own += usize::from(is_own && started.contains(&(job.id.as_str(), name, task_name)));

@@ -175,16 +175,11 @@ impl Seen {
         let mut inspections = Vec::new();
         for group in self.groups() {
             let is_suspect = self.has_waited_for(&group.job.id) || !self.wrong_answers.is_empty();
-            if !is_suspect
-                && !group
-                    .job
-                    .endpoints
-                    .iter()
-                    .any(|to| to.is_optional && to.group == group.name)
-            {
+            let is_unchecked = |to: &Endpoint| to.is_optional && to.group == group.name;
+            if !is_suspect && !group.job.endpoints.iter().any(is_unchecked) {
                 continue;
             }
-            let wrong = group.allocations.iter().copied().find(|alloc| {
+            let wrong = group.iter().find(|alloc| {
                 self.wrong_answers
                     .iter()
                     .any(|answer| answer.alloc == alloc.id)
@@ -201,20 +196,14 @@ impl Seen {
                     && is_alive
                     && self.hits.is_empty()
                     && group.ready_ms(alloc, self.end_ms).is_some();
-                inspections.push((
-                    alloc.id.clone(),
-                    is_settled,
-                    inspect(scene, alloc, group.written(alloc)).await,
-                ));
+                let inspection = inspect(scene, alloc, group.written(alloc)).await;
+                let is_unhealthy = is_settled && inspection.first_refused().is_some();
+                inspections.push((alloc.id.clone(), is_unhealthy, inspection));
             }
         }
-        for (id, is_settled, inspection) in inspections {
+        for (id, is_unhealthy, inspection) in inspections {
             if let Some(alloc) = self.allocations.iter_mut().find(|alloc| alloc.id == id) {
-                alloc.is_unhealthy |= is_settled
-                    && inspection
-                        .answers
-                        .iter()
-                        .any(|answer| answer.refusal.is_some());
+                alloc.is_unhealthy |= is_unhealthy;
             }
             self.inspections.insert(id, inspection);
         }

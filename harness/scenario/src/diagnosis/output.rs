@@ -1,25 +1,18 @@
 //! Finds the line with which a program has said why it ends.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
 
 /// How many of the last lines of each output are kept.
 const KEPT: usize = 10;
 
-/// The first line of a panic of Go or Rust.
-static PANIC: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new("^(panic|fatal error): |^thread .* panicked at ").expect("it is valid")
-});
-/// What follows a message: a stack trace, or advice.
-static TRAILER: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(\s|\}$|Node\.js v|BusyBox v|exit status |note: |(Try|See|Run) .*help)")
-        .expect("it is valid")
-});
-
 /// Returns the position of that line.
 pub(super) fn cause(lines: &[String]) -> Option<usize> {
-    if let Some(at) = lines.iter().rposition(|line| PANIC.is_match(line)) {
+    // The first line of a panic of Go or Rust.
+    let panic = regex!("^(panic|fatal error): |^thread .* panicked at ");
+    // What follows a message: a stack trace, or advice.
+    let trailer =
+        regex!(r"^(\s|\}$|Node\.js v|BusyBox v|exit status |note: |(Try|See|Run) .*help)");
+    if let Some(at) = lines.iter().rposition(|line| panic.is_match(line)) {
         return Some((at + usize::from(lines[at].ends_with(':'))).min(lines.len() - 1));
     }
     let has_error_last = lines.last()?.to_lowercase().contains("error:");
@@ -29,7 +22,7 @@ pub(super) fn cause(lines: &[String]) -> Option<usize> {
         .filter(|_| !has_error_last);
     let message = lines[..usage.unwrap_or(lines.len())]
         .iter()
-        .rposition(|line| !TRAILER.is_match(line));
+        .rposition(|line| !trailer.is_match(line));
     message.or(Some(lines.len() - 1))
 }
 

@@ -193,26 +193,17 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagno
                 .iter()
                 .filter(|incident| incident.is_service && incident.explains(sent, failure));
             // Until Nomad notices a lost client, requests go there whatever else happens.
-            let mut possible: Vec<_> = possible
-                .filter(|incident| sent.loss == Loss::Nothing || incident.cause < Cause::Stop)
-                .collect();
-            possible.sort_by_key(|incident| incident.cause);
-            match possible.first() {
-                Some(incident) => {
-                    let is_excused =
-                        sent.is_check && matches!(incident.cause, Cause::Stop | Cause::DelayedStop);
-                    add(
-                        incident,
-                        if sent.is_breach && !is_excused {
-                            Weight::Fails
-                        } else {
-                            Weight::Warns
-                        },
-                        1,
-                    );
-                }
-                None => unexplained += 1,
-            }
+            let possible = possible
+                .filter(|incident| sent.loss == Loss::Nothing || incident.cause < Cause::Stop);
+            let Some(incident) = possible.min_by_key(|incident| incident.cause) else {
+                unexplained += 1;
+                continue;
+            };
+            let is_excused =
+                sent.is_check && matches!(incident.cause, Cause::Stop | Cause::DelayedStop);
+            let fails = sent.is_breach && !is_excused;
+            let weight = if fails { Weight::Fails } else { Weight::Warns };
+            add(incident, weight, 1);
         }
         if unexplained > 0 && !sent.is_breach && !sent.is_check {
             let name = &sent.to.service.name;
@@ -246,13 +237,8 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
     } = answer;
     let groups = seen.groups();
     let (group, alloc) = groups.iter().find_map(|group| {
-        Some((
-            group,
-            *group
-                .allocations
-                .iter()
-                .find(|alloc| alloc.id == answer.alloc)?,
-        ))
+        let alloc = group.iter().find(|alloc| alloc.id == answer.alloc)?;
+        Some((group, alloc))
     })?;
     // A program that misses another one is not the cause.
     if groups
@@ -277,16 +263,9 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
         details.push(Kind::Warning.with(text).about(job).at(place));
     }
     let text = format!("`{}` fails `{request}`: {refusal}", alloc.name);
-    Some(
-        Incident::new(
-            group,
-            Cause::WrongAnswer(refusal.status()?),
-            (0.0, None),
-            with_clue(problem(text), clue),
-            Weight::Fails,
-        )
-        .with_details(details),
-    )
+    let cause = Cause::WrongAnswer(refusal.status()?);
+    let finding = with_clue(problem(text), clue);
+    Some(Incident::new(group, cause, (0.0, None), finding, Weight::Fails).with_details(details))
 }
 
 #[cfg(test)]

@@ -6,8 +6,8 @@ use serde_json::Value;
 
 use super::inspect::{Answer, Inspection};
 use super::instance::Instance;
-use super::{Diagnosis, Finding, Group, Seen, problem, seconds, with_clue};
-use crate::adapt::json::{blocks, services, text};
+use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds, with_clue};
+use crate::adapt::json::{blocks, list, services, strings, text};
 use crate::adapt::{Spot, has_word, queries};
 use crate::failure_kind::FailureKind;
 use crate::own_job::healthy_deadline;
@@ -55,14 +55,13 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
 /// Says which ports without a check were not asked, and warns if the program listens on another one.
 pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     let alloc = group
-        .allocations
         .iter()
         .rfind(|alloc| seen.inspections.contains_key(&alloc.id))?;
     let instance = Instance { seen, group, alloc };
     let inspection = instance.inspection()?;
     let (answer, job) = (inspection.closed.first()?, &group.job.id);
     if inspection.answers.is_empty()
-        && let Some(why) = instance.wrong_address(answer, inspection)
+        && let Some(why) = instance.wrong_address(answer)
     {
         let why = why.after(format!(
             "`{}` has no check, and accepts no TCP: ",
@@ -94,15 +93,10 @@ impl Instance<'_> {
             return Some(why);
         }
         let (inspection, written) = (self.inspection()?, self.group.written(self.alloc));
-        for answer in &inspection.answers {
-            if let Some((why, _)) = self.wrong_answer(answer, inspection) {
-                return Some(
-                    why.after(format!("`{}` fails {}: ", self.alloc.name, answer.subject)),
-                );
-            }
+        if let Some((why, _)) = self.first_wrong_answer() {
+            return Some(why);
         }
-        let mut checks =
-            services(written).flat_map(|(_, service)| crate::adapt::json::list(service, "Checks"));
+        let mut checks = services(written).flat_map(|(_, service)| list(service, "Checks"));
         let script = checks.find(|check| check["Type"] == "script")?;
         let has_run = inspection.at_ms
             > self.alloc.started_ms()? + script["Interval"].as_f64()? / 1e6 + 1_000.0;
@@ -182,8 +176,7 @@ impl Instance<'_> {
             task.written["Leader"] == true
                 && task
                     .seen
-                    .lives()
-                    .last()
+                    .last_life()
                     .is_some_and(|life| life.request.is_none() && !life.has_crashed)
         })?;
         let text = format!(
@@ -203,53 +196,40 @@ impl Instance<'_> {
                 && task.written["Lifecycle"]["Sidecar"] != true
                 && task
                     .seen
-                    .lives()
-                    .last()
+                    .last_life()
                     .is_some_and(|life| life.end.is_none() || life.request.is_some())
         });
         if let (Some(waiting), Some(blocking)) = (waiting, blocking) {
             let why = format!(
                 "{} never started, because the prestart task `{}` has not ended",
                 self.title(&waiting),
-                text(blocking.written, "Name"),
+                blocking.name,
             );
-            let why = problem(why)
-                .with_remedy(": ", "one that keeps running needs `sidecar = true`")
-                .naming(self.place(&blocking.spot.join("lifecycle")));
+            let place = self.place(&blocking.spot.join("lifecycle"));
+            let why = fixable(why, "one that keeps running needs `sidecar = true`", place);
             let clue = self.clue(Some(&blocking.spot.owner));
             return (with_clue(why, clue), FailureKind::CannotRun);
         }
-        if let Some(inspection) = self.inspection() {
-            for answer in &inspection.answers {
-                if let Some((why, kind)) = self.wrong_answer(answer, inspection) {
-                    let start = format!("`{name}` fails {}: ", answer.subject);
-                    return (why.after(start), kind);
-                }
-            }
+        if let Some(explained) = self.first_wrong_answer().or_else(|| self.given_up()) {
+            return explained;
         }
-        self.given_up().unwrap_or_else(|| {
-            let refused = self.inspection().and_then(|inspection| {
-                inspection
-                    .answers
-                    .iter()
-                    .find(|answer| answer.refusal.is_some())
-            });
-            let what = refused.map_or("did not become healthy".to_owned(), |answer| {
-                format!("fails {}", answer.subject)
-            });
-            let why = self.clue(None).unwrap_or(problem("the cause is not known"));
-            (
-                why.after(format!("`{name}` {what}; ")),
-                FailureKind::TooLate,
-            )
+        let start = match self.inspection().and_then(Inspection::first_refused) {
+            Some(answer) => format!("`{name}` fails {}; ", answer.subject),
+            None => format!("`{name}` did not become healthy; "),
+        };
+        let why = self.clue(None).unwrap_or(problem("the cause is not known"));
+        (why.after(start), FailureKind::TooLate)
+    }
+
+    fn first_wrong_answer(&self) -> Option<(Finding, FailureKind)> {
+        self.inspection()?.answers.iter().find_map(|answer| {
+            let (why, kind) = self.wrong_answer(answer)?;
+            let start = format!("`{}` fails {}: ", self.alloc.name, answer.subject);
+            Some((why.after(start), kind))
         })
     }
 
-    fn wrong_answer(
-        &self,
-        answer: &Answer,
-        inspection: &Inspection,
-    ) -> Option<(Finding, FailureKind)> {
+    fn wrong_answer(&self, answer: &Answer) -> Option<(Finding, FailureKind)> {
         let place = |setting: &str| self.place(&answer.spot.join(setting));
         let Some(refusal) = &answer.refusal else {
             let (timeout_ms, _) = answer
@@ -270,10 +250,9 @@ impl Instance<'_> {
                 with_clue(refused.naming(place("path")), clue),
                 FailureKind::WrongAnswer,
             ),
-            (Refusal::Error(GetError::Connect(_)), _) => (
-                self.wrong_address(answer, inspection)?,
-                FailureKind::CannotRun,
-            ),
+            (Refusal::Error(GetError::Connect(_)), _) => {
+                (self.wrong_address(answer)?, FailureKind::CannotRun)
+            }
             (Refusal::Error(GetError::TimedOut(_)), _) => (
                 with_clue(refused.naming(place("timeout")), clue),
                 FailureKind::NoAnswer,
@@ -294,7 +273,8 @@ impl Instance<'_> {
     }
 
     /// Compares where a port leads with where the programs listen.
-    fn wrong_address(&self, answer: &Answer, inspection: &Inspection) -> Option<Finding> {
+    fn wrong_address(&self, answer: &Answer) -> Option<Finding> {
+        let inspection = self.inspection()?;
         let (label, (outer, inner)) = (&answer.label, answer.ports);
         let port = self.place(&Spot::new(
             self.group.name,
@@ -305,7 +285,7 @@ impl Instance<'_> {
             if is_published && !publishes(task.written, label) {
                 continue;
             }
-            let Some(listeners) = inspection.listeners.get(text(task.written, "Name")) else {
+            let Some(listeners) = inspection.listeners.get(task.name) else {
                 continue;
             };
             let is_mapped = task.written["Driver"] == "docker"
@@ -377,23 +357,20 @@ impl Instance<'_> {
         if self.alloc.healthy_ms.is_some() {
             return None;
         }
-        let has_passed = inspection
-            .answers
-            .iter()
-            .all(|answer| answer.refusal.is_none());
         let rare = inspection.answers.iter().find(|answer| {
             answer
                 .limits_ms
                 .is_some_and(|(_, interval_ms)| 2.0 * interval_ms > deadline_ms)
         });
-        let state = match (has_passed, rare, inspection.failing_checks.first()) {
-            (true, Some(rare), _) => {
+        let refused = inspection.first_refused();
+        let state = match (refused, rare, inspection.failing_checks.first()) {
+            (None, Some(rare), _) => {
                 let place = self.place(&rare.spot.join("interval"));
                 let why =
                     format!("it answers, but its check runs too seldom (`interval`, {place})");
                 problem(why).at(place)
             }
-            (true, None, Some(output)) => {
+            (None, None, Some(output)) => {
                 let (spot, check) = checks
                     .iter()
                     .min_by_key(|(_, check)| matches!(text(check, "Type"), "" | "http" | "tcp"))?;
@@ -407,20 +384,13 @@ impl Instance<'_> {
                 };
                 return Some((why, kind));
             }
-            (true, None, None) => {
+            (None, None, None) => {
                 problem("it answers, but has not for its whole `min_healthy_time`")
                     .naming(self.update_place("min_healthy_time"))
             }
-            (false, ..) => {
-                let refused = inspection
-                    .answers
-                    .iter()
-                    .find(|answer| answer.refusal.is_some())?;
-                problem(format!(
-                    "it does not listen yet for TCP, which {} needs",
-                    refused.subject
-                ))
-                .naming(self.place(&refused.spot))
+            (Some(Answer { subject, spot, .. }), ..) => {
+                let why = format!("it does not listen yet for TCP, which {subject} needs");
+                problem(why).naming(self.place(spot))
             }
         };
         let (deadline, place) = (seconds(deadline_ms), self.update_place("healthy_deadline"));
@@ -435,25 +405,21 @@ impl Instance<'_> {
 
     fn restarted_by_check(&self, checks: &[(Spot, &Value)]) -> Option<Finding> {
         let name = &self.alloc.name;
-        let restarts = self
+        let (start, request) = self
             .alloc
             .lives()
-            .filter_map(|life| Some((life.start, life.request?)));
-        if let Some((start, request)) = restarts
-            .into_iter()
-            .find(|(_, request)| request.is_restart() && !request.message.starts_with("Template"))
-            && let Some((spot, _)) = checks
-                .iter()
-                .find(|(spot, _)| self.outline().has(&spot.join("check_restart")))
-        {
-            let why = format!(
-                "Nomad restarted `{name}` {} after its start, before it had passed its check",
-                seconds(request.at_ms - start.at_ms),
-            );
-            let why = problem(why).with_remedy(": ", "raise `grace` in `check_restart`");
-            return Some(why.naming(self.place(&spot.join("check_restart.grace"))));
-        }
-        None
+            .filter_map(|life| Some((life.start, life.request?)))
+            .find(|(_, request)| {
+                request.is_restart() && !request.message.starts_with("Template")
+            })?;
+        let mut blocks = checks.iter().map(|(spot, _)| spot.join("check_restart"));
+        let block = blocks.find(|block| self.outline().has(block))?;
+        let why = format!(
+            "Nomad restarted `{name}` {} after its start, before it had passed its check",
+            seconds(request.at_ms - start.at_ms),
+        );
+        let place = self.place(&block.join("grace"));
+        Some(fixable(why, "raise `grace` in `check_restart`", place))
     }
 
     fn update_place(&self, setting: &str) -> &str {
@@ -471,9 +437,7 @@ impl Instance<'_> {
 
 /// Returns whether a task lists the port in its `config.ports`.
 fn publishes(task: &Value, label: &str) -> bool {
-    task["Config"]["ports"]
-        .as_array()
-        .is_some_and(|ports| ports.iter().any(|port| port == label))
+    strings(&task["Config"], "ports").contains(&label)
 }
 
 /// An error of a driver names each layer that it has passed, and ends with its cause.

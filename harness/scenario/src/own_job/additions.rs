@@ -189,34 +189,22 @@ fn start_only(
 
 fn register_batch_jobs(application: &Application) -> Vec<Step> {
     let jobs = application.jobs.iter().filter(|job| !job.is_service());
-    jobs.map(|job| Step::Register {
-        id: job.id.clone(),
-        job: job.first.job.clone(),
-    })
-    .collect()
+    jobs.map(OwnJob::register).collect()
 }
 
 fn run_batch_jobs(application: &Application, must_end: bool) -> Vec<Step> {
     let mut steps = Vec::new();
-    for job in application
-        .jobs
-        .iter()
-        .filter(|job| matches!(job.kind, JobKind::Batch | JobKind::Periodic))
-    {
-        if job.kind == JobKind::Periodic {
-            steps.push(Step::Launch {
-                job: job.id.clone(),
-            });
+    let within = if must_end { ENDS_WITHIN } else { STARTS_WITHIN };
+    for own in &application.jobs {
+        let job = own.id.clone();
+        match own.kind {
+            JobKind::Periodic => steps.push(Step::Launch { job: job.clone() }),
+            JobKind::Batch => {}
+            _ => continue,
         }
-        let mut expected = job.expected(false, false);
+        let mut expected = own.expected(false, false);
         expected.must_end = must_end;
-        steps.push(expect(
-            Condition::OwnJob {
-                job: job.id.clone(),
-                expected,
-            },
-            if must_end { ENDS_WITHIN } else { STARTS_WITHIN },
-        ));
+        steps.push(expect(Condition::OwnJob { job, expected }, within));
     }
     steps
 }

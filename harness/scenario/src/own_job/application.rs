@@ -206,16 +206,11 @@ impl Application {
 
     /// Finds a service by its name, or by the name of a job that has no other.
     fn endpoint(&self, name: &str) -> Option<&Endpoint> {
-        if let Some(endpoint) = self
-            .endpoints()
-            .find(|endpoint| endpoint.service.name == name)
-        {
-            return Some(endpoint);
-        }
+        let named = self.endpoints().find(|to| to.service.name == name);
         let job = self
             .services()
-            .find(|job| job.id == name && job.endpoints.len() == 1)?;
-        job.endpoints.first()
+            .find(|job| job.id == name && job.endpoints.len() == 1);
+        named.or_else(|| job?.endpoints.first())
     }
 
     fn next_version(&self, of: &Endpoint) -> Option<&Version> {

@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{OwnService, list_field, text_field};
+use super::OwnService;
 use crate::adapt::is_stand_in;
+use crate::adapt::json::{list, network_ports, strings, text};
 use crate::grammar::suggest;
 use crate::nomad::types::AllocStub;
 use crate::probe::request::{Question, Request};
@@ -40,7 +41,7 @@ impl Endpoint {
 
     /// Finds a service of a job by its name, or by the label of its port.
     pub(crate) fn named(job: &Value, name: &str) -> Result<Self, String> {
-        let (id, mut all) = (text_field(job, "ID"), of_job(job, &[]));
+        let (id, mut all) = (text(job, "ID"), of_job(job, &[]));
         let hint = suggest(name, all.iter().map(|to| to.service.port.as_str()));
         all.retain(|to| to.service.name == name || to.service.port == name);
         match all.first() {
@@ -59,29 +60,29 @@ impl Endpoint {
 
 /// Returns the services of a job, and the ports that no service uses.
 pub(super) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
-    let groups = list_field(job, "TaskGroups").iter();
+    let groups = list(job, "TaskGroups").iter();
     let groups = groups.filter(|group| super::count(group) > 0);
     groups
-        .flat_map(|group| of_group(text_field(job, "ID"), group, stand_ins))
+        .flat_map(|group| of_group(text(job, "ID"), group, stand_ins))
         .collect()
 }
 
 fn of_group(job: &str, group: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
-    let name = text_field(group, "Name");
+    let name = text(group, "Name");
     let mut tasks = Vec::new();
-    for task in list_field(group, "Tasks") {
-        let place = format!("{name}.{}", text_field(task, "Name"));
+    for task in list(group, "Tasks") {
+        let place = format!("{name}.{}", text(task, "Name"));
         tasks.push((task, is_stand_in(task) || stand_ins.contains(&place)));
     }
     let all_replaced = tasks.iter().all(|(_, is_replaced)| *is_replaced);
     let mut found = Vec::new();
     for (owner, is_replaced) in std::iter::once((group, all_replaced)).chain(tasks) {
-        for service in list_field(owner, "Services") {
+        for service in list(owner, "Services") {
             found.extend(of_service_block(job, group, service, is_replaced));
         }
     }
-    for port in ports(group) {
-        let label = text_field(port, "Label");
+    for port in network_ports(&group["Networks"][0]) {
+        let label = text(port, "Label");
         let is_used = found.iter().any(|endpoint| {
             is_same_port(group, label, &endpoint.service.port)
                 || is_same_port(group, label, &endpoint.check_port)
@@ -100,17 +101,17 @@ fn of_service_block(
     service: &Value,
     is_replaced: bool,
 ) -> Option<Endpoint> {
-    let label = text_field(service, "PortLabel");
+    let label = text(service, "PortLabel");
     find_port(group, label)?;
     let mut endpoint = of_port(job, group, label, is_replaced);
-    endpoint.service.name = text_field(service, "Name").to_owned();
-    let checks = list_field(service, "Checks");
+    endpoint.service.name = text(service, "Name").to_owned();
+    let checks = list(service, "Checks");
     let http_check = checks.iter().find(|check| request_of(check).is_some());
     let check = http_check.or(checks.iter().find(|check| check["Type"] != "script"));
     endpoint.is_optional = check.is_none();
     if !is_replaced && let Some(check) = check {
         endpoint.check = request_of(check).map_or(Question::Open, Question::Http);
-        let label = text_field(check, "PortLabel");
+        let label = text(check, "PortLabel");
         if find_port(group, label).is_some() {
             label.clone_into(&mut endpoint.check_port);
         }
@@ -126,7 +127,7 @@ fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> Endpoint
             port: label.to_owned(),
             path: None,
         },
-        group: text_field(group, "Name").to_owned(),
+        group: text(group, "Name").to_owned(),
         check_port: label.to_owned(),
         check: if is_replaced {
             Question::Sample
@@ -138,15 +139,8 @@ fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> Endpoint
     }
 }
 
-fn ports(group: &Value) -> impl Iterator<Item = &Value> {
-    let network = &group["Networks"][0];
-    list_field(network, "ReservedPorts")
-        .iter()
-        .chain(list_field(network, "DynamicPorts"))
-}
-
 fn find_port<'g>(group: &'g Value, label: &str) -> Option<&'g Value> {
-    ports(group).find(|port| port["Label"] == label)
+    network_ports(&group["Networks"][0]).find(|port| port["Label"] == label)
 }
 
 fn static_number(group: &Value, label: &str) -> Option<u64> {
@@ -163,28 +157,21 @@ fn is_same_port(group: &Value, label: &str, other: &str) -> bool {
 
 /// Returns the request of an HTTP check. One with HTTPS is registered as a TCP check, but keeps its request.
 pub(crate) fn request_of(check: &Value) -> Option<Request> {
-    let tls = text_field(check, "Protocol").eq_ignore_ascii_case("https");
-    if !tls && !text_field(check, "Type").eq_ignore_ascii_case("http") {
+    let tls = text(check, "Protocol").eq_ignore_ascii_case("https");
+    if !tls && !text(check, "Type").eq_ignore_ascii_case("http") {
         return None;
     }
-    let path = text_field(check, "Path").trim_start_matches('/');
+    let path = text(check, "Path").trim_start_matches('/');
     let mut request = Request::get(&format!("/{path}"));
     request.tls = tls;
-    if !text_field(check, "Method").is_empty() {
-        request.method = text_field(check, "Method").to_uppercase();
+    if !text(check, "Method").is_empty() {
+        request.method = text(check, "Method").to_uppercase();
     }
-    text_field(check, "Body").clone_into(&mut request.body);
-    for name in check["Header"]
-        .as_object()
-        .into_iter()
-        .flat_map(|all| all.keys())
-    {
-        let values = list_field(&check["Header"], name)
-            .iter()
-            .filter_map(Value::as_str);
-        request
-            .headers
-            .extend(values.map(|value| (name.clone(), value.to_owned())));
+    text(check, "Body").clone_into(&mut request.body);
+    for (name, _) in check["Header"].as_object().into_iter().flatten() {
+        for value in strings(&check["Header"], name) {
+            request.headers.push((name.clone(), value.to_owned()));
+        }
     }
     Some(request)
 }

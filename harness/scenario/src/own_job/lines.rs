@@ -91,9 +91,7 @@ impl Lines {
             file: file.to_owned(),
             groups,
             outline,
-            doubts: Vec::new(),
-            warnings: Vec::new(),
-            submission: serde_json::Value::Null,
+            ..Self::default()
         }
     }
 
@@ -124,33 +122,22 @@ fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(Setting, Option<us
     let host_volume = group
         .blocks("volume")
         .find(|volume| volume.text("type").as_deref() == Some("host"));
+    let count = group.has("count").then(|| group.place("count"));
+    // A block of the group, or else of the job.
+    let block = |name: &str| Some(group.block(name).or(job.block(name))?.at);
+    let update = |name: &str| update_place(job, group, name);
     let mut found = vec![
-        (
-            Setting::Count,
-            group.has("count").then(|| group.place("count")),
-        ),
+        (Setting::Count, count),
         (
             Setting::ShutdownDelay,
             delay.map(|owner| owner.place("shutdown_delay")),
         ),
-        (
-            Setting::EphemeralDisk,
-            block_place(job, group, "ephemeral_disk"),
-        ),
-        (
-            Setting::MinHealthyTime,
-            update_place(job, group, "min_healthy_time"),
-        ),
-        (
-            Setting::HealthCheck,
-            update_place(job, group, "health_check"),
-        ),
-        (
-            Setting::MaxParallel,
-            update_place(job, group, "max_parallel"),
-        ),
-        (Setting::Affinity, block_place(job, group, "affinity")),
-        (Setting::Constraint, block_place(job, group, "constraint")),
+        (Setting::EphemeralDisk, block("ephemeral_disk")),
+        (Setting::MinHealthyTime, update("min_healthy_time")),
+        (Setting::HealthCheck, update("health_check")),
+        (Setting::MaxParallel, update("max_parallel")),
+        (Setting::Affinity, block("affinity")),
+        (Setting::Constraint, block("constraint")),
         (Setting::HostVolume, host_volume.map(|volume| volume.at)),
         (Setting::Service, services.first().map(|service| service.at)),
     ];
@@ -180,11 +167,6 @@ fn task_settings(task: &JobFileBlock) -> [(Setting, Option<usize>); 4] {
         (Setting::Memory(name.clone()), Some(memory)),
         (Setting::Template(name), Some(template)),
     ]
-}
-
-/// Returns the place of a block in the group, or else in the job.
-fn block_place(job: &JobFileBlock, group: &JobFileBlock, name: &str) -> Option<usize> {
-    Some(group.block(name).or(job.block(name))?.at)
 }
 
 /// Returns the place of a setting of `update`, or else of the block to which it could be added.

@@ -18,7 +18,8 @@ pub use self::endpoint::Endpoint;
 pub(crate) use self::endpoint::request_of;
 pub use self::lines::Lines;
 pub(crate) use self::lines::Setting;
-pub(crate) use crate::adapt::json::{list as list_field, text as text_field};
+use crate::adapt::json::{all_tasks, field_texts, list, text};
+use crate::step::Step;
 
 /// Nomad's defaults for `min_healthy_time` and `kill_timeout`, in nanoseconds.
 const DEFAULT_MIN_HEALTHY_NANOS: u64 = 10_000_000_000;
@@ -104,11 +105,15 @@ impl Version {
 
     /// Returns a group in the API's format.
     pub(crate) fn group(&self, name: &str) -> &Value {
-        named(list_field(&self.job, "TaskGroups"), name)
+        named(self.groups(), name)
+    }
+
+    pub(crate) fn groups(&self) -> &[Value] {
+        list(&self.job, "TaskGroups")
     }
 
     pub(crate) fn task(&self, group: &str, name: &str) -> &Value {
-        named(list_field(self.group(group), "Tasks"), name)
+        named(list(self.group(group), "Tasks"), name)
     }
 }
 
@@ -143,7 +148,7 @@ impl OwnJob {
     /// changes.
     #[must_use]
     pub fn new(job: Value, next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
-        let kind = match text_field(&job, "Type") {
+        let kind = match text(&job, "Type") {
             _ if !job["ParameterizedJob"].is_null() => JobKind::Parameterized,
             _ if !job["Periodic"].is_null() => JobKind::Periodic,
             "batch" | "sysbatch" => JobKind::Batch,
@@ -151,7 +156,7 @@ impl OwnJob {
             _ => JobKind::Service,
         };
         let (mut instances, mut total_time) = (0, Duration::ZERO);
-        for group in list_field(&job, "TaskGroups") {
+        for group in list(&job, "TaskGroups") {
             let of_group = match kind {
                 JobKind::System => clients,
                 _ => count(group),
@@ -160,7 +165,7 @@ impl OwnJob {
             total_time += replacement_time(group, of_group);
         }
         Self {
-            id: text_field(&job, "ID").to_owned(),
+            id: text(&job, "ID").to_owned(),
             kind,
             endpoints: endpoint::of_job(&job, stand_ins),
             instances,
@@ -244,10 +249,7 @@ impl OwnJob {
     }
 
     fn single_groups(&self) -> impl Iterator<Item = &str> {
-        let groups = list_field(&self.first.job, "TaskGroups").iter();
-        groups
-            .map(|group| text_field(group, "Name"))
-            .filter(|name| self.is_single(name))
+        field_texts(&self.first.job, "TaskGroups", "Name").filter(|name| self.is_single(name))
     }
 
     pub fn has_canary(&self, group: &str) -> bool {
@@ -256,9 +258,7 @@ impl OwnJob {
 
     /// Returns how long Nomad lets its instances take to become healthy, one after the other.
     fn time_to_start(&self) -> Duration {
-        let groups = [&self.first, self.last()]
-            .into_iter()
-            .flat_map(|version| list_field(&version.job, "TaskGroups"));
+        let groups = self.first.groups().iter().chain(self.last().groups());
         groups
             .map(healthy_deadline)
             .max()
@@ -266,19 +266,24 @@ impl OwnJob {
             .saturating_mul(u32::try_from(self.instances).unwrap_or(u32::MAX))
     }
 
-    /// Returns what a rollout registers.
-    fn updated(&self) -> Value {
-        let mut job = self.last().job.clone();
+    /// Returns the step that registers its first version.
+    fn register(&self) -> Step {
+        let (id, job) = (self.id.clone(), self.first.job.clone());
+        Step::Register { id, job }
+    }
+
+    /// Returns the step that begins its rollout.
+    fn update(&self) -> Step {
+        let (id, mut job) = (self.id.clone(), self.last().job.clone());
         if self.next.is_none() {
             job["Meta"]["rehearse_rollout"] = json!("2");
         }
-        job
+        Step::Register { id, job }
     }
 
     /// Returns the `update` blocks of the groups of the last version.
     fn updates(&self) -> impl Iterator<Item = &Value> {
-        let groups = list_field(&self.last().job, "TaskGroups").iter();
-        groups.map(|group| &group["Update"])
+        self.last().groups().iter().map(|group| &group["Update"])
     }
 
     /// Returns whether Nomad creates deployments for it.
@@ -301,11 +306,9 @@ impl OwnJob {
         const LONGEST: Duration = Duration::from_secs(30);
         const RESTART: Duration = Duration::from_secs(3);
         let time = |value: &Value| value.as_u64().map_or(DEFAULT, Duration::from_nanos);
-        let groups = list_field(&self.last().job, "TaskGroups").iter();
-        let tasks = groups.flat_map(|group| list_field(group, "Tasks"));
         let mut longest = None;
-        for template in tasks.flat_map(|task| list_field(task, "Templates")) {
-            let text = text_field(template, "EmbeddedTmpl").to_lowercase();
+        for template in all_tasks(&self.last().job).flat_map(|(_, task)| list(task, "Templates")) {
+            let text = text(template, "EmbeddedTmpl").to_lowercase();
             if template["ChangeMode"] != "noop"
                 && (text.is_empty() || text.replace(".service.", "").contains("service"))
             {
@@ -323,23 +326,19 @@ impl OwnJob {
 
     /// Returns what must run before or after its rollout. With `answering`, its checks must pass, too.
     fn expected(&self, is_updated: bool, answering: bool) -> Expected {
-        let job = if is_updated {
-            &self.last().job
-        } else {
-            &self.first.job
-        };
-        let groups = list_field(job, "TaskGroups").iter();
+        let version = if is_updated { self.last() } else { &self.first };
+        let groups = version.groups().iter();
         let endpoints = if !answering {
             Vec::new()
         } else if is_updated && self.next.is_some() {
-            self.endpoints_of(job)
+            self.endpoints_of(&version.job)
         } else {
             self.endpoints.clone()
         };
         Expected {
             kind: self.kind,
             counts: groups
-                .map(|group| (text_field(group, "Name").to_owned(), count(group)))
+                .map(|group| (text(group, "Name").to_owned(), count(group)))
                 .collect(),
             has_deployments: self.has_deployments(),
             must_end: false,
@@ -368,7 +367,7 @@ fn replacement_time(group: &Value, count: usize) -> Duration {
             .as_u64()
             .unwrap_or(DEFAULT_MIN_HEALTHY_NANOS)
     });
-    let stop_times = list_field(group, "Tasks").iter().map(|task| {
+    let stop_times = list(group, "Tasks").iter().map(|task| {
         let kill_timeout = task["KillTimeout"]
             .as_u64()
             .unwrap_or(DEFAULT_KILL_TIMEOUT_NANOS);

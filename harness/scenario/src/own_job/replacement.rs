@@ -165,10 +165,10 @@ impl<'a> Replacement<'a> {
                     lasting: *lasting,
                 })
                 .collect(),
-            Step::Call(call) => replacement_calls(call, &self.jobs)
-                .into_iter()
-                .map(Step::Call)
-                .collect(),
+            Step::Call(call) if call.method == "GET" && call.segments() == ["job", SAMPLE_JOB] => {
+                self.jobs.iter().map(|job| call_for(call, job)).collect()
+            }
+            Step::Call(_) => vec![step.clone()],
             Step::Start {
                 workload:
                     Workload::Load {
@@ -211,32 +211,20 @@ impl<'a> Replacement<'a> {
 
     fn register(&mut self) -> Vec<Step> {
         (self.is_submitted, self.is_updated) = (true, false);
-        self.jobs
-            .iter()
-            .map(|job| Step::Register {
-                id: job.id.clone(),
-                job: job.first.job.clone(),
-            })
-            .collect()
+        self.jobs.iter().map(|job| job.register()).collect()
     }
 
     /// Returns how much longer than the sample service the jobs may take. With `are_starting`, that is as long as Nomad
     /// itself waits for new instances.
     fn extra_time(&self, are_starting: bool) -> Duration {
-        let starting = self
-            .jobs
-            .iter()
-            .filter(|job| are_starting || !job.has_deployments());
-        let to_start = starting
-            .map(|job| job.time_to_start())
-            .max()
-            .unwrap_or_default();
-        to_start
-            + self
-                .jobs
-                .iter()
-                .map(|job| job.replacement_time)
-                .sum::<Duration>()
+        let (mut to_start, mut to_replace) = (Duration::ZERO, Duration::ZERO);
+        for job in &self.jobs {
+            if are_starting || !job.has_deployments() {
+                to_start = to_start.max(job.time_to_start());
+            }
+            to_replace += job.replacement_time;
+        }
+        to_start + to_replace
     }
 
     /// Returns the name of a measurement of a job. It begins with the job's name if there are several.
@@ -250,13 +238,7 @@ impl<'a> Replacement<'a> {
     /// Registers the next versions. Canaries are promoted as an operator would do it.
     fn update(&mut self) -> Vec<Step> {
         self.is_updated = true;
-        let mut steps = Vec::new();
-        for job in self.application.updated() {
-            steps.push(Step::Register {
-                id: job.id.clone(),
-                job: job.updated(),
-            });
-        }
+        let mut steps: Vec<Step> = self.application.updated().map(OwnJob::update).collect();
         for job in self.application.updated() {
             if job.has_canaries_to_promote() {
                 steps.push(Step::PromoteWhenHealthy {
@@ -271,7 +253,7 @@ impl<'a> Replacement<'a> {
     fn expect(
         &mut self,
         that: &Condition,
-        within: Duration,
+        mut within: Duration,
         measured_as: Option<&str>,
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
@@ -279,17 +261,13 @@ impl<'a> Replacement<'a> {
             .application
             .endpoints()
             .any(|endpoint| endpoint.is_optional);
-        let within = if has_optional && matches!(that, Condition::Service { .. }) {
-            within + self.grace()
-        } else {
-            within
-        };
-        let within = if that.job().is_some() || matches!(that, Condition::Drained { .. }) {
-            within
-                + self.extra_time(!self.is_deployed || matches!(that, Condition::Deployment { .. }))
-        } else {
-            within
-        };
+        if has_optional && matches!(that, Condition::Service { .. }) {
+            within += self.grace();
+        }
+        if that.job().is_some() || matches!(that, Condition::Drained { .. }) {
+            within +=
+                self.extra_time(!self.is_deployed || matches!(that, Condition::Deployment { .. }));
+        }
         let (mut steps, mut names) = (Vec::new(), Vec::new());
         for that in self.conditions(that) {
             let measured_as = measured_as.map(|name| match that.job() {
@@ -324,19 +302,18 @@ impl<'a> Replacement<'a> {
 
     /// Returns a service as it is after the steps so far.
     pub(super) fn current(&self, endpoint: &Endpoint) -> Endpoint {
-        let next = self
-            .application
-            .next_of(endpoint)
-            .filter(|_| self.is_updated);
-        next.unwrap_or_else(|| endpoint.clone())
+        match self.application.next_of(endpoint) {
+            Some(next) if self.is_updated => next,
+            _ => endpoint.clone(),
+        }
     }
 
     fn has_updated(&self, job: &OwnJob) -> bool {
-        self.is_updated
-            && self
-                .application
-                .updated()
-                .any(|updated| updated.id == job.id)
+        self.is_updated && self.updates(job)
+    }
+
+    fn updates(&self, job: &OwnJob) -> bool {
+        self.application.updated().any(|other| other.id == job.id)
     }
 
     fn grace(&self) -> Duration {
@@ -388,11 +365,7 @@ impl<'a> Replacement<'a> {
     fn pauses(&self, job: &OwnJob, group: &str) -> bool {
         match self.impact {
             Impact::None => false,
-            Impact::Rollout => {
-                job.is_single(group)
-                    && !job.has_canary(group)
-                    && self.application.updated().any(|other| other.id == job.id)
-            }
+            Impact::Rollout => job.is_single(group) && !job.has_canary(group) && self.updates(job),
             Impact::Tasks => self.application.is_aimed_at(job),
             Impact::Clients => job.is_single(group),
         }
@@ -602,23 +575,16 @@ impl<'a> Replacement<'a> {
     }
 }
 
-/// Returns the calls that replace a call that reads the sample job.
-fn replacement_calls(call: &Call, jobs: &[&OwnJob]) -> Vec<Call> {
-    if call.method != "GET" || call.segments() != ["job", SAMPLE_JOB] {
-        return vec![call.clone()];
+/// Returns the step that reads a job as `call` reads the sample job.
+fn call_for(call: &Call, job: &OwnJob) -> Step {
+    let mut call = Call {
+        path: call.path.replacen(SAMPLE_JOB, &nomad::segment(&job.id), 1),
+        ..call.clone()
+    };
+    for value in call.check.values_mut().filter(|value| *value == SAMPLE_JOB) {
+        *value = json!(job.id);
     }
-    let mut calls = Vec::new();
-    for job in jobs {
-        let mut call = Call {
-            path: call.path.replacen(SAMPLE_JOB, &nomad::segment(&job.id), 1),
-            ..call.clone()
-        };
-        for value in call.check.values_mut().filter(|value| *value == SAMPLE_JOB) {
-            *value = json!(job.id);
-        }
-        calls.push(call);
-    }
-    calls
+    Step::Call(call)
 }
 
 fn has_consul_service(job: &OwnJob) -> bool {
