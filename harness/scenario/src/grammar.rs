@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 pub use crate::spelling::{nearest, suggest};
@@ -245,6 +246,16 @@ impl Args {
     #[must_use]
     pub fn has(&self, name: &str) -> bool {
         self.0.contains_key(name)
+    }
+
+    /// Returns whether a flag is given, and `true`.
+    pub(crate) fn is_on(&self, name: &str) -> bool {
+        self.opt_flag(name) == Some(true)
+    }
+
+    /// Returns the variant that a [`Type::Choice`] names; `None` if it is missing.
+    pub(crate) fn opt_choice<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
+        serde_json::from_value(Json::String(self.opt_text(name)?)).ok()
     }
 
     /// Returns a count as `usize`. Larger values are limited to its maximum.

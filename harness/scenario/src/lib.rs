@@ -13,6 +13,8 @@ mod former_types;
 pub mod grammar;
 #[doc(hidden)]
 pub mod guard;
+mod lists;
+mod mutex;
 #[doc(hidden)]
 pub mod own_job;
 #[doc(hidden)]

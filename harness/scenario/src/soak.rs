@@ -46,10 +46,8 @@ const fn on_servers(fault: &'static str, on: &'static str) -> FaultChoice {
 
 const fn on_clients(fault: &'static str) -> FaultChoice {
     FaultChoice {
-        fault,
-        on: "any(client)",
-        tolerable: true,
         affects_clients: true,
+        ..on_servers(fault, "any(client)")
     }
 }
 
@@ -65,10 +63,8 @@ const FAULT_CHOICES: &[FaultChoice] = &[
     on_servers("isolate", "follower"),
     on_servers("partition", "minority"),
     FaultChoice {
-        fault: "kill",
-        on: "majority",
         tolerable: false,
-        affects_clients: false,
+        ..on_servers("kill", "majority")
     },
     on_clients("kill"),
     on_clients("stop"),

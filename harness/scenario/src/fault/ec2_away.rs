@@ -1,7 +1,7 @@
 //! EC2 refuses requests while a new machine uses it to find the servers. A server of `rehearse` answers in
 //! its place; AWS and its metadata service are not contacted.
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord, Released, failure};
 use crate::spec::{AgentName, Role};
 use crate::target::{Capability, ControlError, Target};
 
@@ -18,11 +18,8 @@ pub(super) const WORD: FaultWord = FaultWord {
 
 async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     if target.agent(agent).map(|info| info.role) != Some(Role::Client) {
-        return Err(ControlError {
-            action: "answer in EC2's place to",
-            agent: target.called(agent),
-            source: "it is a server; this fault only works on clients".into(),
-        });
+        let why = "it is a server; this fault only works on clients";
+        return Err(failure(target, agent, "answer in EC2's place to", why));
     }
     super::stop_if_running(target, agent).await?;
     target.wipe(agent).await?;

@@ -4,7 +4,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord, Released, failure};
 use crate::plural::counted;
 use crate::spec::{AgentName, Role};
 use crate::target::{Capability, ControlError, Target};
@@ -27,11 +27,8 @@ async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlErr
 
 async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     let known = target.gossip_key();
-    let own = known.ok_or_else(|| ControlError {
-        action: "heal",
-        agent: target.called(agent),
-        source: "the cluster's gossip key is unknown".into(),
-    })?;
+    let own = known
+        .ok_or_else(|| failure(target, agent, "heal", "the cluster's gossip key is unknown"))?;
     restart_with(target, agent, &own).await
 }
 

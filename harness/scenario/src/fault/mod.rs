@@ -9,25 +9,20 @@ mod broken_reload;
 mod certificate;
 mod clock;
 mod corrupt_log;
-mod detach;
 mod ec2_away;
 mod full_disk;
 mod gossip_key;
 mod isolate;
-mod kill;
 mod little_memory;
 mod node;
-mod partition;
 mod pause;
+mod process;
 mod released;
-mod restart;
 mod restart_engine;
 mod seal;
 mod shape;
 mod starve;
-mod stop;
 mod trace;
-mod wipe;
 
 use std::fmt;
 
@@ -73,19 +68,19 @@ macro_rules! faults {
 
 faults! {
     /// SIGKILL. Healing starts it.
-    Kill => kill::WORD,
+    Kill => process::KILL,
     /// SIGTERM. Healing starts it.
-    Stop => stop::WORD,
+    Stop => process::STOP,
     /// Freezes the process; its connections stay open. Healing resumes it.
     Pause => pause::WORD,
     /// Stops the agent and starts it at once. Healing is only needed if it does not come up.
-    Restart => restart::WORD,
+    Restart => process::RESTART,
     /// Cuts it off from all other agents, in both directions. Healing restores the network.
-    Isolate => isolate::WORD,
+    Isolate => isolate::ISOLATE,
     /// Cuts a group of agents off from all others. Healing restores the network.
-    Partition => partition::WORD,
+    Partition => isolate::PARTITION,
     /// Cuts it off from the servers. Healing restores the network.
-    Detach => detach::WORD,
+    Detach => isolate::DETACH,
     /// Drops everything that it sends. Healing restores the network.
     Mute => block::MUTE,
     /// Drops everything that it would receive. Healing restores the network.
@@ -103,7 +98,7 @@ faults! {
     /// Limits the rate at which it sends. Healing restores the network.
     Rate => shape::RATE,
     /// Kills it and deletes its data. Healing starts it.
-    Wipe => wipe::WORD,
+    Wipe => process::WIPE,
     /// Kills it, damages its Raft log and starts it. Healing deletes its data and starts it.
     CorruptLog => corrupt_log::WORD,
     /// Restarts it with a certificate from another authority. Healing restores a valid one.
@@ -243,8 +238,24 @@ impl<'de> Deserialize<'de> for AnyFault {
     }
 }
 
+fn failure(
+    target: &dyn Target,
+    agent: &AgentName,
+    action: &'static str,
+    source: impl Into<Box<dyn std::error::Error + Send + Sync>>,
+) -> ControlError {
+    ControlError {
+        action,
+        agent: target.called(agent),
+        source: source.into(),
+    }
+}
+
 /// Returns the names of the agents that match.
-fn agents_where(target: &dyn Target, matches: impl Fn(&AgentInfo) -> bool) -> Vec<AgentName> {
+pub(crate) fn agents_where(
+    target: &dyn Target,
+    matches: impl Fn(&AgentInfo) -> bool,
+) -> Vec<AgentName> {
     let agents = target.agents().iter().filter(|info| matches(info));
     agents.map(|info| info.name.clone()).collect()
 }

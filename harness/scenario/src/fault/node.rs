@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Effect, FaultWord};
+use super::{Effect, FaultWord, failure};
 use crate::directory::Directory;
 use crate::guard::drain_mark;
 use crate::nomad::types::DrainSpec;
 use crate::nomad::{Api, ApiError, Query};
 use crate::poll::{self, Look};
-use crate::probe::look::answer;
+use crate::probe::look::{answer, answered};
 use crate::spec::AgentName;
 use crate::target::{ControlError, Target};
+
+const NO_NODE: &str = "it has no node: only clients have one";
 
 /// Without a deadline, allocations that cannot move stay until the drain ends.
 const NO_DEADLINE: DrainSpec = DrainSpec {
@@ -54,11 +56,9 @@ pub(super) const DRAIN: FaultWord = FaultWord {
     name: "drain",
     about: "drains a client's node without a deadline: its allocations move according to each \
             job's `migrate` block; healing ends the drain and makes the node eligible again",
-    needs: &[],
-    takes_down: false,
     inject: |target, agent, _| Box::pin(drain(target, agent, &NO_DEADLINE)),
     heal: |target, agent| Box::pin(end_drain(target, agent)),
-    effect: Effect::Traced(|target, agent| Box::pin(trace_ineligibility(target, agent))),
+    ..INELIGIBLE
 };
 
 async fn end_drain(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
@@ -114,11 +114,7 @@ async fn record_client_drain(
     if target.runs_tasks(agent) {
         return target.node_goes(agent, true).await;
     }
-    Err(ControlError {
-        action,
-        agent: target.called(agent),
-        source: "it has no node: only clients have one".into(),
-    })
+    Err(failure(target, agent, action, NO_NODE))
 }
 
 /// How long to retry until a server accepts the request. An election takes up to 15 s, and a server that is
@@ -141,24 +137,15 @@ where
     let agents = Directory::of(target).of_region(region);
     let (agents, call) = (&agents, &call);
     let within = target.engine().slowness.allowed(UPDATE_WITHIN);
-    let updated = poll::eventually(
-        within,
-        RETRY_INTERVAL,
-        "a server accepts the request",
-        || async move {
-            let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
-            let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
-                return Look::Never("it has no node: only clients have one".to_owned());
-            };
-            match agents.ask(|api| call(api, node.id.clone())).await {
-                Ok(()) => Look::Done(()),
-                Err(error) => Look::failed(&error),
-            }
-        },
-    );
-    updated.await.map_err(|error| ControlError {
-        action,
-        agent: target.called(agent),
-        source: error.into(),
-    })
+    let what = "a server accepts the request";
+    let updated = poll::eventually(within, RETRY_INTERVAL, what, || async move {
+        let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
+        let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
+            return Look::Never(NO_NODE.to_owned());
+        };
+        answered(agents.ask(|api| call(api, node.id.clone())).await)
+    });
+    updated
+        .await
+        .map_err(|error| failure(target, agent, action, error))
 }

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Effect, FaultWord, Released};
+use super::{Effect, FaultWord, Released, failure};
 use crate::companion::Companion;
 use crate::spec::AgentName;
 use crate::target::{Capability, ControlError, Target, Unsupported};
@@ -26,17 +26,9 @@ pub(super) const WORD: FaultWord = FaultWord {
 };
 
 async fn inject(target: &dyn Target, name: &AgentName) -> Result<(), ControlError> {
-    let failed = |source| ControlError {
-        action: "seal",
-        agent: target.called(name),
-        source,
-    };
-    let vault = find(target, name).ok_or_else(|| failed(Unsupported.into()))?;
-    vault
-        .put("sys/seal", &json!({}))
-        .await
-        .map(drop)
-        .map_err(|error| failed(error.into()))
+    let vault = find(target, name).ok_or_else(|| failure(target, name, "seal", Unsupported))?;
+    let sealed = vault.put("sys/seal", &json!({})).await.map(drop);
+    sealed.map_err(|error| failure(target, name, "seal", error))
 }
 
 async fn trace(target: &dyn Target, name: &AgentName) -> Option<String> {

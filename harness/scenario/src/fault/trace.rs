@@ -3,6 +3,7 @@
 use futures::future::BoxFuture;
 
 use super::{AnyFault, Fault};
+use crate::lists::joined_if_any;
 use crate::spec::AgentName;
 use crate::target::{AgentState, Target};
 
@@ -93,9 +94,9 @@ impl AnyFault {
             Effect::Process => process_state(target, agent).await,
             Effect::Queue => {
                 let state = target.network_state(agent).await.ok()?;
-                join_lines(state.lines().filter(|line| line.starts_with("queue ")))
+                joined_if_any(state.lines().filter(|line| line.starts_with("queue ")))
             }
-            Effect::Limits => join_lines(target.limits(agent).await.ok()?.lines()),
+            Effect::Limits => joined_if_any(target.limits(agent).await.ok()?.lines()),
             Effect::Traced(trace) => trace(target, agent).await,
         }
     }
@@ -121,11 +122,6 @@ pub(super) async fn process_state(target: &dyn Target, agent: &AgentName) -> Opt
         AgentState::Exited { code, .. } => format!("process ended with exit code {code}"),
         AgentState::Gone => "process gone".to_owned(),
     })
-}
-
-fn join_lines<'a>(lines: impl Iterator<Item = &'a str>) -> Option<String> {
-    let lines: Vec<_> = lines.collect();
-    (!lines.is_empty()).then(|| lines.join(", "))
 }
 
 #[cfg(test)]

@@ -6,7 +6,8 @@ use std::fmt;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::nomad::types::{AllocStub, Deployment, Job};
+use crate::lists::first_few;
+use crate::nomad::types::{AllocStub, Deployment, Job, NodeStub};
 use crate::nomad::{Api, ApiError, Query};
 use crate::owner::now_secs;
 use crate::spec::AgentName;
@@ -30,11 +31,12 @@ impl fmt::Display for JobName {
 
 /// Joins the first items with commas, and counts the rest.
 pub fn listed(items: impl IntoIterator<Item = impl ToString>) -> String {
-    let items = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
-    match items.split_at_checked(NAMES_MAX) {
-        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
-        _ => items.join(", "),
-    }
+    first_few(NAMES_MAX, items)
+}
+
+/// Returns the state of a node, e.g. `ready and eligible`.
+pub(super) fn node_state(node: &NodeStub) -> String {
+    format!("{} and {}", node.status, node.scheduling_eligibility)
 }
 
 #[derive(Clone, Default)]
@@ -126,17 +128,15 @@ impl Census {
         for InNamespace { namespace, item } in
             list::<Deployment>(api, "deployments", Query::default()).await?
         {
-            if let Some(job) = census.jobs.get_mut(&JobName {
-                namespace,
-                id: item.job_id,
-            }) {
+            let id = item.job_id;
+            if let Some(job) = census.jobs.get_mut(&JobName { namespace, id }) {
                 // The first deployment of a job stops no allocation.
                 job.is_being_deployed |= item.job_version > 0
                     && !["successful", "failed", "cancelled"].contains(&item.status.as_str());
             }
         }
         for node in api.nodes().await? {
-            let state = format!("{} and {}", node.status, node.scheduling_eligibility);
+            let state = node_state(&node);
             census.nodes.insert(AgentName(node.name), state);
         }
         let peers = api.raft_configuration().await?.servers;
@@ -150,28 +150,14 @@ impl Census {
         // These are read first, so that an owner's change is seen no later than its effect.
         let allocations = list::<AllocStub>(api, "allocations", query).await?;
         let mut census = Self::default();
-        for InNamespace {
-            namespace,
-            item: job,
-        } in list::<Job>(api, "jobs", Query::default()).await?
-        {
-            let name = JobName {
-                namespace,
-                id: job.id.clone(),
-            };
-            census.jobs.insert(
-                name,
-                CountedJob {
-                    job,
-                    ..CountedJob::default()
-                },
-            );
+        for InNamespace { namespace, item } in list::<Job>(api, "jobs", Query::default()).await? {
+            let id = item.id.clone();
+            let counted = census.jobs.entry(JobName { namespace, id }).or_default();
+            counted.job = item;
         }
         for InNamespace { namespace, item } in allocations {
-            if let Some(job) = census.jobs.get_mut(&JobName {
-                namespace,
-                id: item.job_id.clone(),
-            }) {
+            let id = item.job_id.clone();
+            if let Some(job) = census.jobs.get_mut(&JobName { namespace, id }) {
                 job.allocations.push(item);
             }
         }

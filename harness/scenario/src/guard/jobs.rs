@@ -78,11 +78,7 @@ impl Guard {
 
     /// Records what a write has made of a job. If that cannot be read, the next check allows for the write.
     pub(crate) async fn after_write(&self, agents: &Directory, id: &str) {
-        drop(
-            agents
-                .ask(|api| async move { self.check_job(&api, id, false).await })
-                .await,
-        );
+        drop(self.require_own_job(agents, id, false).await);
     }
 
     pub(crate) async fn set_being_written(&self, id: &str, value: bool) {

@@ -2,7 +2,7 @@
 //! what its holder has yet to undo. It contains no secret.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use futures::future::select_ok;
@@ -13,6 +13,7 @@ use time::format_description::well_known::Rfc2822;
 
 use super::Changes;
 use crate::directory::Directory;
+use crate::mutex::lock;
 use crate::nomad::{Api, ApiError, Exchange, Query};
 use crate::owner::Owner;
 use crate::poll;
@@ -103,13 +104,8 @@ impl Stored {
         let Some(stored) = Self::read(api).await? else {
             return Ok(None);
         };
-        let Content {
-            holder,
-            process,
-            changes,
-            ..
-        } = stored.content.clone();
-        let lives = process.map_or(Some(false), |process| {
+        let content = &stored.content;
+        let lives = content.process.as_ref().map_or(Some(false), |process| {
             process.parse::<Owner>().ok()?.lives()
         });
         let is_held = match purpose {
@@ -118,9 +114,9 @@ impl Stored {
             Purpose::Run | Purpose::Lever => stored.age < LIFETIME,
         };
         if is_held {
-            Err(LeaseError::Held(holder))
-        } else if purpose == Purpose::Run && !changes.is_empty() {
-            Err(LeaseError::Leftovers(holder))
+            Err(LeaseError::Held(content.holder.clone()))
+        } else if purpose == Purpose::Run && !content.changes.is_empty() {
+            Err(LeaseError::Leftovers(content.holder.clone()))
         } else {
             Ok(Some(stored))
         }
@@ -213,7 +209,7 @@ impl Lease {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     pub fn changes(&self) -> Changes {

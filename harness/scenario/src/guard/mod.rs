@@ -9,7 +9,7 @@ mod nodes;
 mod others;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
@@ -22,6 +22,7 @@ pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
 use self::others::Others;
 use crate::directory::Directory;
 use crate::finding::Kind;
+use crate::mutex::lock;
 use crate::poll::{self, Look};
 use crate::probe::look::answer;
 use crate::report::{FullReport, Verdict};
@@ -69,7 +70,7 @@ impl Guard {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Returns a sentence for each thing that was not undone, because somebody else has changed it.
@@ -172,15 +173,10 @@ impl Guard {
         if agents.servers().next().is_none() {
             return Look::Done(());
         }
-        for node in answer!(
-            agents
-                .ask(|api| async move { api.stale().nodes().await })
-                .await
-        ) {
-            let (agent, state) = (
-                AgentName(node.name),
-                format!("{} and {}", node.status, node.scheduling_eligibility),
-            );
+        let nodes = agents.ask(|api| async move { api.stale().nodes().await });
+        for node in answer!(nodes.await) {
+            let state = census::node_state(&node);
+            let agent = AgentName(node.name);
             let is_closed = node.scheduling_eligibility != "eligible"
                 && !self.lease.changes().nodes.contains_key(&agent);
             if is_closed || node.status != "ready" && !hit.contains(&agent) {
@@ -192,12 +188,8 @@ impl Guard {
             .servers()
             .all(|server| !hit.contains(&server.info.name))
         {
-            let health = answer!(
-                agents
-                    .ask(|api| async move { api.autopilot_health().await })
-                    .await
-            );
-            let voters = health
+            let health = agents.ask(|api| async move { api.autopilot_health().await });
+            let voters = answer!(health.await)
                 .servers
                 .iter()
                 .filter(|server| server.healthy && server.voter)
@@ -239,11 +231,8 @@ impl Guard {
 
     async fn compare(&self, scene: &Scene<'_>, agents: &Directory) -> Look<()> {
         answer!(self.reopen_nodes(agents, &scene.ledger.touched()).await);
-        let now = answer!(
-            agents
-                .ask(|api| async move { Census::whole(&api).await })
-                .await
-        );
+        let now = agents.ask(|api| async move { Census::whole(&api).await });
+        let now = answer!(now.await);
         let (mut differences, hit) = (Vec::new(), scene.ledger.ever_touched());
         if now.voters < self.before.voters {
             differences.push(format!(

@@ -2,11 +2,10 @@
 //! name that no agent can have.
 
 use std::fmt;
-use std::time::Duration;
 
 use rand::rngs::StdRng;
 
-use super::{LEADER_WITHIN, Pick, PickError, choose_some, first_node_running};
+use super::{INTERVAL, LEADER_WITHIN, Pick, PickError, choose_some, first_node_running};
 use crate::companion::{Product, consul_leader};
 use crate::directory::Directory;
 use crate::poll::eventually;
@@ -37,14 +36,8 @@ impl From<CompanionPick<'_>> for Pick {
 
 impl<'a> CompanionPick<'a> {
     pub(crate) fn of(pick: &'a Pick) -> Option<Self> {
-        let Pick::Named(names) = pick else {
-            return None;
-        };
-        let beside = names
-            .first()?
-            .as_str()
-            .strip_prefix(BESIDE)
-            .map(Self::Beside);
+        let name = pick.names().first()?.as_str();
+        let beside = name.strip_prefix(BESIDE).map(Self::Beside);
         beside.or([Self::Leader, Self::Majority, Self::Vault]
             .into_iter()
             .find(|choice| Pick::from(*choice) == *pick))
@@ -66,15 +59,10 @@ impl<'a> CompanionPick<'a> {
         all.retain(|companion| companion.product == self.product());
         match self {
             Self::Leader if !all.is_empty() => {
-                let leader = eventually(
-                    LEADER_WITHIN,
-                    Duration::from_millis(50),
-                    "Consul has a leader",
-                    || consul_leader(&all),
-                );
-                return Ok(vec![
-                    leader.await.map_err(PickError::NoLeader)?.name.clone(),
-                ]);
+                let what = "Consul has a leader";
+                let leader = eventually(LEADER_WITHIN, INTERVAL, what, || consul_leader(&all));
+                let leader = leader.await.map_err(PickError::NoLeader)?;
+                return Ok(vec![leader.name.clone()]);
             }
             Self::Beside(job) => {
                 let machine = Some(first_node_running(agents, job).await?);

@@ -15,6 +15,7 @@ pub use self::companion::CompanionPick;
 use crate::companion::Product;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Args, Type, Word};
+use crate::lists::{joined, quoted};
 use crate::poll::{self, PollError};
 use crate::probe::leader;
 use crate::spec::{AgentName, Role};
@@ -210,10 +211,7 @@ impl fmt::Display for Pick {
             Self::Majority => f.write_str("a majority of the servers"),
             Self::All(role) => write!(f, "all {role}s"),
             Self::Everyone => f.write_str("every agent"),
-            Self::Named(names) => {
-                let quoted: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
-                f.write_str(&quoted.join(", "))
-            }
+            Self::Named(names) => f.write_str(&quoted(names)),
             Self::NodeRunning { job } => write!(f, "a node running `{job}`"),
             Self::Each => f.write_str("each"),
             Self::Last => f.write_str("the same agents"),
@@ -248,6 +246,7 @@ pub enum PickError {
 /// How long to wait for a leader. An election takes 1 to 4 s in Nomad, and twice as long if the votes are
 /// split.
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
+const INTERVAL: Duration = Duration::from_millis(50);
 
 impl Pick {
     /// Chooses among these agents.
@@ -261,18 +260,8 @@ impl Pick {
     ) -> Result<Vec<AgentName>, PickError> {
         let chosen = match self {
             Self::Leader => vec![find_leader(agents).await?],
-            Self::Follower => {
-                let leader = find_leader(agents).await?;
-                let mut followers = agent_names(agents, Role::Server);
-                followers.retain(|name| *name != leader);
-                choose_one(&followers, rng)
-            }
-            Self::Followers => {
-                let leader = find_leader(agents).await?;
-                let mut followers = agent_names(agents, Role::Server);
-                followers.retain(|name| *name != leader);
-                followers
-            }
+            Self::Follower => choose_one(&followers(agents).await?, rng),
+            Self::Followers => followers(agents).await?,
             Self::Any(role) => choose_one(&agent_names(agents, *role), rng),
             Self::Minority => {
                 choose_some(agent_names(agents, Role::Server), rng, |all| (all - 1) / 2)
@@ -287,7 +276,7 @@ impl Pick {
                 all
             }
             Self::Named(wanted) => {
-                let wanted = &match CompanionPick::of(self) {
+                let wanted = match CompanionPick::of(self) {
                     Some(pick) => pick.choose(agents, rng).await?,
                     None => wanted.clone(),
                 };
@@ -298,25 +287,16 @@ impl Pick {
                             .iter()
                             .any(|companion| companion.name == *name)
                 });
-                if are_known {
-                    wanted.clone()
-                } else {
-                    Vec::new()
-                }
+                if are_known { wanted } else { Vec::new() }
             }
             Self::NodeRunning { job } => vec![first_node_running(agents, job).await?],
             // The caller has already replaced these by names.
             Self::Each | Self::Last => Vec::new(),
         };
         if chosen.is_empty() {
-            let known: Vec<_> = agents
-                .all()
-                .iter()
-                .map(|entry| entry.info.name.to_string())
-                .collect();
             return Err(PickError::Nobody {
                 pick: self.to_string(),
-                known: known.join(", "),
+                known: joined(agents.all().iter().map(|entry| &entry.info.name)),
             });
         }
         Ok(chosen)
@@ -329,7 +309,7 @@ pub(crate) fn has_role(name: &AgentName, role: Role) -> bool {
     stem.is_some_and(|stem| stem.rsplit('-').next() == Some(&role.to_string()))
 }
 
-fn agent_names(agents: &Directory, role: Role) -> Vec<AgentName> {
+pub(crate) fn agent_names(agents: &Directory, role: Role) -> Vec<AgentName> {
     agents
         .of_role(role)
         .map(|entry| entry.info.name.clone())
@@ -356,14 +336,16 @@ fn choose_some(
 }
 
 async fn find_leader(agents: &Directory) -> Result<AgentName, PickError> {
-    poll::eventually(
-        LEADER_WITHIN,
-        Duration::from_millis(50),
-        "all servers report the same leader",
-        || leader::look(agents),
-    )
-    .await
-    .map_err(PickError::NoLeader)
+    let what = "all servers report the same leader";
+    let leader = poll::eventually(LEADER_WITHIN, INTERVAL, what, || leader::look(agents));
+    leader.await.map_err(PickError::NoLeader)
+}
+
+async fn followers(agents: &Directory) -> Result<Vec<AgentName>, PickError> {
+    let leader = find_leader(agents).await?;
+    let mut followers = agent_names(agents, Role::Server);
+    followers.retain(|name| *name != leader);
+    Ok(followers)
 }
 
 async fn first_node_running(agents: &Directory, job: &str) -> Result<AgentName, PickError> {

@@ -1,11 +1,11 @@
 //! Checks how many allocations of a job run.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use super::{Condition, deployment};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::tally;
 use crate::nomad::cause;
 use crate::nomad::types::AllocStub;
 use crate::plural::counted;
@@ -41,28 +41,16 @@ pub async fn look(
     per_node: Option<usize>,
 ) -> Look<String> {
     let allocations = answer!(agents.job_allocations(job).await);
-    let running_allocations: Vec<_> = allocations
-        .iter()
-        .filter(|alloc| alloc.is_running())
-        .collect();
-    let mut allocations_per_node: BTreeMap<&str, usize> = BTreeMap::new();
-    for alloc in &running_allocations {
-        *allocations_per_node
-            .entry(alloc.node_id.as_str())
-            .or_default() += 1;
-    }
-    let most_on_one_node = allocations_per_node
-        .values()
-        .copied()
-        .max()
-        .unwrap_or_default();
+    let running_now = allocations.iter().filter(|alloc| alloc.is_running());
+    let by_node = tally(running_now.map(|alloc| &alloc.node_id));
+    let most_on_one_node = by_node.values().copied().max().unwrap_or_default();
     let mut seen = in_words(&allocations);
     if nodes.is_some() || per_node.is_some() {
-        let used = counted(allocations_per_node.len(), "node");
+        let used = counted(by_node.len(), "node");
         seen.push_str(&format!(", on {used}, at most {most_on_one_node} on one"));
     }
-    if running_allocations.len() == running
-        && nodes.is_none_or(|nodes| nodes == allocations_per_node.len())
+    if by_node.values().sum::<usize>() == running
+        && nodes.is_none_or(|nodes| nodes == by_node.len())
         && per_node.is_none_or(|limit| most_on_one_node <= limit)
     {
         return Look::Done(seen);
@@ -97,12 +85,10 @@ pub fn in_words(allocations: &[AllocStub]) -> String {
     if allocations.is_empty() {
         return "no allocation".to_owned();
     }
-    let mut count: BTreeMap<(&str, &str), usize> = BTreeMap::new();
-    for alloc in allocations {
-        let state = (alloc.client_status.as_str(), alloc.desired_status.as_str());
-        *count.entry(state).or_default() += 1;
-    }
-    let mut words: Vec<_> = count
+    let states = allocations
+        .iter()
+        .map(|alloc| (&alloc.client_status, &alloc.desired_status));
+    let mut words: Vec<_> = tally(states)
         .iter()
         .map(|((client, desired), count)| format!("{count} {client} (wanted: {desired})"))
         .collect();

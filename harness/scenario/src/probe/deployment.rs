@@ -2,6 +2,7 @@
 
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::joined;
 use crate::nomad::types::Deployment;
 use crate::poll::Look;
 use crate::probe::look::answer;
@@ -36,13 +37,9 @@ pub(crate) const FAILED: &str = "failed";
 /// one, the condition can never become true.
 pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
-    let deployment = agents
-        .ask(|api| async move { api.latest_deployment(job).await })
-        .await;
-    let deployment = match deployment {
-        Ok(Some(deployment)) => deployment,
-        Ok(None) => return Look::NotYet(format!("`{job}` has no deployment yet")),
-        Err(error) => return Look::failed(&error),
+    let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
+    let Some(deployment) = answer!(latest.await) else {
+        return Look::NotYet(format!("`{job}` has no deployment yet"));
     };
     let seen = in_words(&deployment);
     if deployment.job_version < registered.version {
@@ -60,44 +57,34 @@ pub(crate) async fn judge(
     deployment: &Deployment,
     wanted: &str,
 ) -> Look<String> {
-    let (job, seen) = (&deployment.job_id, in_words(deployment));
+    let mut seen = in_words(deployment);
+    if deployment.status == wanted {
+        return Look::Done(seen);
+    }
+    if let Some(why) = failed_allocations(agents, &deployment.job_id).await {
+        seen.push_str(&format!("; {why}"));
+    }
     match deployment.status.as_str() {
-        status if status == wanted => Look::Done(seen),
-        status => {
-            let seen = match failed_allocations(agents, job).await {
-                Some(why) => format!("{seen}; {why}"),
-                None => seen,
-            };
-            match status {
-                SUCCESSFUL | FAILED | "cancelled" => Look::Never(seen),
-                _ => Look::NotYet(seen),
-            }
-        }
+        SUCCESSFUL | FAILED | "cancelled" => Look::Never(seen),
+        _ => Look::NotYet(seen),
     }
 }
 
 /// Returns a description of a deployment's state and counts.
 #[must_use]
 pub fn in_words(deployment: &Deployment) -> String {
-    let groups: Vec<_> = deployment
-        .task_groups
-        .iter()
-        .map(|(name, group)| {
-            format!(
-                "`{name}` {} of {} healthy, {} placed, {} unhealthy",
-                group.healthy_allocs,
-                group.desired_total,
-                group.placed_allocs,
-                group.unhealthy_allocs
-            )
-        })
-        .collect();
+    let groups = deployment.task_groups.iter().map(|(name, group)| {
+        format!(
+            "`{name}` {} of {} healthy, {} placed, {} unhealthy",
+            group.healthy_allocs, group.desired_total, group.placed_allocs, group.unhealthy_allocs
+        )
+    });
     format!(
         "deployment of version {} is {} ({}): {}",
         deployment.job_version,
         deployment.status,
         deployment.status_description,
-        groups.join(", ")
+        joined(groups)
     )
 }
 
@@ -116,9 +103,15 @@ pub(super) async fn waits_for_promotion(agents: &Directory, job: &str) -> Option
 }
 
 /// Returns whether a deployment has canaries that are not promoted.
-pub(super) fn needs_promotion(deployment: &Deployment) -> bool {
+pub(crate) fn needs_promotion(deployment: &Deployment) -> bool {
     let mut groups = deployment.task_groups.values();
     groups.any(|group| group.desired_canaries > 0 && !group.promoted)
+}
+
+/// Returns whether a group that is not promoted has fewer healthy canaries than it wants.
+pub(crate) fn lacks_healthy_canaries(deployment: &Deployment) -> bool {
+    let mut groups = deployment.task_groups.values();
+    groups.any(|group| !group.promoted && group.healthy_allocs < group.desired_canaries)
 }
 
 /// Returns the states of the allocations if one has failed, because a deployment alone does not show the

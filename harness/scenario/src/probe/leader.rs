@@ -48,24 +48,35 @@ async fn prove_majority(agents: &Directory, leader: &AgentName) -> Result<(), Ap
     api.commit_nothing().await
 }
 
-/// Checks that all servers report the same leader, and that it is one of them.
-pub async fn look(agents: &Directory) -> Look<AgentName> {
-    let opinions = join_all(agents.servers().map(|entry| async move {
+/// Asks each server for the address of the leader.
+pub(super) async fn opinions(
+    agents: &Directory,
+) -> Vec<(&AgentName, Result<Option<String>, ApiError>)> {
+    join_all(agents.servers().map(|entry| async move {
         let api = entry.api.stale().timeout(ANSWER_WITHIN);
         (&entry.info.name, api.leader().await)
     }))
-    .await;
+    .await
+}
+
+/// Says that a server reports the leader at this address.
+pub(super) fn in_words(agents: &Directory, server: &AgentName, address: &str) -> String {
+    match agents.at(address) {
+        Some(leader) => format!("`{server}` reports `{}` as leader", leader.info.name),
+        None => format!("`{server}` reports {address} as leader, which should be down"),
+    }
+}
+
+/// Checks that all servers report the same leader, and that it is one of them.
+pub async fn look(agents: &Directory) -> Look<AgentName> {
+    let opinions = opinions(agents).await;
     let mut reported = Vec::new();
     let mut seen = Vec::new();
     for (name, opinion) in &opinions {
         match opinion {
             Ok(Some(address)) => {
-                let leader = agents.at(address).map(|entry| &entry.info.name);
-                seen.push(match leader {
-                    Some(leader) => format!("`{name}` reports `{leader}` as leader"),
-                    None => format!("`{name}` reports {address} as leader, which should be down"),
-                });
-                reported.push(leader);
+                seen.push(in_words(agents, name, address));
+                reported.push(agents.at(address).map(|entry| &entry.info.name));
             }
             Ok(None) => {
                 seen.push(format!("`{name}` reports no leader"));

@@ -5,6 +5,7 @@ use futures::future::join_all;
 use super::Condition;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::joined;
 use crate::nomad::types::Members;
 use crate::plural::counted;
 use crate::poll::Look;
@@ -35,7 +36,7 @@ pub async fn look(agents: &Directory, alive: usize) -> Look<String> {
         let words = members
             .own()
             .map(|member| format!("{} {}", member.name, member.status));
-        Err(words.collect::<Vec<_>>().join(", "))
+        Err(joined(words))
     });
     result.await
 }

@@ -249,7 +249,7 @@ probes! {
         contains: String,
     } as tasks::EVENT,
     job: job,
-    looks: tasks::or_error(tasks::event(agents, job, contains).await),
+    looks: look::or_error(tasks::event(agents, job, contains).await),
     says: write!(f, "an event of `{job}` with `{contains}`");
 
     /// This many allocations of a job have failed.
@@ -260,7 +260,7 @@ probes! {
         count: usize,
     } as tasks::FAILED,
     job: job,
-    looks: tasks::or_error(tasks::failed(agents, job, *count).await),
+    looks: look::or_error(tasks::failed(agents, job, *count).await),
     says: write!(f, "{} of `{job}`", counted(*count, "failed allocation"));
 
     /// A task of a job has written a text.
@@ -271,7 +271,7 @@ probes! {
         contains: String,
     } as tasks::OUTPUT,
     job: job,
-    looks: tasks::or_error(tasks::output(agents, job, contains).await),
+    looks: look::or_error(tasks::output(agents, job, contains).await),
     says: write!(f, "`{contains}` in the output of `{job}`");
 
     /// Nomad lists this many instances of a service.
@@ -281,7 +281,7 @@ probes! {
         /// How many.
         instances: usize,
     } as tasks::REGISTERED,
-    looks: tasks::or_error(tasks::registered(agents, service, *instances).await),
+    looks: look::or_error(tasks::registered(agents, service, *instances).await),
     says: write!(f, "{} of `{service}`", counted(*instances, "registered instance"));
 
     /// All Consul servers that should run report the same leader, which has a quorum.

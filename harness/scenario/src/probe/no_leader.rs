@@ -1,10 +1,6 @@
 //! Checks that no server reports a leader.
 
-use std::time::Duration;
-
-use futures::future::join_all;
-
-use super::Condition;
+use super::{Condition, leader};
 use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::poll::Look;
@@ -16,16 +12,9 @@ pub const WORD: Word<Condition> = Word::plain(
     |_| Condition::NoLeader,
 );
 
-/// How long one server may take to answer.
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-
 /// Checks that all servers answer and none knows a leader. A server that does not answer proves nothing.
 pub async fn look(agents: &Directory) -> Look<String> {
-    let opinions = join_all(agents.servers().map(|entry| async move {
-        let api = entry.api.stale().timeout(ANSWER_WITHIN);
-        (&entry.info.name, api.leader().await)
-    }))
-    .await;
+    let opinions = leader::opinions(agents).await;
     if opinions.is_empty() {
         return Look::Never("there is no server to ask".to_owned());
     }
@@ -33,14 +22,7 @@ pub async fn look(agents: &Directory) -> Look<String> {
     for (name, opinion) in &opinions {
         match opinion {
             Ok(None) => {}
-            Ok(Some(address)) => match agents.at(address) {
-                Some(leader) => {
-                    others.push(format!("`{name}` reports `{}` as leader", leader.info.name));
-                }
-                None => others.push(format!(
-                    "`{name}` reports {address} as leader, which should be down"
-                )),
-            },
+            Ok(Some(address)) => others.push(leader::in_words(agents, name, address)),
             Err(error) => others.push(format!("`{name}` does not answer ({error})")),
         }
     }

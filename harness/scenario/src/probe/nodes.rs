@@ -3,6 +3,7 @@
 use super::Condition;
 use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::joined_if_any;
 use crate::nomad::ApiError;
 use crate::nomad::types::NodeStub;
 use crate::plural::counted;
@@ -80,18 +81,11 @@ async fn check(agents: &Directory, is_expected: impl Fn(&[NodeStub]) -> bool) ->
         let ready = nodes.iter().filter(|node| is_ready(node)).count();
         return Look::Done(format!("{} ready", counted(ready, "node")));
     }
-    let words: Vec<_> = nodes
-        .iter()
-        .map(|node| {
-            format!(
-                "`{}` {} {}",
-                node.name, node.status, node.scheduling_eligibility
-            )
-        })
-        .collect();
-    Look::NotYet(if words.is_empty() {
-        "no node has registered".to_owned()
-    } else {
-        words.join(", ")
-    })
+    let words = nodes.iter().map(|node| {
+        format!(
+            "`{}` {} {}",
+            node.name, node.status, node.scheduling_eligibility
+        )
+    });
+    Look::NotYet(joined_if_any(words).unwrap_or("no node has registered".to_owned()))
 }

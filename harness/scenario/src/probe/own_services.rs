@@ -56,7 +56,7 @@ pub(super) async fn look_at_job(
     };
     let (evaluations, version, mut all) = answer!(answers.await);
     if expected.kind == JobKind::System {
-        all.retain(|alloc| agents.get(&AgentName(alloc.node_name.clone())).is_some());
+        all.retain(|alloc| has_client(agents, alloc));
     }
     let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
     let is_busy = all
@@ -118,15 +118,19 @@ fn age(alloc: &AllocStub) -> Duration {
 pub(crate) async fn is_open(agents: &Directory, endpoint: &Endpoint) -> bool {
     let instances = addresses(agents, endpoint).await.unwrap_or_default();
     for (_, at) in &instances {
-        if Port::of(agents, *at)
-            .ask(&endpoint.check, ANSWER_WITHIN)
-            .await
-            .is_err()
-        {
+        if ask(agents, *at, &endpoint.check).await.is_err() {
             return false;
         }
     }
     !instances.is_empty()
+}
+
+async fn ask(agents: &Directory, at: (Ipv4Addr, u16), what: &Question) -> Result<String, Refusal> {
+    Port::of(agents, at).ask(what, ANSWER_WITHIN).await
+}
+
+fn has_client(agents: &Directory, alloc: &AllocStub) -> bool {
+    agents.get(&AgentName(alloc.node_name.clone())).is_some()
 }
 
 /// Returns the allocations of a job, or of the jobs that it has started.
@@ -199,9 +203,7 @@ async fn check(agents: &Directory, alloc: &AllocStub, endpoint: &Endpoint) -> Op
     if place.in_deployment && !alloc.is_healthy() {
         return Some(format!("`{name}` is not healthy yet"));
     }
-    let answer = Port::of(agents, at)
-        .ask(&endpoint.check, ANSWER_WITHIN)
-        .await;
+    let answer = ask(agents, at, &endpoint.check).await;
     Some(format!("`{name}`, port `{port}`: {}", answer.err()?))
 }
 
@@ -228,10 +230,8 @@ pub(crate) async fn ask_all(
 ) -> Result<Vec<(AllocStub, Option<Refusal>)>, ApiError> {
     let question = &Question::Http(request.clone());
     let instances = addresses(agents, endpoint).await?.into_iter();
-    let answers = instances.map(|(alloc, at)| async move {
-        let answer = Port::of(agents, at).ask(question, ANSWER_WITHIN).await;
-        (alloc, answer.err())
-    });
+    let answers =
+        instances.map(|(alloc, at)| async move { (alloc, ask(agents, at, question).await.err()) });
     Ok(join_all(answers).await)
 }
 
@@ -245,13 +245,10 @@ pub async fn open_port(
     let mut seen = "no instance with this port runs".to_owned();
     for alloc in agents.job_allocations(job).await? {
         if alloc.is_running()
-            && agents.get(&AgentName(alloc.node_name.clone())).is_some()
+            && has_client(agents, &alloc)
             && let Some(at) = place(agents, &alloc.id, label).await?.at
         {
-            match Port::of(agents, at)
-                .ask(&Question::Open, ANSWER_WITHIN)
-                .await
-            {
+            match ask(agents, at, &Question::Open).await {
                 Ok(_) => return Ok(Look::Done(at)),
                 Err(refusal) => seen = format!("`{}`: {refusal}", alloc.name),
             }
@@ -267,8 +264,7 @@ pub(crate) async fn addresses(
 ) -> Result<Vec<(AllocStub, (Ipv4Addr, u16))>, ApiError> {
     let mut found = Vec::new();
     for alloc in agents.job_allocations(&endpoint.service.job).await? {
-        let has_client = agents.get(&AgentName(alloc.node_name.clone())).is_some();
-        if alloc.is_running() && has_client && endpoint.belongs_to(&alloc) {
+        if alloc.is_running() && has_client(agents, &alloc) && endpoint.belongs_to(&alloc) {
             let at = place(agents, &alloc.id, &endpoint.service.port).await?.at;
             found.extend(at.map(|at| (alloc, at)));
         }

@@ -10,6 +10,7 @@ use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::poll::Look;
 use crate::scenario::ClusterNeed;
@@ -29,7 +30,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
         AnyProbe::Placement(Placement {
             on: Pick::of(args.word("on")),
             job: args.text("job"),
-            only: args.opt_flag("only").unwrap_or(false),
+            only: args.is_on("only"),
         })
     },
 };
@@ -43,13 +44,8 @@ pub(crate) struct Placement {
 
 impl fmt::Display for Placement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "`{}` running {}on {}",
-            self.job,
-            if self.only { "only " } else { "" },
-            self.on
-        )
+        let only = if self.only { "only " } else { "" };
+        write!(f, "`{}` running {only}on {}", self.job, self.on)
     }
 }
 
@@ -76,7 +72,7 @@ impl Probe for Placement {
         names.sort_unstable();
         done_if(
             found == wanted.len() && (!self.only || found == nodes.len()),
-            format!("it runs on `{}`", names.join("`, `")),
+            format!("it runs on {}", quoted(names)),
         )
     }
 

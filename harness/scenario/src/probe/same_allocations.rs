@@ -9,6 +9,7 @@ use crate::grammar::{Arg, Type, Word};
 use crate::nomad::types::AllocStub;
 use crate::plural::counted;
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -29,20 +30,15 @@ pub const WORD: Word<Condition> = Word {
     build: |args| Condition::SameAllocations {
         job: args.text("job"),
         running: args.opt_size("running").unwrap_or_default(),
-        restarts: args.opt_flag("restarts").unwrap_or_default(),
+        restarts: args.is_on("restarts"),
     },
 };
 
 /// Checks that exactly `running` allocations run, and that each is the first with its name.
 pub async fn look(agents: &Directory, job: &str, running: usize, restarts: bool) -> Look<String> {
-    let version = match agents.ask(|api| async move { api.job(job).await }).await {
-        Ok(registered) => registered.version,
-        Err(error) => return Look::failed(&error),
-    };
-    match agents.job_allocations(job).await {
-        Ok(allocations) => evaluate(&allocations, version, running, restarts),
-        Err(error) => Look::failed(&error),
-    }
+    let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
+    let allocations = answer!(agents.job_allocations(job).await);
+    evaluate(&allocations, registered.version, running, restarts)
 }
 
 fn evaluate(all: &[AllocStub], version: u64, running: usize, restarts: bool) -> Look<String> {

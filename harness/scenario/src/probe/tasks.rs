@@ -3,8 +3,10 @@
 use super::Condition;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::quoted;
 use crate::nomad::{ApiError, Query, Stream, segment};
 use crate::poll::Look;
+use crate::probe::look::done_if;
 
 const JOB: Arg = Arg::required("job", Type::Job, "the job");
 
@@ -64,14 +66,6 @@ pub(super) const REGISTERED: Word<Condition> = Word {
 
 type Seen = Result<Look<String>, ApiError>;
 
-pub(super) fn or_error(seen: Seen) -> Look<String> {
-    seen.unwrap_or_else(|error| Look::failed(&error))
-}
-
-fn counted(found: usize, wanted: usize, what: &str) -> Look<String> {
-    super::look::done_if(found == wanted, format!("{found} {what}"))
-}
-
 pub(super) async fn event(agents: &Directory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
     let mut events: Vec<_> = all
@@ -88,8 +82,8 @@ pub(super) async fn event(agents: &Directory, job: &str, contains: &str) -> Seen
         Some(text) => Look::Done(text.clone()),
         None if texts.is_empty() => Look::NotYet("no events".to_owned()),
         None => Look::NotYet(format!(
-            "the newest events are `{}`",
-            texts[..texts.len().min(3)].join("`, `")
+            "the newest events are {}",
+            quoted(texts.iter().take(3))
         )),
     })
 }
@@ -99,13 +93,9 @@ pub(super) async fn failed(agents: &Directory, job: &str, count: usize) -> Seen 
     if all.is_empty() {
         return Ok(Look::NotYet("it has no allocations".to_owned()));
     }
-    Ok(counted(
-        all.iter()
-            .filter(|alloc| alloc.client_status == "failed")
-            .count(),
-        count,
-        "failed",
-    ))
+    let failed = all.iter().filter(|alloc| alloc.client_status == "failed");
+    let found = failed.count();
+    Ok(done_if(found == count, format!("{found} failed")))
 }
 
 pub(super) async fn output(agents: &Directory, job: &str, contains: &str) -> Seen {
@@ -136,9 +126,6 @@ pub(super) async fn registered(agents: &Directory, service: &str, instances: usi
     let listed = agents
         .ask(|api| async move { api.get_value(path, &Query::default()).await })
         .await?;
-    Ok(counted(
-        listed.value.as_array().map_or(0, Vec::len),
-        instances,
-        "registered",
-    ))
+    let found = listed.value.as_array().map_or(0, Vec::len);
+    Ok(done_if(found == instances, format!("{found} registered")))
 }

@@ -4,6 +4,7 @@ use super::Condition;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::poll::Look;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -23,11 +24,7 @@ pub const WORD: Word<Condition> = Word {
 /// Checks that the job has this version. If its version is already higher, the condition can never become
 /// true.
 pub async fn look(agents: &Directory, job: &str, number: u64) -> Look<String> {
-    let registered = agents.ask(|api| async move { api.job(job).await }).await;
-    let version = match registered {
-        Ok(registered) => registered.version,
-        Err(error) => return Look::failed(&error),
-    };
+    let version = answer!(agents.ask(|api| async move { api.job(job).await }).await).version;
     let seen = format!("`{job}` is at version {version}");
     if version == number {
         Look::Done(seen)

@@ -1,11 +1,10 @@
 //! Checks how many versions of Nomad the servers run, from each server's point of view in gossip.
 
-use std::collections::BTreeMap;
-
 use super::Condition;
 use super::members::check_each_view;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::{joined, tally};
 use crate::poll::Look;
 
 /// The syntax in scripts.
@@ -23,15 +22,12 @@ pub const WORD: Word<Condition> = Word {
 /// Checks that every server sees exactly this many versions among the servers that are alive.
 pub async fn look(agents: &Directory, different: usize) -> Look<String> {
     let result = check_each_view(agents, |members| {
-        let mut count: BTreeMap<&str, usize> = BTreeMap::new();
-        for member in members.own().filter(|member| member.status == "alive") {
-            let build = member.tags.get("build").map_or("", String::as_str);
-            *count.entry(build).or_default() += 1;
-        }
+        let alive = members.own().filter(|member| member.status == "alive");
+        let count = tally(alive.map(|member| member.tags.get("build").map_or("", String::as_str)));
         let words = count
             .iter()
             .map(|(version, servers)| format!("{servers} of {version}"));
-        let seen = words.collect::<Vec<_>>().join(", ");
+        let seen = joined(words);
         if count.len() == different {
             Ok(seen)
         } else {

@@ -8,6 +8,7 @@ use futures::future::join_all;
 use super::{Condition, leader};
 use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
+use crate::lists::joined_if_any;
 use crate::nomad::ApiError;
 use crate::nomad::types::{Member, RaftServer};
 use crate::plural::counted;
@@ -36,14 +37,10 @@ pub const WORD: Word<Condition> = Word {
 /// Checks that exactly `healthy` servers vote, that autopilot considers each of them healthy, and that each
 /// reports the leader.
 pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
-    let configuration = agents
-        .ask(|api| async move { api.raft_configuration().await })
-        .await;
-    let configuration = answer!(configuration);
-    let health = agents
-        .ask(|api| async move { api.autopilot_health().await })
-        .await;
-    let health = answer!(health);
+    let configuration = agents.ask(|api| async move { api.raft_configuration().await });
+    let configuration = answer!(configuration.await);
+    let health = agents.ask(|api| async move { api.autopilot_health().await });
+    let health = answer!(health.await);
     let voters: Vec<_> = configuration
         .servers
         .iter()
@@ -74,18 +71,11 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
             Look::Never(why) => Look::Never(why),
         };
     }
-    let mut seen = count;
-    if unhealthy.is_empty() {
-        let verdict = if health.healthy {
-            "healthy"
-        } else {
-            "unhealthy"
-        };
-        seen.push_str(&format!(", autopilot {verdict}"));
-    } else {
-        seen.push_str(&format!(", not healthy: {}", unhealthy.join(", ")));
-    }
-    Look::NotYet(seen)
+    Look::NotYet(match joined_if_any(unhealthy) {
+        Some(names) => format!("{count}, not healthy: {names}"),
+        None if health.healthy => format!("{count}, autopilot healthy"),
+        None => format!("{count}, autopilot unhealthy"),
+    })
 }
 
 /// Asks the servers themselves, and returns the first answer that contradicts autopilot. It still considers a server

@@ -2,15 +2,16 @@
 //! not answered shortly after the last step, the report says that its configuration was not read.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::join_all;
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 
 use crate::agent_config;
 use crate::causes::with_causes;
 use crate::directory::{Directory, Entry};
+use crate::mutex::lock;
 use crate::nomad::ApiError;
 use crate::report::{Answer, Configuration};
 use crate::spec::AgentName;
@@ -26,14 +27,15 @@ type Answers = Mutex<BTreeMap<AgentName, Answer>>;
 pub(super) struct ConfigurationReader {
     agents: Directory,
     answers: Arc<Answers>,
-    task: JoinHandle<()>,
+    task: JoinSet<()>,
 }
 
 impl ConfigurationReader {
     pub(super) fn start(agents: &Directory) -> Self {
         let answers = Arc::<Answers>::default();
         let (all, collected) = (agents.clone(), Arc::clone(&answers));
-        let task = tokio::spawn(async move {
+        let mut task = JoinSet::new();
+        task.spawn(async move {
             join_all(all.all().iter().map(|entry| ask(entry, &collected))).await;
         });
         Self {
@@ -46,8 +48,8 @@ impl ConfigurationReader {
     /// Returns the answers that arrive within [`GRACE`].
     pub(super) async fn finish(mut self) -> Configuration {
         // Whether all agents have answered or the time is over, the existing answers are used.
-        drop(tokio::time::timeout(GRACE, &mut self.task).await);
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        drop(tokio::time::timeout(GRACE, self.task.join_next()).await);
+        let mut answers = lock(&self.answers);
         let answers = self.agents.all().iter().map(|entry| {
             let name = &entry.info.name;
             let answer = answers.remove(name);
@@ -58,24 +60,16 @@ impl ConfigurationReader {
     }
 }
 
-impl Drop for ConfigurationReader {
-    fn drop(&mut self) {
-        self.task.abort();
-    }
-}
-
 /// Asks an agent until it accepts the token. Each answer is stored at once, because the run may end.
 async fn ask(entry: &Entry, answers: &Answers) {
     if entry.api.is_shared() {
         let why = Err("its own API cannot be reached from here".to_owned());
-        let mut answers = answers.lock().unwrap_or_else(PoisonError::into_inner);
-        answers.insert(entry.info.name.clone(), why);
+        lock(answers).insert(entry.info.name.clone(), why);
         return;
     }
     let read = || async {
         let reply = entry.api.agent_self_whole().await;
-        let mut answers = answers.lock().unwrap_or_else(PoisonError::into_inner);
-        answers.insert(entry.info.name.clone(), to_answer(&reply));
+        lock(answers).insert(entry.info.name.clone(), to_answer(&reply));
         reply
     };
     // The last answer is the reason in the report.

@@ -6,6 +6,7 @@ use futures::future::join_all;
 
 use crate::cause_of_end;
 use crate::directory::Directory;
+use crate::lists::joined_if_any;
 use crate::poll::{self, PollError};
 use crate::probe::Condition;
 use crate::spec::AgentName;
@@ -19,15 +20,11 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Returns the names of the agents, and of Consul and Vault.
 pub(super) fn processes(target: &dyn Target) -> Vec<AgentName> {
-    let agents = target.agents().iter().map(|agent| agent.name.clone());
-    agents
-        .chain(
-            target
-                .companions()
-                .into_iter()
-                .map(|companion| companion.name),
-        )
-        .collect()
+    let mut names = crate::fault::agents_where(target, |_| true);
+    for companion in target.companions() {
+        names.push(companion.name);
+    }
+    names
 }
 
 /// Returns a description of the agents whose processes do not run. Waiting does not help in this case.
@@ -40,15 +37,23 @@ pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
             state => cause_of_end::describe(target, name, &state).await,
         }
     });
-    let found: Vec<String> = join_all(looks).await.into_iter().flatten().collect();
-    (!found.is_empty()).then(|| found.join(", "))
+    joined_if_any(join_all(looks).await.into_iter().flatten())
 }
 
 /// Waits until, in every region, all servers report the same leader, every server votes and is healthy, and
 /// every client is ready.
 pub(super) async fn wait(scene: &Scene<'_>) -> Result<(), PollError> {
     for agents in scene.everywhere().by_region() {
-        wait_for(scene, &agents).await?;
+        wait_until(scene, &agents, &Condition::Leader).await?;
+        let healthy = Some(agents.servers().count());
+        wait_until(scene, &agents, &Condition::Voters { healthy }).await?;
+        if !scene.target.has_snapshot() {
+            let ready = Some(agents.clients().count());
+            wait_until(scene, &agents, &Condition::Nodes { ready }).await?;
+        }
+        if scene.target.capabilities().contains(&Capability::Consul) {
+            wait_until(scene, &agents, &Condition::ConsulLeader).await?;
+        }
     }
     Ok(())
 }
@@ -57,29 +62,6 @@ pub(super) async fn wait(scene: &Scene<'_>) -> Result<(), PollError> {
 pub(super) async fn wait_for_leaders(scene: &Scene<'_>) -> Result<(), PollError> {
     for agents in scene.everywhere().by_region() {
         wait_until(scene, &agents, &Condition::Leader).await?;
-    }
-    Ok(())
-}
-
-async fn wait_for(scene: &Scene<'_>, agents: &Directory) -> Result<(), PollError> {
-    let conditions = [
-        Condition::Leader,
-        Condition::Voters {
-            healthy: Some(agents.servers().count()),
-        },
-        Condition::Nodes {
-            ready: Some(agents.clients().count()),
-        },
-    ];
-    let has_consul = scene.target.capabilities().contains(&Capability::Consul);
-    for condition in conditions
-        .into_iter()
-        .filter(|condition| {
-            !(scene.target.has_snapshot() && matches!(condition, Condition::Nodes { .. }))
-        })
-        .chain(has_consul.then_some(Condition::ConsulLeader))
-    {
-        wait_until(scene, agents, &condition).await?;
     }
     Ok(())
 }

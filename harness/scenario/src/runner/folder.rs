@@ -74,13 +74,10 @@ impl Folder {
         let tried =
             std::fs::create_dir_all(parent).and_then(|()| std::fs::write(&path, TRIAL_CONTENT));
         let removed = std::fs::remove_file(&path);
-        match tried.and(removed) {
-            Ok(()) => Ok(()),
-            Err(source) => Err(FolderError {
-                path: parent.to_owned(),
-                source,
-            }),
-        }
+        let path = parent.to_owned();
+        tried
+            .and(removed)
+            .map_err(|source| FolderError { path, source })
     }
 
     /// Sets the command that repeats the run, for the report.

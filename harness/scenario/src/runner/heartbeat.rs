@@ -1,12 +1,13 @@
 //! Checks whether this program itself gets processor time. If it did not run for a second, a slow cluster
 //! cannot be distinguished from a slow machine.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
+use crate::mutex::lock;
 use crate::timeline::{Kind, Recorder, millis};
 
 /// How often it runs.
@@ -17,14 +18,15 @@ pub(super) const STALL: Duration = Duration::from_secs(1);
 /// A task that regularly checks the clock.
 pub(super) struct Heartbeat {
     worst: Arc<Mutex<Duration>>,
-    task: JoinHandle<()>,
+    task: JoinSet<()>,
 }
 
 impl Heartbeat {
     pub(super) fn start(recorder: Recorder) -> Self {
         let worst = Arc::new(Mutex::new(Duration::ZERO));
         let seen = Arc::clone(&worst);
-        let task = tokio::spawn(async move {
+        let mut task = JoinSet::new();
+        task.spawn(async move {
             let mut ticks = tokio::time::interval(INTERVAL);
             ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
             let mut last = ticks.tick().await.into_std();
@@ -37,7 +39,7 @@ impl Heartbeat {
                     let words = format!("not scheduled for {:.0} ms", millis(late));
                     recorder.record(Kind::Stalled, None, words);
                 }
-                let mut worst = seen.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut worst = lock(&seen);
                 *worst = (*worst).max(late);
             }
         });
@@ -45,19 +47,14 @@ impl Heartbeat {
     }
 
     /// Stops it. Returns a description of the problem if it was ever too late.
-    pub(super) fn stop(self) -> Option<String> {
-        let worst = *self.worst.lock().unwrap_or_else(PoisonError::into_inner);
+    pub(super) fn stop(mut self) -> Option<String> {
+        self.task.abort_all();
+        let worst = *lock(&self.worst);
         (worst >= STALL).then(|| {
             format!(
                 "this machine gave the runner no processor time for {:.1} s",
                 worst.as_secs_f64()
             )
         })
-    }
-}
-
-impl Drop for Heartbeat {
-    fn drop(&mut self) {
-        self.task.abort();
     }
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
+use crate::lists::joined_if_any;
 use crate::nomad::ApiError;
 use crate::step::Scene;
 use crate::target::{AgentInfo, AgentState};
@@ -18,8 +19,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 pub(super) async fn find_hanging_agents(scene: &Scene<'_>) -> Option<String> {
     let emulated = scene.target.agents().iter().filter(|agent| agent.emulated);
     let looks = emulated.map(|agent| describe_if_hanging(scene, agent));
-    let hung: Vec<String> = join_all(looks).await.into_iter().flatten().collect();
-    (!hung.is_empty()).then(|| hung.join(", "))
+    joined_if_any(join_all(looks).await.into_iter().flatten())
 }
 
 async fn describe_if_hanging(scene: &Scene<'_>, agent: &AgentInfo) -> Option<String> {

@@ -11,6 +11,7 @@ use crate::directory::Directory;
 use crate::guard::Ownership;
 use crate::nomad::ApiError;
 use crate::poll::{self, Look, PollError};
+use crate::probe::look::answered;
 use crate::step::Scene;
 use crate::workload::WRITER_JOB_PREFIX;
 
@@ -63,10 +64,7 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
         // The jobs that a periodic or parameterized job created remain when it is removed.
         notes.extend(purge_all(&agents, &format!("{job}/")).await);
     }
-    let run = scene
-        .guard()
-        .map(|guard| guard.lease.changes().run)
-        .unwrap_or_default();
+    let run = scene.run_word();
     for agents in agents.by_region() {
         // The writer removes its jobs itself, unless it was interrupted.
         let problems = purge_all(&agents, &format!("{WRITER_JOB_PREFIX}{run}")).await;
@@ -87,19 +85,15 @@ async fn owner(scene: &Scene<'_>, agents: &Directory, job: &str) -> Result<Owner
     };
     poll::eventually(2 * STOPPED_WITHIN, INTERVAL, "reading it", || async {
         let checked = agents.ask(|api| async move { guard.check_job(&api, job, false).await });
-        checked
-            .await
-            .map_or_else(|error| Look::failed(&error), Look::Done)
+        answered(checked.await)
     })
     .await
 }
 
 /// Stops and purges all jobs whose IDs have this prefix. Returns what could not be removed.
 async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
-    let left = agents
-        .ask(|api| async move { api.jobs_with_prefix(prefix).await })
-        .await;
-    let left = match left {
+    let left = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
+    let left = match left.await {
         Ok(left) => left,
         Err(error) => {
             return vec![format!(
@@ -115,10 +109,8 @@ async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
 
 /// Removes a job. Returns the problem, if there is one.
 async fn purge(agents: &Directory, job: String) -> Option<String> {
-    let purged = agents.ask(|api| {
-        let job = job.clone();
-        async move { api.purge_job(&job, STOPPED_WITHIN).await }
-    });
+    let job = &job;
+    let purged = agents.ask(|api| async move { api.purge_job(job, STOPPED_WITHIN).await });
     let error = purged.await.err()?;
     Some(format!("`{job}` was not removed: {error}"))
 }
@@ -135,23 +127,18 @@ async fn remove_job(agents: &Directory, job: &str) -> Result<Option<String>, Str
         Err(error) => Err(error),
     };
     let purged = stop_job(agents, job, true).await;
-    if purged.is_ok() {
-        let registered_job = &registered_job;
-        let removal =
-            agents.ask(|api| async move { adapt::remove_variables(&api, registered_job).await });
-        if let Err(error) = removal.await {
-            return Ok(Some(format!(
-                "variables of `{job}` were not removed: {error}"
-            )));
-        }
+    purged.map_err(|error| format!("`{job}` was not removed: {error}"))?;
+    let registered_job = &registered_job;
+    let removal =
+        agents.ask(|api| async move { adapt::remove_variables(&api, registered_job).await });
+    if let Err(error) = removal.await {
+        return Ok(Some(format!(
+            "variables of `{job}` were not removed: {error}"
+        )));
     }
-    match (ended, purged) {
-        (_, Err(error)) => Err(format!("`{job}` was not removed: {error}")),
-        (Err(error), Ok(())) => Ok(Some(format!(
-            "`{job}` was removed, although its tasks may not have ended: {error}"
-        ))),
-        (Ok(()), Ok(())) => Ok(None),
-    }
+    Ok(ended.err().map(|error| {
+        format!("`{job}` was removed, although its tasks may not have ended: {error}")
+    }))
 }
 
 /// Returns the longest time that the tasks of a group may take to end. If there is a leader task, the others

@@ -72,7 +72,7 @@ use machine::LoadMeter;
 use observe::Observer;
 use residue::States;
 use result::StepsResult;
-use watch::{EarlyEnd, Watch};
+use watch::Death;
 
 /// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
 #[doc(hidden)]
@@ -155,13 +155,7 @@ pub async fn skip(
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
 #[doc(hidden)]
 pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::PollError> {
-    fitness::wait(&Scene::new(
-        target,
-        Recorder::new(None),
-        Ledger::default(),
-        0,
-    ))
-    .await
+    fitness::wait(&Scene::without_run(target)).await
 }
 
 async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> FullReport {
@@ -433,16 +427,7 @@ async fn run_steps<'t>(
     lookout: &mut Lookout,
     report: &mut FullReport,
 ) -> StepsResult {
-    let watch = Watch {
-        target: scene.target,
-        ledger: scene.ledger.clone(),
-    };
-    let (recorder, interrupt) = (scene.recorder.clone(), scene.request.interrupt.clone());
-    let guard = scene.guard().cloned();
-    let cut = async move {
-        let cut = watch.wait_for_early_end(interrupt, guard.as_deref()).await;
-        record_early_end(&recorder, &cut)
-    };
+    let cut = watch::wait_for_early_end(scene.clone());
     let scene = &scene.cut_by(cut.boxed().shared());
     let total = scenario.steps.len();
     let last_stop = scenario
@@ -505,30 +490,14 @@ async fn run_steps<'t>(
     first_failure.unwrap_or(StepsResult::Passed)
 }
 
-/// Records why a run ends early, and returns a description.
-fn record_early_end(recorder: &Recorder, early_end: &EarlyEnd) -> String {
-    if let EarlyEnd::Died { agent, .. } = early_end {
-        let is_recorded = recorder
-            .timeline()
-            .events
-            .iter()
-            .any(|event| event.kind == Kind::AgentDied);
-        if !is_recorded {
-            recorder.record(Kind::AgentDied, Some(agent), early_end.to_string());
-        }
-    }
-    early_end.to_string()
-}
-
 /// Stops the workloads, heals the active faults and checks once more for agents that ended unexpectedly. If
 /// the run failed, the faults are healed first, because workloads that read their data back need a cluster
 /// that answers.
 async fn stop_and_heal(
     scene: &Scene<'_>,
-    result: StepsResult,
+    mut result: StepsResult,
     report: &mut FullReport,
 ) -> StepsResult {
-    let mut result = result;
     let mut undone = None;
     let mut reason = StopReason::AsPlanned;
     if !matches!(result, StepsResult::Passed) {
@@ -549,13 +518,8 @@ async fn stop_and_heal(
             report.add_notes([breach.what]);
             continue;
         }
-        let previous = std::mem::replace(
-            &mut result,
-            StepsResult::Failed {
-                why: breach.what,
-                timed: breach.timed,
-            },
-        );
+        let (why, timed) = (breach.what, breach.timed);
+        let previous = std::mem::replace(&mut result, StepsResult::Failed { why, timed });
         if let StepsResult::Failed { why, .. } = previous {
             report.add_notes([why]);
         }
@@ -566,7 +530,7 @@ async fn stop_and_heal(
     };
     if let Some(died) = died {
         report.add_notes(unhealed);
-        let why = record_early_end(&scene.recorder, &died);
+        let why = died.record(&scene.recorder);
         if scene.ledger.was_change_fatal() {
             return StepsResult::Failed { why, timed: false };
         }
@@ -587,13 +551,9 @@ async fn stop_and_heal(
 
 /// Heals the active faults. Returns the agent that ended unexpectedly before, and the faults that could not
 /// be healed.
-async fn heal(scene: &Scene<'_>, report: &mut FullReport) -> (Option<EarlyEnd>, Vec<String>) {
+async fn heal(scene: &Scene<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
     // This must be checked before healing, which starts the agents again.
-    let watch = Watch {
-        target: scene.target,
-        ledger: scene.ledger.clone(),
-    };
-    let died = watch.find_dead_agent().await;
+    let died = watch::find_dead_agent(scene).await;
     let unhealed = heal_all(scene).await;
     report.cluster_fit &= died.is_none() && unhealed.is_empty();
     (died, unhealed)

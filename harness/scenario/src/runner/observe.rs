@@ -3,15 +3,14 @@
 //! check more often.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures::FutureExt as _;
-use futures::future::{BoxFuture, join_all};
-use tokio::task::JoinHandle;
+use futures::future::{join_all, join3};
+use tokio::task::JoinSet;
 
 use crate::directory::{Directory, Entry};
-use crate::nomad::ApiError;
+use crate::mutex::lock;
 use crate::nomad::types::NodeStub;
 use crate::poll;
 use crate::spec::AgentName;
@@ -26,39 +25,28 @@ const ANSWER_WITHIN: Duration = Duration::from_millis(400);
 
 /// Tasks that record the states until they are stopped.
 pub(super) struct Observer {
-    stretches: Arc<Mutex<Stretches>>,
-    recorder: Recorder,
-    task: JoinHandle<()>,
+    sampler: Sampler,
+    task: JoinSet<()>,
 }
 
 impl Observer {
     pub(super) fn start(agents: &Directory, recorder: &Recorder, with_nodes: bool) -> Self {
-        let stretches = Arc::<Mutex<Stretches>>::default();
         let sampler = Sampler {
             agents: agents.clone(),
             recorder: recorder.clone(),
-            stretches: Arc::clone(&stretches),
+            stretches: Arc::default(),
         };
-        let task = tokio::spawn(sampler.run(with_nodes));
-        Self {
-            stretches,
-            recorder: recorder.clone(),
-            task,
-        }
+        let mut task = JoinSet::new();
+        task.spawn(sampler.clone().run(with_nodes));
+        Self { sampler, task }
     }
 
     /// Stops, and stores the result in the timeline.
-    pub(super) fn stop(self) {
-        self.task.abort();
-        let seen = std::mem::take(&mut *lock(&self.stretches));
-        let end_ms = millis(self.recorder.elapsed());
-        self.recorder.keep_stretches(seen.end(end_ms));
-    }
-}
-
-impl Drop for Observer {
-    fn drop(&mut self) {
-        self.task.abort();
+    pub(super) fn stop(mut self) {
+        self.task.abort_all();
+        let seen = std::mem::take(&mut *lock(&self.sampler.stretches));
+        let recorder = &self.sampler.recorder;
+        recorder.keep_stretches(seen.end(millis(recorder.elapsed())));
     }
 }
 
@@ -74,47 +62,26 @@ impl Sampler {
         let servers: Vec<_> = self.agents.servers().cloned().collect();
         let mut regions = self.agents.by_region();
         regions.retain(|_| with_nodes);
-        let mut samplers: Vec<BoxFuture<'_, ()>> = Vec::new();
-        samplers.extend(
-            servers
-                .iter()
-                .map(|server| self.sample_server(server).boxed()),
-        );
-        samplers.extend(
-            regions
-                .iter()
-                .map(|agents| self.sample_nodes(agents).boxed()),
-        );
-        samplers.extend(
-            regions
-                .iter()
-                .map(|agents| self.record_deployments(agents).boxed()),
-        );
-        join_all(samplers).await;
+        let servers = join_all(servers.iter().map(|server| self.sample_server(server)));
+        let nodes = join_all(regions.iter().map(|agents| self.sample_nodes(agents)));
+        let deployments = join_all(regions.iter().map(|agents| self.record_deployments(agents)));
+        join3(servers, nodes, deployments).await;
     }
 
     async fn sample_server(&self, server: &Entry) {
         let api = server.api.stale().timeout(ANSWER_WITHIN);
         loop {
-            let standing = self.server_standing(server, api.leader().await);
+            let standing = match api.leader().await {
+                Ok(Some(leader)) => match self.agents.at(&leader) {
+                    Some(leader) if leader.info.name == server.info.name => Standing::Leader,
+                    _ => Standing::Follower,
+                },
+                Ok(None) => Standing::NoLeader,
+                Err(error) if error.status().is_some() => Standing::NoLeader,
+                Err(_) => Standing::Silent,
+            };
             self.record(&server.info.name, standing);
             poll::rest(SERVER_INTERVAL).await;
-        }
-    }
-
-    fn server_standing(
-        &self,
-        server: &Entry,
-        answer: Result<Option<String>, ApiError>,
-    ) -> Standing {
-        match answer {
-            Ok(Some(leader)) => match self.agents.at(&leader) {
-                Some(leader) if leader.info.name == server.info.name => Standing::Leader,
-                _ => Standing::Follower,
-            },
-            Ok(None) => Standing::NoLeader,
-            Err(error) if error.status().is_some() => Standing::NoLeader,
-            Err(_) => Standing::Silent,
         }
     }
 
@@ -171,8 +138,4 @@ fn node_standing(node: &NodeStub) -> Standing {
     } else {
         Standing::Ineligible
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -7,7 +7,7 @@ use super::RunRequest;
 use crate::diagnosis::{self, Diagnosis, Lookout};
 use crate::finding::{Finding, Kind};
 use crate::report::{FullReport, Verdict, text};
-use crate::step::{Ledger, Scene, Step};
+use crate::step::{Scene, Step};
 use crate::target::Target;
 use crate::timeline::Recorder;
 
@@ -76,12 +76,8 @@ pub async fn explain_start(
     since: Duration,
 ) -> Option<(String, Vec<String>)> {
     let secrets = request.secrets.with_tokens_of(target);
-    let mut scene = Scene::new(
-        target,
-        Recorder::hiding(secrets.clone(), None),
-        Ledger::default(),
-        0,
-    );
+    let mut scene = Scene::without_run(target);
+    scene.recorder = Recorder::hiding(secrets.clone(), None);
     scene.request = Arc::new(request);
     let application = scene.request.application.as_ref()?;
     let mut findings = application.mistakes.clone();

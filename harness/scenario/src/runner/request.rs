@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::{Folder, Interrupt, MachineLoad, Options};
 use crate::finding::Finding;
 use crate::guard::Guard;
-use crate::own_job::Application;
+use crate::own_job::{Application, OwnJob};
 use crate::report::notes;
 use crate::secrets::RunSecrets;
 use crate::timeline::Listener;
@@ -86,9 +86,14 @@ impl From<Options> for RunRequest {
 }
 
 impl RunRequest {
+    /// Returns the user's jobs, if the scenario runs them.
+    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &OwnJob> {
+        self.application.iter().flat_map(|all| &all.jobs)
+    }
+
     /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.
     pub(crate) fn pause_between_looks(&self) -> Duration {
-        let jobs = self.application.iter().flat_map(|all| &all.jobs);
+        let jobs = self.own_jobs();
         jobs.take(25).map(|_| Duration::from_millis(80)).sum()
     }
 }

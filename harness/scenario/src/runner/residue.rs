@@ -21,8 +21,7 @@ pub(super) fn read_states<'t>(
     scenario: &Scenario,
 ) -> BoxFuture<'t, States> {
     let injects = !scenario.all_needs().is_empty();
-    let agents = target.agents().iter().filter(|_| injects);
-    let names: Vec<_> = agents.map(|agent| agent.name.clone()).collect();
+    let names = crate::fault::agents_where(target, |_| injects);
     async move { read_agent_states(target, &names).await }.boxed()
 }
 

@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use crate::directory::Directory;
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::poll::{self, Look, PollError};
+use crate::probe::deployment::{lacks_healthy_canaries, needs_promotion};
+use crate::probe::look::{answered, or_error};
 
 /// How long a server may take to accept the job, and a local cluster to start it.
 const WITHIN: Duration = Duration::from_secs(15);
@@ -29,9 +31,7 @@ pub(super) async fn restore_job(
             register(&api, id, job, index).await?;
             Ok(api.job(id).await?.version)
         });
-        registered
-            .await
-            .map_or_else(|error| Look::failed(&error), Look::Done)
+        answered(registered.await)
     })
     .await?;
     let creates_other_jobs = !job["Periodic"].is_null() || !job["ParameterizedJob"].is_null();
@@ -48,7 +48,7 @@ pub(super) async fn restore_job(
                 look_for_allocation(&api, id).await
             }
         });
-        look.await.unwrap_or_else(|error| Look::failed(&error))
+        or_error(look.await)
     })
     .await
 }
@@ -90,15 +90,7 @@ async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<Look<()>, A
             "failed" | "cancelled" => return Ok(Look::Never(seen)),
             _ => {}
         }
-        let groups = deployment.task_groups.values();
-        let waiting: Vec<_> = groups
-            .filter(|group| group.desired_canaries > 0 && !group.promoted)
-            .collect();
-        if !waiting.is_empty()
-            && waiting
-                .iter()
-                .all(|group| group.healthy_allocs >= group.desired_canaries)
-        {
+        if needs_promotion(&deployment) && !lacks_healthy_canaries(&deployment) {
             api.promote_deployment(&deployment.id).await?;
         }
         return Ok(Look::NotYet(seen));

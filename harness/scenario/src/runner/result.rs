@@ -46,15 +46,13 @@ impl StepsResult {
     /// failure that it cannot explain.
     pub(super) fn explained_by(self, problem: Option<String>) -> Self {
         match (self, problem) {
-            (result, None) => result,
-            (result @ Self::Failed { timed: false, .. }, Some(_)) => result,
-            (Self::Failed { why, .. }, Some(problem)) => Self::Inconclusive {
+            (Self::Failed { why, timed: true }, Some(problem)) => Self::Inconclusive {
                 why: format!("{problem}, which may have caused this failure: {why}"),
             },
             (Self::Passed, Some(problem)) => Self::Inconclusive {
                 why: format!("{problem}, so nothing is proved"),
             },
-            (result @ (Self::Inconclusive { .. } | Self::Skipped { .. }), Some(_)) => result,
+            (result, _) => result,
         }
     }
 

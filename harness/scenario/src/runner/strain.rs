@@ -5,12 +5,13 @@
 
 use std::collections::VecDeque;
 use std::hint::black_box;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
 
 use super::gauge::Gauge;
+use crate::mutex::lock;
 use crate::timeline::{Kind, Recorder};
 
 /// How often it computes. This uses 2 % of a core.
@@ -30,13 +31,12 @@ pub(crate) struct LoadHistory(Arc<Mutex<Vec<(Instant, f64)>>>);
 
 impl LoadHistory {
     pub(super) fn add(&self, slowdown: f64) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.push((Instant::now(), slowdown));
+        lock(&self.0).push((Instant::now(), slowdown));
     }
 
     /// Returns the median since a time, but at least of one window.
     pub(crate) fn slowdown_since(&self, start: Instant) -> f64 {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         let first = all.partition_point(|(time, _)| *time < start);
         let recent = &all[first.min(all.len().saturating_sub(WINDOW))..];
         lower_median(recent.iter().map(|(_, slowdown)| *slowdown).collect())

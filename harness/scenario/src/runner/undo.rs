@@ -10,9 +10,8 @@ use crate::journal::{self, JournalError};
 use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry};
-use crate::step::{Ledger, Left, Scene, heal_all};
+use crate::step::{Left, Scene, heal_all};
 use crate::target::Target;
-use crate::timeline::Recorder;
 
 use super::{RunRequest, fitness, jobs};
 
@@ -69,8 +68,7 @@ pub async fn undo_leftovers(
     if wanted.is_empty() {
         return Ok(UndoOutcome::default());
     }
-    let ledger = Ledger::default();
-    let scene = Scene::new(target, Recorder::new(None), ledger, 0).journaled(Some(journal.clone()));
+    let scene = Scene::without_run(target).journaled(Some(journal.clone()));
     for entry in wanted.iter().rev() {
         add_to_scene(&scene, &entry.change);
     }
@@ -108,7 +106,7 @@ pub async fn undo_jobs(
     guard: &Arc<Guard>,
     journal: &[RunEntry],
 ) -> Result<UndoOutcome, ApiError> {
-    let mut scene = Scene::new(target, Recorder::new(None), Ledger::default(), 0);
+    let mut scene = Scene::without_run(target);
     scene.request = Arc::new(RunRequest {
         guard: Some(guard.clone()),
         ..RunRequest::default()

@@ -28,11 +28,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
     let target = scene.target;
     let old = target.signer(CertificateKind::Own).await?;
     let new = target.signer(CertificateKind::Foreign).await?;
-    let agents: Vec<AgentName> = target
-        .agents()
-        .iter()
-        .map(|agent| agent.name.clone())
-        .collect();
+    let agents = crate::fault::agents_where(target, |_| true);
     let mut both = new.clone();
     let texts = [&new, &old].map(|pki| pki.authority.certificate.trim_end());
     both.authority.certificate = texts.join("\n") + "\n";
@@ -55,7 +51,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
 }
 
 /// Gives an agent the authorities that it should trust.
-async fn set_trusted_authorities(
+pub(super) async fn set_trusted_authorities(
     scene: &Scene<'_>,
     agent: &AgentName,
     signer: &Signer,
@@ -75,15 +71,12 @@ pub(super) async fn wait_for_trust(
     let caller = &signer.caller;
     let entry = scene.everywhere();
     let entry = entry.get(agent).expect("agents are the cluster's own");
-    let (called, verb) = (
-        scene.target.called(agent),
-        if trusted {
-            "trusts the new"
-        } else {
-            "refuses the old"
-        },
-    );
-    let what = format!("{called} {verb} authority");
+    let verb = if trusted {
+        "trusts the new"
+    } else {
+        "refuses the old"
+    };
+    let what = format!("{} {verb} authority", scene.target.called(agent));
     let within = scene.allowed(TRUSTED_WITHIN);
     poll::eventually(within, INTERVAL, &what, || async {
         // An existing connection does not show what the agent trusts now, so this opens a new one.

@@ -1,7 +1,9 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
 use super::{Form, Label, Scene, Step, StepError};
-use crate::workload::{Load, Running, Setting, Workload, load, rollout};
+use crate::plural::counted;
+use crate::probe::request::Question;
+use crate::workload::{Context, Load, Running, Workload, load, rollout};
 
 pub(super) const START: Form = Form {
     name: "start",
@@ -20,10 +22,12 @@ pub(super) const START: Form = Form {
                 rate,
                 tolerant,
             },
-            request @ Some(_),
-        ) => Step::Load(Box::new(Load::of_script(
-            job, port, rate, tolerant, request,
-        ))),
+            Some(request),
+        ) => {
+            let mut load = Load::of_script(job, port, rate, tolerant);
+            load.question = Question::Http(request);
+            Step::Load(Box::new(load))
+        }
         (workload, _) => Step::Start { workload },
     },
     ..Form::USUAL
@@ -39,53 +43,29 @@ pub(super) const STOP: Form = Form {
 };
 
 pub(super) async fn start(scene: &Scene<'_>, workload: &Workload) -> String {
-    add(
-        scene,
-        None,
-        workload.start_in(&scene.agents, &scene.recorder, setting(scene)),
-    )
-    .await
+    add(scene, None, workload.start_in(context(scene))).await
 }
 
 pub(super) async fn start_load(scene: &Scene<'_>, load: &Load) -> String {
-    let running = Running::start(
-        load,
-        &scene.agents,
-        &scene.recorder,
-        setting(scene),
-        |context, not_ready| tokio::spawn(load::run(context, load.clone(), not_ready)),
-    );
+    let running = Running::start(load, context(scene), |context, not_ready| {
+        tokio::spawn(load::run(context, load.clone(), not_ready))
+    });
     add(scene, Some(&load.job), running).await
 }
 
 pub(super) async fn watch_rollout(scene: &Scene<'_>, job: &str, prefix: &str) -> String {
-    let what = Workload::Rollout {
-        job: job.to_owned(),
-    };
-    let running = Running::start(
-        &what,
-        &scene.agents,
-        &scene.recorder,
-        setting(scene),
-        |context, not_ready| {
-            let watch = rollout::run(context, job.to_owned(), prefix.to_owned(), not_ready);
-            tokio::spawn(watch)
-        },
-    );
+    let what = Workload::Rollout { job: job.into() };
+    let running = Running::start(&what, context(scene), |context, not_ready| {
+        tokio::spawn(rollout::run(context, job.into(), prefix.into(), not_ready))
+    });
     add(scene, Some(job), running).await
 }
 
-fn setting(scene: &Scene<'_>) -> Setting {
-    let engine = scene.target.engine();
-    Setting {
-        slowness: engine.slowness,
-        time_scale: engine.time_scale,
-        run: scene
-            .guard()
-            .map(|guard| guard.lease.changes().run)
-            .unwrap_or_default(),
-        losses: scene.losses.clone(),
-    }
+fn context(scene: &Scene<'_>) -> Context {
+    let mut context = Context::new(&scene.agents, &scene.recorder).at_speed_of(scene.target);
+    context.run = scene.run_word();
+    context.losses = scene.losses.clone();
+    context
 }
 
 async fn add(scene: &Scene<'_>, job: Option<&str>, mut running: Running) -> String {
@@ -98,10 +78,7 @@ pub(super) async fn stop(scene: &Scene<'_>) -> Result<String, StepError> {
     let outcomes = scene.stop_background().await;
     let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
     if breaches.is_empty() {
-        return Ok(match outcomes.len() {
-            1 => "1 workload, no violation".to_owned(),
-            count => format!("{count} workloads, no violation"),
-        });
+        return Ok(counted(outcomes.len(), "workload") + ", no violation");
     }
     let words: Vec<_> = breaches.iter().map(|breach| breach.what.as_str()).collect();
     Err(StepError::Failed {

@@ -4,8 +4,9 @@
 use std::time::Duration;
 
 use super::{Scene, Step, StepError};
+use crate::pick::agent_names;
 use crate::poll::Look;
-use crate::spec::AgentName;
+use crate::spec::{AgentName, Role};
 
 /// The servers must first find each other, and elect a leader.
 const WITHIN: Duration = Duration::from_secs(60);
@@ -28,15 +29,10 @@ pub(super) async fn if_all_are_empty(
     empty: &[AgentName],
 ) -> Result<(), StepError> {
     // Other regions copy their tokens from the first.
-    let agents = scene
-        .in_first_region()
-        .agents
-        .without(&scene.ledger.removed());
-    if scene.bootstraps_itself
-        || agents
-            .servers()
-            .any(|server| !empty.contains(&server.info.name))
-    {
+    let agents = scene.in_first_region().agents;
+    let agents = agents.without(&scene.ledger.removed());
+    let servers = agent_names(&agents, Role::Server);
+    if scene.bootstraps_itself || !servers.iter().all(|server| empty.contains(server)) {
         return Ok(());
     }
     let Some(server) = agents.servers().next() else {
@@ -46,20 +42,16 @@ pub(super) async fn if_all_are_empty(
         "all servers lost their data, and their ACLs were bootstrapped again",
     );
     let secret = server.api.token().map(|token| token.secret());
-    let waited = scene.wait(
-        scene.allowed(WITHIN),
-        INTERVAL,
-        "bootstrapping the ACLs again",
-        || async {
-            match server.api.without_token().acl_bootstrap(secret).await {
-                Ok(made) if Some(made.secret_id.secret()) == secret => Look::Done(()),
-                Ok(_) => Look::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
-                // ACLs are off, or the answer to an earlier attempt was lost.
-                Err(error) if error.status() == Some(400) => Look::Done(()),
-                Err(error) => Look::Silent(error.to_string()),
-            }
-        },
-    );
+    let what = "bootstrapping the ACLs again";
+    let waited = scene.wait(scene.allowed(WITHIN), INTERVAL, what, || async {
+        match server.api.without_token().acl_bootstrap(secret).await {
+            Ok(made) if Some(made.secret_id.secret()) == secret => Look::Done(()),
+            Ok(_) => Look::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
+            // ACLs are off, or the answer to an earlier attempt was lost.
+            Err(error) if error.status() == Some(400) => Look::Done(()),
+            Err(error) => Look::Silent(error.to_string()),
+        }
+    });
     scene
         .unless_cut(async { waited.await.map_err(StepError::inconclusive) })
         .await

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -16,9 +16,11 @@ use crate::causes::with_causes;
 use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
-use crate::nomad::{Api, ApiError, Exchange, Token};
-use crate::pick::Pick;
+use crate::mutex::lock;
+use crate::nomad::{Api, Exchange, Token};
+use crate::pick::{Pick, agent_names};
 use crate::poll::Look;
+use crate::spec::Role;
 use crate::target::CertificateKind;
 
 /// How long to retry until the reason of a refusal by TLS arrives: the server closes the connection, and the
@@ -178,27 +180,15 @@ impl fmt::Display for Call {
 
 fn build(statement: Statement) -> Step {
     let args = &statement.args;
-    let refused = args.opt_flag("refused").unwrap_or(false);
+    let refused = args.is_on("refused");
     let status = args.opt_count("status").unwrap_or(200);
     let call = Call {
         method: args.opt_text("method").unwrap_or("GET".to_owned()),
         path: args.text("path"),
         body: args.opt_json("body"),
         at: args.opt_word("at").map(Pick::of),
-        token: match args.opt_text("token").as_deref() {
-            Some("none") => TokenSent::None,
-            Some("unknown") => TokenSent::Unknown,
-            Some("revoked") => TokenSent::Revoked,
-            Some("global") => TokenSent::Global,
-            _ => TokenSent::Management,
-        },
-        certificate: match args.opt_text("certificate").as_deref() {
-            Some("none") => Certificate::None,
-            Some("foreign") => Certificate::Foreign,
-            Some("expired") => Certificate::Expired,
-            Some("other-region") => Certificate::OtherRegion,
-            _ => Certificate::Own,
-        },
+        token: args.opt_choice("token").unwrap_or(TokenSent::Management),
+        certificate: args.opt_choice("certificate").unwrap_or(Certificate::Own),
         status: (!refused).then(|| u16::try_from(status).unwrap_or(u16::MAX)),
         contains: args.opt_text("contains"),
         check: args.opt_paths("check").unwrap_or_default(),
@@ -221,22 +211,9 @@ pub(super) async fn run(
         return call_until_expected(scene, &api, call, save).await;
     }
     let first = scene.in_first_region();
-    let created = write(
-        &first,
-        "creating a token",
-        Resend::Always,
-        |api| async move { api.make_management_token("for all regions", true).await },
-    )
-    .await?;
-    let result = call_until_expected(scene, &api.with_token(created.secret_id), call, save).await;
-    let accessor = &created.accessor_id;
-    write(
-        &first,
-        "deleting the token",
-        Resend::Always,
-        |api| async move { api.delete_token(accessor).await },
-    )
-    .await?;
+    let (accessor, token) = create_token(&first, "for all regions", true).await?;
+    let result = call_until_expected(scene, &api.with_token(token), call, save).await;
+    delete_token(&first, "deleting the token", &accessor).await?;
     result
 }
 
@@ -253,15 +230,11 @@ async fn call_until_expected(
     let last = Mutex::new(None);
     let look = || async {
         let (status, look) = call_once(api, call, |answer| saved::save(scene, save, answer)).await;
-        *last.lock().unwrap_or_else(PoisonError::into_inner) = status;
+        *lock(&last) = status;
         look
     };
     let is_read = call.method == "GET";
-    let is_late = || {
-        last.lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .is_some_and(|status| can_be_late(call, status))
-    };
+    let is_late = || lock(&last).is_some_and(|status| can_be_late(call, status));
     let refused = call.status.is_none().then_some(REFUSED_WITHIN);
     let outcome = match call.within.or(refused) {
         Some(within) => {
@@ -285,7 +258,7 @@ async fn call_until_expected(
             }
         },
     };
-    let status = last.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let status = *lock(&last);
     let kind = match status {
         None => FailureKind::NoAnswer,
         Some(status) if can_be_late(call, status) => FailureKind::TooLate,
@@ -305,15 +278,13 @@ fn can_be_late(call: &Call, status: u16) -> bool {
 }
 
 async fn agent_to_call(scene: &Scene<'_>, call: &Call) -> Result<Entry, StepError> {
-    let name = match &call.at {
-        Some(pick) => scene.pick(pick).await?.into_iter().next(),
-        None => {
-            let untouched = scene.untouched();
-            let first = untouched.servers().next();
-            first.map(|entry| entry.info.name.clone())
-        }
+    let names = match &call.at {
+        Some(pick) => scene.pick(pick).await?,
+        None => agent_names(&scene.untouched(), Role::Server),
     };
-    let entry = name.and_then(|name| scene.agents.get(&name).cloned());
+    let entry = names
+        .first()
+        .and_then(|name| scene.agents.get(name).cloned());
     entry.ok_or_else(|| StepError::inconclusive("every server has a fault, so none can be called"))
 }
 
@@ -328,43 +299,38 @@ async fn client_for_call(scene: &Scene<'_>, api: &Api, call: &Call) -> Result<Ap
     let api = match (kind, call.certificate) {
         (Some(kind), _) => {
             let (shown, key) = scene.target.caller_certificate(kind).await?;
-            api.showing(Some((&shown, &key))).map_err(inconclusive)?
+            api.showing(Some((&shown, &key)))
         }
-        (None, Certificate::None) => api.showing(None).map_err(inconclusive)?,
-        (None, _) => api.clone(),
+        (None, Certificate::None) => api.showing(None),
+        (None, _) => Ok(api.clone()),
     };
+    let api = api.map_err(|error| StepError::inconclusive(with_causes(&error)))?;
     Ok(match call.token {
         TokenSent::Management | TokenSent::Global => api,
         TokenSent::None => api.without_token(),
         TokenSent::Unknown => api.with_token(Token::new(uuid::Uuid::new_v4().to_string())),
-        TokenSent::Revoked => api.with_token(revoked_token(scene).await?),
+        TokenSent::Revoked => {
+            let (accessor, token) = create_token(scene, "to be revoked", false).await?;
+            delete_token(scene, "revoking the token", &accessor).await?;
+            api.with_token(token)
+        }
     })
 }
 
-fn inconclusive(error: ApiError) -> StepError {
-    StepError::Inconclusive {
-        why: with_causes(&error),
-    }
+/// Creates a management token. Returns its accessor and its secret.
+async fn create_token(
+    scene: &Scene<'_>,
+    name: &str,
+    is_global: bool,
+) -> Result<(String, Token), StepError> {
+    let create = |api: Api| async move { api.make_management_token(name, is_global).await };
+    let created = write(scene, "creating a token", Resend::Always, create).await?;
+    Ok((created.accessor_id, created.secret_id))
 }
 
-/// Creates a management token and deletes it.
-async fn revoked_token(scene: &Scene<'_>) -> Result<Token, StepError> {
-    let created = write(
-        scene,
-        "creating a token",
-        Resend::Always,
-        |api| async move { api.make_management_token("to be revoked", false).await },
-    )
-    .await?;
-    let accessor = &created.accessor_id;
-    write(
-        scene,
-        "revoking the token",
-        Resend::Always,
-        |api| async move { api.delete_token(accessor).await },
-    )
-    .await?;
-    Ok(created.secret_id)
+async fn delete_token(scene: &Scene<'_>, what: &str, accessor: &str) -> Result<(), StepError> {
+    let delete = |api: Api| async move { api.delete_token(accessor).await };
+    write(scene, what, Resend::Always, delete).await
 }
 
 /// Returns the status of the answer, if there is one, and the result.

@@ -56,13 +56,7 @@ pub(super) const FORM: Form = Form {
 }"#,
     build: |statement| Step::Check {
         command: statement.args.text("command"),
-        phase: statement
-            .args
-            .opt_text("phase")
-            .map(|word| match word.as_str() {
-                "before" => Phase::Before,
-                _ => Phase::After,
-            }),
+        phase: statement.args.opt_choice("phase"),
         within: statement.args.opt_duration("within").unwrap_or(WITHIN),
     },
     ..Form::USUAL
@@ -116,9 +110,7 @@ pub(super) async fn run(
     let agents = scene.agents_to_ask("the addresses of the services")?;
     let addresses = Addresses::of(scene, &agents)
         .await
-        .map_err(|why| StepError::Inconclusive {
-            why: format!("cannot find the services: {why}"),
-        })?;
+        .map_err(|why| StepError::inconclusive(format!("cannot find the services: {why}")))?;
     let mut shell = Command::new("sh");
     shell
         .args(["-c", &[WITHOUT_PROXY, GUARD].concat(), "sh", command])

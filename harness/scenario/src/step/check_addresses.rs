@@ -36,9 +36,7 @@ impl Addresses {
         }
         let mut ids = BTreeSet::from_iter(scene.jobs().into_iter().map(|job| job.id));
         // An earlier run of `app` may have started them.
-        if let Some(application) = &scene.request.application {
-            ids.extend(application.jobs.iter().map(|job| job.id.clone()));
-        }
+        ids.extend(scene.request.own_jobs().map(|job| job.id.clone()));
         for id in &ids {
             let job = match agents
                 .ask(|api| async move { api.job_whole(id).await })
@@ -56,12 +54,10 @@ impl Addresses {
                 }
                 let name = as_word(&endpoint.service.name).to_uppercase();
                 if let Some(first) = all.first() {
-                    found
-                        .variables
-                        .insert(format!("REHEARSE_SERVICE_{name}"), first.clone());
-                    found
-                        .variables
-                        .insert(format!("REHEARSE_INSTANCES_{name}"), all.join(" "));
+                    found.variables.extend([
+                        (format!("REHEARSE_SERVICE_{name}"), first.clone()),
+                        (format!("REHEARSE_INSTANCES_{name}"), all.join(" ")),
+                    ]);
                 }
             }
         }

@@ -12,6 +12,7 @@ use super::{
 use crate::agent_config::parse_agent_self;
 use crate::finding;
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
 use crate::poll::Look;
@@ -60,12 +61,8 @@ pub(super) const FORM: Form = Form {
             on: Pick::of(args.word("on")),
             set: args.opt_texts("set").unwrap_or_default(),
             reloads: args.opt_text("by").is_some_and(|way| way == "reload"),
-            trust: args.opt_text("trust").map(|word| match word.as_str() {
-                "old" => Trust::Old,
-                "both" => Trust::Both,
-                _ => Trust::New,
-            }),
-            new_certificate: args.opt_flag("new_certificate").unwrap_or(false),
+            trust: args.opt_choice("trust"),
+            new_certificate: args.is_on("new_certificate"),
         };
         Step::carrying(AddedStep::Configure(change))
     },
@@ -89,10 +86,9 @@ enum Trust {
     New,
 }
 
-/// What the earlier steps of a run have changed.
+/// What the earlier steps of a run have done with the authorities.
 #[derive(Default)]
 pub(super) struct Configured {
-    pub settings: BTreeMap<AgentName, BTreeMap<String, String>>,
     /// The old and the new one.
     authorities: Option<[Signer; 2]>,
     trusting_new: BTreeSet<AgentName>,
@@ -114,11 +110,10 @@ impl fmt::Display for Reconfiguration {
             Some(Trust::New) => ", to trust the new authority",
             None => "",
         })?;
-        f.write_str(if self.new_certificate {
-            ", with a certificate of the new one"
-        } else {
-            ""
-        })
+        if self.new_certificate {
+            f.write_str(", with a certificate of the new one")?;
+        }
+        Ok(())
     }
 }
 
@@ -159,10 +154,7 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
     if changed.is_empty() {
         return Ok("they have these settings already".to_owned());
     }
-    Ok(format!(
-        "changed `{}`",
-        Vec::from_iter(changed.iter().map(AgentName::as_str)).join("`, `")
-    ))
+    Ok(format!("changed {}", quoted(&changed)))
 }
 
 /// Returns the agents whose files have changed.
@@ -173,22 +165,13 @@ async fn write_settings(
 ) -> Result<Vec<AgentName>, StepError> {
     let mut changed = Vec::new();
     for agent in agents {
-        let before = scene
-            .lock()
-            .configured
-            .settings
-            .get(agent)
-            .cloned()
-            .unwrap_or_default();
+        let before = scene.lock().settings.get(agent).cloned();
+        let before = before.unwrap_or_default();
         let mut after = before.clone();
         after.extend(set.clone());
         if after != before {
             scene.target.give_settings(agent, &after).await?;
-            scene
-                .lock()
-                .configured
-                .settings
-                .insert(agent.clone(), after);
+            scene.lock().settings.insert(agent.clone(), after);
             scene.ledger.record_change(agent, "its change of settings");
             changed.push(agent.clone());
         }
@@ -302,10 +285,7 @@ async fn change_authority(
             Trust::Both => &both,
             Trust::New => &new,
         };
-        target
-            .give_authorities(agent, &trusted.authority.certificate)
-            .await?;
-        target.reload(agent).await?;
+        authority::set_trusted_authorities(scene, agent, trusted).await?;
         authority::wait_for_trust(scene, agent, &new, trust != Trust::Old).await?;
         authority::wait_for_trust(scene, agent, &old, trust != Trust::New).await?;
         let trusting_new = &mut scene.lock().configured.trusting_new;

@@ -14,6 +14,7 @@ use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::nomad::{Query, segment};
 use crate::poll::{self, Look};
+use crate::probe::look::answer;
 
 /// The first version that recognizes a repeated dispatch by its token.
 const DEDUPLICATES_SINCE: Version = Version::new(1, 1, 3);
@@ -122,10 +123,7 @@ async fn wait_for_room(scene: &Scene<'_>, job: &str) -> Result<usize, StepError>
     let path = &format!("job/{}/summary", segment(job));
     let room = poll::eventually(scene.allowed(ROOM_WITHIN), INTERVAL, &what, || async {
         let summary = agents.ask(|api| async move { api.get_value(path, &Query::default()).await });
-        let children = match summary.await {
-            Ok(mut summary) => summary.value["Children"].take(),
-            Err(error) => return Look::failed(&error),
-        };
+        let children = answer!(summary.await).value["Children"].take();
         let pending = children["Pending"].as_u64().unwrap_or(0);
         let running = children["Running"].as_u64().unwrap_or(0);
         let unfinished = usize::try_from(pending + running).unwrap_or(most);

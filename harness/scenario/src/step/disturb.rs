@@ -11,7 +11,9 @@ use serde_json::json;
 use super::write::{Resend, write};
 use super::{AddedStep, Scene, Step, StepError, hold, operator};
 use crate::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
+use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
+use crate::plural::counted;
 use crate::poll::{self, Look};
 use crate::probe::look::answer;
 
@@ -56,17 +58,12 @@ impl Disturbance {
         }
         let mut restarts = Vec::new();
         for &(alloc, task) in tasks.iter().filter(|_| self.templates.is_empty()) {
-            restarts.push(write(
-                scene,
-                what,
-                Resend::IfNotApplied,
-                move |api| async move {
-                    let path = format!("client/allocation/{}/restart", alloc.id);
-                    api.timeout(within)
-                        .post_value(&path, &json!({ "TaskName": task }))
-                        .await
-                },
-            ));
+            let restart = move |api: Api| async move {
+                let path = format!("client/allocation/{}/restart", alloc.id);
+                let body = json!({ "TaskName": task });
+                api.timeout(within).post_value(&path, &body).await
+            };
+            restarts.push(write(scene, what, Resend::IfNotApplied, restart));
         }
         try_join_all(restarts).await?;
         let run_again = || poll::eventually(within, INTERVAL, what, || self.look(scene, &tasks));
@@ -87,10 +84,8 @@ impl Disturbance {
     async fn look(&self, scene: &Scene<'_>, tasks: &[(&AllocStub, &str)]) -> Look<String> {
         let all = answer!(scene.agents.job_allocations(&self.job).await);
         for &(old, name) in tasks {
-            let (before, title) = (
-                &old.task_states[name],
-                format!("task `{name}` of `{}`", old.name),
-            );
+            let before = &old.task_states[name];
+            let title = format!("task `{name}` of `{}`", old.name);
             let now = all
                 .iter()
                 .find(|alloc| alloc.id == old.id)
@@ -111,10 +106,7 @@ impl Disturbance {
                 return Look::NotYet(format!("{title} does not run yet"));
             }
         }
-        Look::Done(format!(
-            "{} still running",
-            crate::plural::counted(tasks.len(), "task")
-        ))
+        Look::Done(format!("{} still running", counted(tasks.len(), "task")))
     }
 }
 

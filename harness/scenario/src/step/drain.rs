@@ -7,10 +7,10 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::evidence::Unchecked;
-use super::readdress::quoted_names;
 use super::{Form, Scene, Step, StepError};
 use crate::fault::{self, Fault};
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::nomad::types::DrainSpec;
 use crate::pick::Pick;
 use crate::timeline::Kind;
@@ -44,11 +44,8 @@ pub(super) const FORM: Form = Form {
     build: |statement| Step::Drain {
         on: Pick::of(statement.args.word("on")),
         deadline: statement.args.opt_duration("deadline"),
-        force: statement.args.opt_flag("force").unwrap_or(false),
-        ignore_system_jobs: statement
-            .args
-            .opt_flag("ignore_system_jobs")
-            .unwrap_or(false),
+        force: statement.args.is_on("force"),
+        ignore_system_jobs: statement.args.is_on("ignore_system_jobs"),
     },
     ..Form::USUAL
 };
@@ -109,7 +106,7 @@ pub(super) async fn run(
     for outcome in drained {
         outcome?;
     }
-    Ok(format!("started draining {}", quoted_names(&picked)))
+    Ok(format!("started draining {}", quoted(&picked)))
 }
 
 #[cfg(test)]

@@ -4,9 +4,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{AddedStep, Scene, Step, StepError};
+use super::{Scene, Step, StepError};
 use crate::poll;
-use crate::probe::Condition;
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
@@ -65,19 +64,10 @@ impl Scene<'_> {
 
     /// Returns the job that drops out if a step fails.
     pub(super) fn job_of(&self, step: &Step) -> Option<String> {
-        match (step, step.carried()) {
-            _ if !self.judges_each_job() => None,
-            (
-                Step::Expect {
-                    that: Condition::Answers { endpoint, .. },
-                    ..
-                },
-                _,
-            ) => Some(endpoint.service.job.clone()),
-            (_, Some(AddedStep::Disturb(disturbance))) => Some(disturbance.job.clone()),
-            _ if step.disturbs() => None,
-            _ => step.jobs().pop(),
+        if !self.judges_each_job() || step.disturbs() {
+            return None;
         }
+        step.jobs().pop()
     }
 
     /// Returns whether the failure of a step says nothing about the jobs that have not dropped out.

@@ -45,7 +45,7 @@ impl StepError {
         kind: FailureKind,
     ) -> Self {
         if status == Some(NOT_IMPLEMENTED) && scene.target.engine().simulated {
-            scene.record_not_simulated();
+            scene.lock().not_simulated = true;
             let why = format!("{why} ({USE_NOMAD})");
             return Self::Inconclusive { why };
         }

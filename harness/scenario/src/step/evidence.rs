@@ -43,9 +43,7 @@ impl Unchecked {
             scene.ledger.check_later(self);
             return Ok(());
         }
-        self.check(scene)
-            .await
-            .map_err(|why| StepError::Inconclusive { why })
+        self.check(scene).await.map_err(StepError::inconclusive)
     }
 
     async fn check(&self, scene: &Scene<'_>) -> Result<(), String> {

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::options::with_options;
-use super::readdress::quoted_names;
 use super::{Form, Scene, Step, StepError, saved};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::poll::{Look, eventually};
 use crate::spec::AgentName;
@@ -96,6 +96,6 @@ async fn run_once(
     }
     Ok(format!(
         "exited with code {exit_code} on {}",
-        quoted_names(picked)
+        quoted(picked)
     ))
 }

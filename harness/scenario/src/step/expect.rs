@@ -169,7 +169,7 @@ pub(super) async fn run(
     fresh::confirm(scene, that, &agents, start + within).await?;
     if let Some(name) = measured_as {
         let measure = Measure::new(name, millis(start.elapsed()));
-        scene.store_measure(measure);
+        scene.lock().measures.push(measure);
     }
     Ok(seen)
 }

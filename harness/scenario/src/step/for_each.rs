@@ -1,8 +1,8 @@
 //! Runs steps for one agent after the other, e.g. for a rolling upgrade.
 
-use super::readdress::quoted_names;
 use super::{Form, Scene, Step, StepError, StepPosition};
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 
 pub(super) const FORM: Form = Form {
@@ -45,5 +45,5 @@ pub(super) async fn run(
             step.play(&scene, place.inner(number)).await?;
         }
     }
-    Ok(format!("done for {}", quoted_names(&picked)))
+    Ok(format!("done for {}", quoted(&picked)))
 }

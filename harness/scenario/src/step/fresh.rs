@@ -13,7 +13,7 @@ use super::heartbeats::{self, LONGEST};
 use super::{Scene, StepError};
 use crate::directory::{Directory, Entry};
 use crate::poll::Look;
-use crate::probe::look::answer;
+use crate::probe::look::{answer, done_if};
 use crate::probe::{Condition, Probe, nodes};
 
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -166,11 +166,7 @@ async fn look_at_heartbeats(
         }
     });
     let silent: Vec<_> = join_all(silent).await.into_iter().flatten().collect();
-    if silent.is_empty() {
-        Look::Done(String::new())
-    } else {
-        Look::NotYet(silent.join(", "))
-    }
+    done_if(silent.is_empty(), silent.join(", "))
 }
 
 #[cfg(test)]

@@ -1,12 +1,13 @@
 //! Waits for some time. A condition can be checked during that time.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use super::expect::with_causes_in_job;
 use super::{Form, Scene, Step, StepError, fresh};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
+use crate::mutex::lock;
 use crate::poll::{self, Look, PollError};
 use crate::probe::Probe;
 
@@ -77,8 +78,7 @@ pub(super) async fn never(
             },
             Look::Silent(why) => why,
         };
-        let mut silent = silent.lock().unwrap_or_else(PoisonError::into_inner);
-        silent.push((began.elapsed() + INTERVAL, why));
+        lock(&silent).push((began.elapsed() + INTERVAL, why));
         Ok(())
     });
     let looks = looked.await.map_err(|error| {
@@ -89,7 +89,7 @@ pub(super) async fn never(
             _ => FailureKind::BrokenPromise.error(why),
         }
     })?;
-    let silent = silent.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let silent = lock(&silent);
     let unknown: Duration = silent.iter().map(|(took, _)| *took).sum();
     let (count, answered) = (silent.len(), looks - silent.len() as u64);
     match silent.last() {
@@ -97,10 +97,8 @@ pub(super) async fn never(
         Some(_) if answered > 0 && unknown * 2 < start.elapsed() => Ok(format!(
             "false in {answered} checks; {count} more had no answer"
         )),
-        Some((_, why)) => Err(StepError::Inconclusive {
-            why: format!(
-                "{what}: there was no answer in {count} of {looks} checks, so nothing is proved; last seen: {why}"
-            ),
-        }),
+        Some((_, why)) => Err(StepError::inconclusive(format!(
+            "{what}: there was no answer in {count} of {looks} checks, so nothing is proved; last seen: {why}"
+        ))),
     }
 }

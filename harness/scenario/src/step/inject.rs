@@ -4,11 +4,11 @@ use futures::future::join_all;
 
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
-use super::readdress::quoted_names;
 use super::{Form, Label, Scene, Step, StepError};
 use crate::companion::Product;
 use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::spec::AgentName;
 use crate::target::{self, Capability};
@@ -95,12 +95,10 @@ pub(super) async fn inject_into(
         fault.is_of_network() && entry.fault.is_of_network() && picked.contains(&entry.agent)
     });
     if let Some(entry) = conflicting {
-        return Err(StepError::Inconclusive {
-            why: format!(
-                "`{}` still has the network fault `{}`, and healing either of two network faults undoes both: heal it first",
-                entry.agent, entry.fault
-            ),
-        });
+        return Err(StepError::inconclusive(format!(
+            "`{}` still has the network fault `{}`, and healing either of two network faults undoes both: heal it first",
+            entry.agent, entry.fault
+        )));
     }
     scene.record_faults(fault, picked).await?;
     let (target, recorder) = (scene.target, &scene.recorder);
@@ -135,5 +133,5 @@ pub(super) async fn inject_into(
     for outcome in injections {
         outcome?;
     }
-    Ok(format!("{fault}: {}", quoted_names(picked)))
+    Ok(format!("{fault}: {}", quoted(picked)))
 }

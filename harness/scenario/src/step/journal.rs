@@ -3,7 +3,7 @@
 
 use std::fmt;
 use std::path::Path;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -11,6 +11,7 @@ use serde_json::Value;
 use super::{ActiveFault, Left};
 use crate::fault::{AnyFault, Fault};
 use crate::journal::{self, JournalError, Numbered};
+use crate::mutex::lock;
 use crate::owner::Owner;
 use crate::spec::AgentName;
 
@@ -136,7 +137,7 @@ impl Journal {
 
     /// Returns the changes that are not undone yet, the newest first.
     pub(crate) fn remaining(&self) -> Vec<RunEntry> {
-        self.lock().unhealed()
+        lock(&self.0).unhealed()
     }
 
     pub(super) fn record_injection(&self, injection: &ActiveFault) -> Result<(), JournalError> {
@@ -172,7 +173,7 @@ impl Journal {
 
     fn record(&self, change: RunChange) -> Result<(), JournalError> {
         let at = journal::now();
-        self.lock()
+        lock(&self.0)
             .about_to(|number| RunEntry { number, at, change })
             .map(drop)
     }
@@ -180,16 +181,12 @@ impl Journal {
     /// Marks the newest matching entry as undone. If that cannot be written, the change is undone twice,
     /// which is harmless.
     fn mark_undone(&self, matches: impl Fn(&RunChange) -> bool) -> bool {
-        let mut journal = self.lock();
+        let mut journal = lock(&self.0);
         let found = journal
             .unhealed()
             .into_iter()
             .find(|entry| matches(&entry.change));
         found.is_some_and(|entry| journal.healed(entry.number).is_ok())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, journal::Journal<RunEntry>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

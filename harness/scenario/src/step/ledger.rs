@@ -4,11 +4,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
 use super::evidence::Unchecked;
 use crate::fault::{AnyFault, Fault};
+use crate::mutex::lock;
 use crate::spec::AgentName;
 
 /// A fault on an agent.
@@ -41,12 +42,9 @@ pub struct Ledger {
 impl Ledger {
     /// Records a fault that is about to be injected.
     pub(crate) fn add(&self, fault: AnyFault, agent: &AgentName) {
-        let injection = ActiveFault {
-            fault,
-            agent: agent.clone(),
-        };
-        lock(&self.entries).push(injection);
+        let agent = agent.clone();
         lock(&self.ever_affected).insert(agent.clone());
+        lock(&self.entries).push(ActiveFault { fault, agent });
     }
 
     pub(super) fn record_removal(&self, agent: &AgentName) {
@@ -130,32 +128,25 @@ impl Ledger {
     /// Returns the agents with an active fault.
     #[must_use]
     pub fn touched(&self) -> BTreeSet<AgentName> {
+        &self.agents_with(|_| true) | &self.removed()
+    }
+
+    /// Returns the agents with an active fault that matches.
+    pub(super) fn agents_with(&self, matches: impl Fn(AnyFault) -> bool) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
-        entries
-            .iter()
-            .map(|entry| entry.agent.clone())
-            .chain(self.removed())
-            .collect()
+        let matching = entries.iter().filter(|entry| matches(entry.fault));
+        matching.map(|entry| entry.agent.clone()).collect()
     }
 
     /// Returns which of these agents have an active fault that affects them as a group. A partition with all
     /// of these agents on one side does not separate them, so it does not count.
     #[must_use]
     pub fn touched_of(&self, agents: &BTreeSet<AgentName>) -> BTreeSet<AgentName> {
-        let entries = self.active();
-        let partitioned: BTreeSet<_> = entries
-            .iter()
-            .filter(|entry| entry.fault == Fault::Partition)
-            .map(|entry| entry.agent.clone())
-            .collect();
-        let all_partitioned = agents.is_subset(&partitioned);
-        entries
-            .into_iter()
-            .filter(|entry| !(all_partitioned && entry.fault == Fault::Partition))
-            .map(|entry| entry.agent)
-            .chain(self.removed())
-            .filter(|agent| agents.contains(agent))
-            .collect()
+        let all_partitioned =
+            agents.is_subset(&self.agents_with(|fault| fault == Fault::Partition));
+        let mut touched = self.agents_with(|fault| !(all_partitioned && fault == Fault::Partition));
+        touched.extend(self.removed());
+        &touched & agents
     }
 
     /// Returns all agents that had a fault at any time.
@@ -167,16 +158,8 @@ impl Ledger {
     /// Returns the agents whose process may not be running because of a fault.
     #[must_use]
     pub fn may_be_down(&self) -> BTreeSet<AgentName> {
-        let entries = lock(&self.entries);
-        let down = entries.iter().filter(|entry| entry.fault.0.takes_down);
-        down.map(|entry| entry.agent.clone())
-            .chain(self.removed())
-            .collect()
+        &self.agents_with(|fault| fault.0.takes_down) | &self.removed()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::fmt;
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
+use crate::lists::joined;
 use crate::measure::Measure;
 
 pub(super) const FORM: Form = Form {
@@ -50,25 +51,20 @@ pub(super) fn run(
     at_most: Option<f64>,
     at_least: Option<f64>,
 ) -> Result<String, StepError> {
-    let limited = scene.limit_measures(name, at_most, at_least);
-    if limited.is_empty() {
-        let measured = scene.measures();
-        let measured: Vec<_> = measured
-            .iter()
-            .map(|measure| measure.name.as_str())
-            .collect();
-        return Err(StepError::Inconclusive {
-            why: format!(
-                "`{name}` was not measured; available measurements: {}",
-                measured.join(", ")
-            ),
-        });
+    let measures = &mut scene.lock().measures;
+    let mut limited = Vec::new();
+    for measure in measures.iter_mut().filter(|measure| measure.name == name) {
+        measure.at_most = at_most.or(measure.at_most);
+        measure.at_least = at_least.or(measure.at_least);
+        limited.push(measure.clone());
     }
-    let values: Vec<_> = limited
-        .iter()
-        .map(|measure| measure.value.to_string())
-        .collect();
-    let seen = format!("{name} is {}", values.join(", "));
+    if limited.is_empty() {
+        let names = joined(measures.iter().map(|measure| &measure.name));
+        let why = format!("`{name}` was not measured; available measurements: {names}");
+        return Err(StepError::Inconclusive { why });
+    }
+    let values = joined(limited.iter().map(|measure| measure.value));
+    let seen = format!("{name} is {values}");
     if limited.iter().all(|measure| measure.is_within()) {
         return Ok(seen);
     }

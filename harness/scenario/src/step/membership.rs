@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::readdress::quoted_names;
 use super::{ActiveFault, AddedStep, Form, Scene, Step, StepError, configure, inject};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Args, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::spec::Role;
 
@@ -73,9 +73,7 @@ impl NewAgent {
     fn of(role: Role, args: &Args) -> Self {
         Self {
             role,
-            is_next: args
-                .opt_text("version")
-                .is_some_and(|version| version == "next"),
+            is_next: args.opt_text("version").as_deref() == Some("next"),
             set: args.opt_texts("set").unwrap_or_default(),
         }
     }
@@ -96,11 +94,7 @@ pub(super) async fn add(scene: &Scene<'_>, new: &NewAgent) -> Result<String, Ste
         .target
         .add_agent(new.role, new.is_next, &new.set)
         .await?;
-    scene
-        .lock()
-        .configured
-        .settings
-        .insert(agent.clone(), new.set.clone());
+    scene.lock().settings.insert(agent.clone(), new.set.clone());
     if new.is_next {
         scene.lock().on_next_version.insert(agent.clone());
     }
@@ -125,7 +119,7 @@ pub(super) async fn remove(scene: &Scene<'_>, on: &Pick) -> Result<String, StepE
             )));
         }
     }
-    let (names, fault) = (quoted_names(&picked), Fault::Stop.into());
+    let (names, fault) = (quoted(&picked), Fault::Stop.into());
     scene.record_permanent_change("a server was removed");
     inject::inject_into(scene, fault, &picked).await?;
     for agent in picked {

@@ -359,7 +359,7 @@ steps! {
         job: String,
     } as operator::FORCE,
     jobs: [job],
-    does: submit::launch(scene, job).await,
+    does: operator::launch(scene, job).await,
     says: write!(f, "start your periodic job `{job}` now");
 
     /// Pauses a job's deployment.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
-use crate::nomad::{Query, segment};
+use crate::nomad::{Api, Query, segment};
 use crate::poll::{Look, eventually};
 
 /// How long the scheduler may take to begin a deployment.
@@ -25,7 +25,7 @@ pub(super) const PAUSE: Form = Form {
     example: "pause_deployment {\n  job = \"whoami\"\n}",
     build: |statement| Step::PauseDeployment {
         job: statement.args.text("job"),
-        resume: statement.args.opt_flag("resume").unwrap_or(false),
+        resume: statement.args.is_on("resume"),
     },
     ..Form::USUAL
 };
@@ -67,7 +67,8 @@ pub(super) async fn pause(scene: &Scene<'_>, job: &str, resume: bool) -> Result<
     })
     .await?;
     let body = json!({ "DeploymentID": deployment.id, "Pause": !resume });
-    put(scene, &format!("deployment/pause/{}", deployment.id), &body).await?;
+    let path = format!("deployment/pause/{}", deployment.id);
+    put(scene, "writing", Resend::Always, &path, &body).await?;
     Ok(format!("deployment of version {}", deployment.job_version))
 }
 
@@ -77,20 +78,27 @@ pub(super) async fn put_variable(
     items: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let parts: Vec<String> = path.split('/').map(segment).collect();
-    put(
-        scene,
-        &format!("var/{}", parts.join("/")),
-        &json!({ "Path": path, "Items": items }),
-    )
-    .await?;
+    let body = json!({ "Path": path, "Items": items });
+    let path = format!("var/{}", parts.join("/"));
+    put(scene, "writing", Resend::Always, &path, &body).await?;
     Ok("written".to_owned())
 }
 
-async fn put(scene: &Scene<'_>, path: &str, body: &Value) -> Result<(), StepError> {
-    write(scene, "writing", Resend::Always, |api| async move {
-        api.put::<Value>(path, &Query::default(), body)
-            .await
-            .map(drop)
-    })
-    .await
+/// Starts a periodic job without waiting for its schedule.
+pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepError> {
+    let what = format!("starting `{id}`");
+    let path = format!("job/{}/periodic/force", segment(id));
+    put(scene, &what, Resend::IfNotApplied, &path, &json!({})).await?;
+    Ok("started".to_owned())
+}
+
+async fn put(
+    scene: &Scene<'_>,
+    what: &str,
+    resend: Resend,
+    path: &str,
+    body: &Value,
+) -> Result<(), StepError> {
+    let put = |api: Api| async move { api.put::<Value>(path, &Query::default(), body).await };
+    write(scene, what, resend, put).await.map(drop)
 }

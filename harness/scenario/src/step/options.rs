@@ -61,8 +61,8 @@ pub(super) fn keeps_tasks(scene: &Scene<'_>, agent: &AgentName) -> bool {
 pub(super) fn with_options(step: Step, args: &Args) -> Step {
     let options = StepOptions {
         within: args.opt_duration("within"),
-        paced: args.opt_flag("paced").unwrap_or(false),
-        keep_tasks: args.opt_flag("keep_tasks").unwrap_or(false),
+        paced: args.is_on("paced"),
+        keep_tasks: args.is_on("keep_tasks"),
     };
     if options == StepOptions::default() {
         return step;

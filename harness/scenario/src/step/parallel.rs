@@ -31,33 +31,25 @@ pub(super) async fn run(
         .iter()
         .enumerate()
         .map(|(number, step)| step.play(scene, place.inner(number + 1)));
-    let mut seen = Vec::new();
-    let mut worst = None;
+    let (mut seen, mut errors) = (Vec::new(), Vec::new());
     for outcome in join_all(playing).await {
         match outcome {
             Ok(words) => seen.push(words),
-            Err(error) => worst = worse(worst, error),
+            Err(error) => errors.push(error),
         }
     }
-    match worst {
-        Some(error) => Err(error),
+    match errors.into_iter().min_by_key(rank) {
+        Some(worst) => Err(worst),
         None => Ok(seen.join("; ")),
     }
 }
 
-/// Returns the worse of two errors. The worst is a failure that a slow machine cannot explain, then one that
-/// it can, then an inconclusive result.
-fn worse(earlier: Option<StepError>, other: StepError) -> Option<StepError> {
-    match earlier {
-        Some(earlier) if severity(&earlier) >= severity(&other) => Some(earlier),
-        _ => Some(other),
-    }
-}
-
-fn severity(error: &StepError) -> u8 {
+/// The worst comes first: a failure that a slow machine cannot explain, then one that it can, then an inconclusive
+/// result.
+fn rank(error: &StepError) -> u8 {
     match error {
-        StepError::Inconclusive { .. } => 0,
+        StepError::Failed { timed: false, .. } => 0,
         StepError::Failed { timed: true, .. } => 1,
-        StepError::Failed { .. } => 2,
+        StepError::Inconclusive { .. } => 2,
     }
 }

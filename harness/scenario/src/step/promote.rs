@@ -9,7 +9,7 @@ use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::nomad::types::Deployment;
 use crate::poll::{self, Look};
-use crate::probe::deployment::in_words;
+use crate::probe::deployment::{in_words, lacks_healthy_canaries, needs_promotion};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
@@ -71,16 +71,10 @@ fn look_at_canaries(deployment: Deployment) -> Look<bool> {
     if deployment.status == "failed" {
         return Look::Never(in_words(&deployment));
     }
-    let mut has_canaries = false;
-    for group in deployment.task_groups.values() {
-        if group.desired_canaries > 0 && !group.promoted {
-            if group.healthy_allocs < group.desired_canaries {
-                return Look::NotYet(in_words(&deployment));
-            }
-            has_canaries = true;
-        }
+    if lacks_healthy_canaries(&deployment) {
+        return Look::NotYet(in_words(&deployment));
     }
-    Look::Done(has_canaries)
+    Look::Done(needs_promotion(&deployment))
 }
 
 /// Judges the deployment of a job's newest version, once there is one.

@@ -9,6 +9,7 @@ use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::poll::{Look, eventually};
 use crate::spec::AgentName;
@@ -34,7 +35,7 @@ pub(super) const FORM: Form = Form {
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
-    let names = quoted_names(&picked);
+    let names = quoted(&picked);
     scene.record_permanent_change(&format!("{names} have new addresses"));
     let moved = async { Ok(scene.target.readdress(&picked, false).await?) };
     while_stopped(scene, &picked, TIMELINE_NAME, moved).await?;
@@ -52,11 +53,6 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         answered.map_err(|error| FailureKind::NoAnswer.error(error.to_string()))?;
     }
     Ok(format!("new addresses: {names}"))
-}
-
-pub(super) fn quoted_names(agents: &[AgentName]) -> String {
-    let words: Vec<_> = agents.iter().map(|name| format!("`{name}`")).collect();
-    words.join(", ")
 }
 
 /// Stops agents, runs `action` and starts them again.

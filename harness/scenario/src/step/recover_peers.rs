@@ -3,7 +3,8 @@
 
 use super::readdress::while_stopped;
 use super::{Form, Scene, Step, StepError};
-use crate::spec::AgentName;
+use crate::pick::agent_names;
+use crate::spec::Role;
 
 const TIMELINE_NAME: &str = "recover peers";
 
@@ -17,11 +18,7 @@ pub(super) const FORM: Form = Form {
 };
 
 pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
-    let servers = scene.untouched();
-    let names: Vec<AgentName> = servers
-        .servers()
-        .map(|server| server.info.name.clone())
-        .collect();
+    let names = agent_names(&scene.untouched(), Role::Server);
     let mut addresses = Vec::new();
     let write_peers = async {
         addresses = scene.target.give_peers(&names).await?;

@@ -1,8 +1,9 @@
 //! Removes servers permanently and starts new ones in their place.
 
-use super::readdress::{quoted_names, while_stopped};
+use super::readdress::while_stopped;
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 
 const TIMELINE_NAME: &str = "replace";
@@ -23,7 +24,7 @@ pub(super) const FORM: Form = Form {
 
 pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
-    let names = quoted_names(&picked);
+    let names = quoted(&picked);
     scene.record_permanent_change(&format!("there are new servers in place of {names}"));
     let replaced = async {
         for server in &picked {

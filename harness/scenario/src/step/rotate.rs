@@ -5,14 +5,14 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 
-use super::readdress::quoted_names;
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
-use crate::nomad::ApiError;
+use crate::lists::quoted;
+use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
 use crate::poll::{self, Look};
-use crate::probe::look::{answer, done_if};
+use crate::probe::look::{answer, answered, done_if};
 use crate::spec::AgentName;
 use crate::target::CertificateKind;
 
@@ -55,23 +55,14 @@ pub(super) const ROOT_KEY: Form = Form {
 };
 
 pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
-    let rotated = write(
-        scene,
-        "rotating the root key",
-        Resend::Always,
-        |api| async move {
-            match api.rotate_root_key().await {
-                Ok(()) => Ok(true),
-                Err(ApiError::Status { status: 404, .. }) => Ok(false),
-                Err(error) => Err(error),
-            }
-        },
-    );
-    Ok(if rotated.await? {
-        "a new root key is active".to_owned()
-    } else {
-        "this Nomad has no root keys".to_owned()
-    })
+    let rotate = |api: Api| async move {
+        match api.rotate_root_key().await {
+            Ok(()) => Ok("a new root key is active".to_owned()),
+            Err(ApiError::Status { status: 404, .. }) => Ok("this Nomad has no root keys".into()),
+            Err(error) => Err(error),
+        }
+    };
+    write(scene, "rotating the root key", Resend::Always, rotate).await
 }
 
 pub(super) async fn gossip_key(scene: &Scene<'_>) -> Result<String, StepError> {
@@ -107,10 +98,8 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
     let agents = scene.untouched();
     let what = "every server has the new gossip key, and no other";
     let seen = poll::eventually(scene.allowed(AGREED_WITHIN), INTERVAL, what, || async {
-        let keys = agents
-            .ask(|api| async move { api.gossip_keys().await })
-            .await;
-        let keys = answer!(keys);
+        let keys = agents.ask(|api| async move { api.gossip_keys().await });
+        let keys = answer!(keys.await);
         // Keys are secrets, so only their number is reported.
         let (count, servers_with_key) = (keys.keys.len(), keys.keys.get(key).copied());
         let seen = format!(
@@ -130,7 +119,7 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
 pub(super) async fn certificate(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     renew_certificates(scene, &picked).await?;
-    Ok(format!("new certificates on {}", quoted_names(&picked)))
+    Ok(format!("new certificates on {}", quoted(&picked)))
 }
 
 /// Gives agents new certificates, one after the other.
@@ -138,26 +127,18 @@ pub(super) async fn renew_certificates(
     scene: &Scene<'_>,
     agents: &[AgentName],
 ) -> Result<(), StepError> {
-    let (shown, key) = scene
-        .target
-        .caller_certificate(CertificateKind::Own)
-        .await?;
+    let target = scene.target;
+    let (shown, key) = target.caller_certificate(CertificateKind::Own).await?;
     for agent in agents {
         // An agent that was just restarted may not listen yet.
-        let what = format!("the certificate of {}", scene.target.called(agent));
+        let what = format!("the certificate of {}", target.called(agent));
         let before = poll::eventually(scene.allowed(USED_WITHIN), INTERVAL, &what, || async {
-            match served_certificate(scene, agent, (&shown, &key)).await {
-                Ok(before) => Look::Done(before),
-                Err(error) => Look::failed(&error),
-            }
+            answered(served_certificate(scene, agent, (&shown, &key)).await)
         });
         let before = before.await.map_err(StepError::inconclusive)?;
-        scene
-            .target
-            .give_certificate(agent, CertificateKind::Own)
-            .await?;
-        scene.target.reload(agent).await?;
-        let what = format!("{} uses its new certificate", scene.target.called(agent));
+        target.give_certificate(agent, CertificateKind::Own).await?;
+        target.reload(agent).await?;
+        let what = format!("{} uses its new certificate", target.called(agent));
         poll::eventually(scene.allowed(USED_WITHIN), INTERVAL, &what, || async {
             match served_certificate(scene, agent, (&shown, &key)).await {
                 Ok(now) if now != before => Look::Done(()),

@@ -29,13 +29,11 @@ pub(super) fn save(
 }
 
 pub(super) fn fill(scene: &Scene<'_>, text: &str) -> String {
-    scene
-        .lock()
-        .saved
-        .iter()
-        .fold(text.to_owned(), |text, (placeholder, value)| {
-            text.replace(placeholder, value)
-        })
+    let mut text = text.to_owned();
+    for (placeholder, value) in &scene.lock().saved {
+        text = text.replace(placeholder, value);
+    }
+    text
 }
 
 pub(super) fn fill_call(scene: &Scene<'_>, call: &Call) -> Call {

@@ -2,7 +2,7 @@
 //! behind a lock that all clones share.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -21,7 +21,8 @@ use crate::finding::Finding;
 use crate::guard::Guard;
 use crate::journal::JournalError;
 use crate::measure::Measure;
-use crate::pick::{Pick, PickError};
+use crate::mutex::lock;
+use crate::pick::{Pick, PickError, agent_names};
 use crate::runner::{LoadHistory, RunRequest};
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
@@ -85,19 +86,23 @@ pub(super) struct SharedState {
     pub has_stayed_wrong: bool,
     /// Whether a job with containers was submitted.
     pub has_containers: bool,
-    measures: Vec<Measure>,
+    pub measures: Vec<Measure>,
     jobs: Vec<Left>,
-    snapshot: Option<Arc<[u8]>>,
-    upgraded: Option<Version>,
+    /// The last snapshot of the servers' state.
+    pub snapshot: Option<Arc<[u8]>>,
+    /// The version to which agents are upgraded.
+    pub upgraded: Option<Version>,
     /// How far the agents' clocks are ahead.
-    skipped: Duration,
+    pub skipped: Duration,
+    /// The settings that steps have given to each agent.
+    pub settings: BTreeMap<AgentName, BTreeMap<String, String>>,
     /// The agents that run the next version.
     pub on_next_version: BTreeSet<AgentName>,
     /// Changes that cannot be undone.
     permanent_changes: Vec<String>,
     pub(super) configured: super::configure::Configured,
-    /// Whether a step needed something that is not simulated.
-    not_simulated: bool,
+    /// Whether a step needed something that is not simulated, so the scenario is skipped.
+    pub not_simulated: bool,
 }
 
 /// A job that must be removed at the end of the run.
@@ -135,6 +140,11 @@ impl<'t> Scene<'t> {
         }
     }
 
+    /// Creates the state for work outside of a run, whose events nobody reads.
+    pub(crate) fn without_run(target: &'t dyn Target) -> Self {
+        Self::new(target, Recorder::new(None), Ledger::default(), 0)
+    }
+
     /// Returns a copy that writes each change to a journal before it is made.
     #[must_use]
     pub(crate) fn journaled(self, journal: Option<Arc<Journal>>) -> Self {
@@ -162,6 +172,12 @@ impl<'t> Scene<'t> {
 
     pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {
         self.request.guard.as_ref()
+    }
+
+    /// Returns the word by which the run knows its jobs; empty unless the cluster is a live one.
+    pub(crate) fn run_word(&self) -> String {
+        let word = self.guard().map(|guard| guard.lease.changes().run);
+        word.unwrap_or_default()
     }
 
     /// Records a fault for all these agents. On a live cluster, it fails unless the fault may be injected now.
@@ -291,7 +307,7 @@ impl<'t> Scene<'t> {
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, SharedState> {
-        self.shared.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.shared)
     }
 
     /// Returns the agents without an active fault. Only these are expected to work.
@@ -316,23 +332,10 @@ impl<'t> Scene<'t> {
         if untouched.servers().next().is_some() {
             return Ok(untouched);
         }
-        let unreachable: BTreeSet<_> = self
-            .ledger
-            .active()
-            .into_iter()
-            .filter(|entry| !entry.fault.is_of_network())
-            .map(|entry| entry.agent)
-            .collect();
-        let faulty_clients = self
-            .agents
-            .of_role(Role::Client)
-            .map(|entry| &entry.info.name);
-        let faulty_clients = faulty_clients.filter(|name| untouched.get(name).is_none());
-        let unreachable = unreachable
-            .into_iter()
-            .chain(faulty_clients.cloned())
-            .chain(self.ledger.removed())
-            .collect();
+        let mut unreachable = self.ledger.agents_with(|fault| !fault.is_of_network());
+        let clients = agent_names(&self.agents, Role::Client).into_iter();
+        unreachable.extend(clients.filter(|name| untouched.get(name).is_none()));
+        unreachable.extend(self.ledger.removed());
         let reachable = self.agents.without(&unreachable);
         if reachable.servers().next().is_some() {
             return Ok(reachable);
@@ -348,11 +351,9 @@ impl<'t> Scene<'t> {
     pub(crate) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
         match picked.iter().find(|name| self.target.agent(name).is_none()) {
-            Some(name) => Err(StepError::Inconclusive {
-                why: format!(
-                    "`{name}` is not an agent of Nomad: only `inject` and `restart` work on it"
-                ),
-            }),
+            Some(name) => Err(StepError::inconclusive(format!(
+                "`{name}` is not an agent of Nomad: only `inject` and `restart` work on it"
+            ))),
             None => Ok(picked),
         }
     }
@@ -361,8 +362,7 @@ impl<'t> Scene<'t> {
     pub(super) async fn pick_for_fault(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
         // Take a separate random generator before anything is awaited. So steps that run at the same time get
         // the same random numbers in each run with the same seed.
-        let mut rng =
-            StdRng::from_rng(&mut *self.rng.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut rng = StdRng::from_rng(&mut *lock(&self.rng));
         let known = match pick {
             Pick::Each => Some(self.each.iter().cloned().collect()),
             Pick::Last => Some(self.lock().last.clone()),
@@ -397,36 +397,10 @@ impl<'t> Scene<'t> {
         std::mem::take(&mut self.lock().findings)
     }
 
-    /// Stores a measurement.
-    pub(super) fn store_measure(&self, measure: Measure) {
-        self.lock().measures.push(measure);
-    }
-
     /// Returns all measurements so far, the oldest first.
     #[must_use]
     pub fn measures(&self) -> Vec<Measure> {
         self.lock().measures.clone()
-    }
-
-    /// Sets limits for all measurements with this name, and returns them.
-    pub(super) fn limit_measures(
-        &self,
-        name: &str,
-        at_most: Option<f64>,
-        at_least: Option<f64>,
-    ) -> Vec<Measure> {
-        let mut state = self.lock();
-        let limited = state
-            .measures
-            .iter_mut()
-            .filter(|measure| measure.name == name);
-        limited
-            .map(|measure| {
-                measure.at_most = at_most.or(measure.at_most);
-                measure.at_least = at_least.or(measure.at_least);
-                measure.clone()
-            })
-            .collect()
     }
 
     /// Records a job that must be removed at the end of the run. `before` is the job that it replaced; it is
@@ -481,21 +455,6 @@ impl<'t> Scene<'t> {
         self.lock().jobs.clone()
     }
 
-    /// Stores a snapshot of the servers' state. It replaces the last one.
-    pub(super) fn keep_snapshot(&self, snapshot: Vec<u8>) {
-        self.lock().snapshot = Some(snapshot.into());
-    }
-
-    /// Returns the last snapshot.
-    pub(super) fn snapshot(&self) -> Option<Arc<[u8]>> {
-        self.lock().snapshot.clone()
-    }
-
-    /// Records that agents are about to be upgraded.
-    pub(super) fn record_upgrade(&self, version: &Version) {
-        self.lock().upgraded = Some(version.clone());
-    }
-
     /// Returns the version to which agents were upgraded, if any.
     #[must_use]
     pub fn upgraded(&self) -> Option<Version> {
@@ -504,15 +463,8 @@ impl<'t> Scene<'t> {
 
     /// Returns whether the run has a job with containers. The user's jobs may be left from the run before.
     pub(crate) fn has_containers(&self) -> bool {
-        let mut own = self.request.application.iter().flat_map(|all| &all.jobs);
+        let mut own = self.request.own_jobs();
         self.lock().has_containers || own.any(|own| crate::adapt::has_containers(&own.first.job))
-    }
-
-    /// Adds to the skipped time, and returns the total.
-    pub(super) fn add_skipped_time(&self, by: Duration) -> Duration {
-        let mut state = self.lock();
-        state.skipped += by;
-        state.skipped
     }
 
     /// Records a change that cannot be undone, so that no other scenario uses the cluster.
@@ -524,11 +476,6 @@ impl<'t> Scene<'t> {
     #[must_use]
     pub fn permanent_changes(&self) -> Vec<String> {
         self.lock().permanent_changes.clone()
-    }
-
-    /// Records that a step needed something that is not simulated, so the scenario is skipped.
-    pub(super) fn record_not_simulated(&self) {
-        self.lock().not_simulated = true;
     }
 
     /// Returns whether a step needed something that is not simulated.
@@ -566,11 +513,8 @@ impl<'t> Scene<'t> {
                 outcome
             });
         let outcomes = join_all(stops).await;
-        for outcome in &outcomes {
-            self.lock()
-                .measures
-                .extend(outcome.measures.iter().cloned());
-        }
+        let measures = outcomes.iter().flat_map(|outcome| &outcome.measures);
+        self.lock().measures.extend(measures.cloned());
         outcomes
     }
 }

@@ -33,14 +33,9 @@ pub(super) async fn run(
     path: &str,
     values: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
-    let vault = scene
-        .agents
-        .companions()
-        .iter()
-        .find(|companion| companion.product == Product::Vault);
-    let Some(vault) = vault else {
-        let why = "there is no Vault".to_owned();
-        return Err(StepError::Inconclusive { why });
+    let mut companions = scene.agents.companions().iter();
+    let Some(vault) = companions.find(|companion| companion.product == Product::Vault) else {
+        return Err(StepError::inconclusive("there is no Vault"));
     };
     vault
         .set_secret(path, values)

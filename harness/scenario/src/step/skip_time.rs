@@ -22,7 +22,8 @@ pub(super) const FORM: Form = Form {
 };
 
 pub(super) async fn run(scene: &Scene<'_>, by: Duration) -> Result<String, StepError> {
-    let ahead = scene.add_skipped_time(by);
+    scene.lock().skipped += by;
+    let ahead = scene.lock().skipped;
     let agents = scene.target.agents();
     let set = agents.iter().map(|agent| {
         let seconds = ahead.as_secs();

@@ -2,12 +2,13 @@
 //! its state. Such a cluster does not know our token. So its ACL system is first bootstrapped, which creates
 //! a token; the snapshot then replaces it.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
+use crate::mutex::lock;
 use crate::nomad::{Api, ApiError, Token};
 use crate::poll::Look;
 
@@ -33,13 +34,8 @@ pub(super) const RESTORE: Form = Form {
 };
 
 pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
-    let snapshot = write(
-        scene,
-        "taking a snapshot",
-        Resend::Always,
-        |api| async move { api.snapshot().await },
-    )
-    .await?;
+    let take = |api: Api| async move { api.snapshot().await };
+    let snapshot = write(scene, "taking a snapshot", Resend::Always, take).await?;
     // The first bytes of a gzip file. A server that fails half-way sends something else.
     if !snapshot.starts_with(&[0x1f, 0x8b]) {
         return Err(FailureKind::WrongAnswer.error(format!(
@@ -48,12 +44,12 @@ pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
         )));
     }
     let seen = format!("{} bytes", snapshot.len());
-    scene.keep_snapshot(snapshot);
+    scene.lock().snapshot = Some(snapshot.into());
     Ok(seen)
 }
 
 pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
-    let Some(snapshot) = scene.snapshot() else {
+    let Some(snapshot) = scene.lock().snapshot.clone() else {
         return Err(StepError::inconclusive("there is no snapshot to restore"));
     };
     let agents = scene.untouched();
@@ -95,10 +91,4 @@ async fn restore_or_bootstrap(
     *lock(bootstrap_token) = Some(token.clone());
     api.with_token(token).restore(snapshot).await?;
     Ok("restored into an empty cluster".to_owned())
-}
-
-fn lock(bootstrap_token: &Mutex<Option<Token>>) -> MutexGuard<'_, Option<Token>> {
-    bootstrap_token
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
 }

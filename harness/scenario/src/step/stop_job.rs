@@ -20,7 +20,7 @@ pub(super) const FORM: Form = Form {
 }"#,
     build: |statement| Step::StopJob {
         job: statement.args.text("job"),
-        purge: statement.args.opt_flag("purge").unwrap_or(false),
+        purge: statement.args.is_on("purge"),
     },
     ..Form::USUAL
 };

@@ -8,7 +8,7 @@ use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::guard::Ownership;
 use crate::nomad::types::JobRegistered;
-use crate::nomad::{Api, ApiError, Query, segment};
+use crate::nomad::{Api, ApiError};
 use crate::scenario::is_built_in_job;
 
 pub(super) const FORM: Form = Form {
@@ -91,8 +91,7 @@ pub(super) async fn register(
 /// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
 /// read there.
 fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
-    let mut jobs = scene.request.application.iter().flat_map(|all| &all.jobs);
-    let Some(own) = jobs.find(|own| own.id == id) else {
+    let Some(own) = scene.request.own_jobs().find(|own| own.id == id) else {
         return Value::Null;
     };
     let next = own.next.as_ref().filter(|_| own.first.job != *job);
@@ -101,19 +100,6 @@ fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
         return json!({ "Source": submission["Source"], "Format": submission["Format"] });
     }
     submission.clone()
-}
-
-/// Starts a periodic job without waiting for its schedule.
-pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepError> {
-    let path = &format!("job/{}/periodic/force", segment(id));
-    write(
-        scene,
-        &format!("starting `{id}`"),
-        Resend::IfNotApplied,
-        |api| async move { api.put::<Value>(path, &Query::default(), &json!({})).await },
-    )
-    .await?;
-    Ok("started".to_owned())
 }
 
 /// Returns a description of the servers' reply to a registration.

@@ -6,6 +6,7 @@
 use super::{Call, Scene, Step};
 use crate::directory::Directory;
 use crate::poll::Look;
+use crate::probe::look::answer;
 use crate::probe::{Condition, deployment};
 
 /// A job that the run has registered, and whose deployment no step has judged yet.
@@ -92,13 +93,8 @@ pub(super) async fn look(
         return latest;
     };
     // These are read second, so that they include each failure before `latest`.
-    let mut deployments = match agents
-        .ask(|api| async move { api.job_deployments(job).await })
-        .await
-    {
-        Ok(deployments) => deployments,
-        Err(error) => return Look::failed(&error),
-    };
+    let deployments = agents.ask(|api| async move { api.job_deployments(job).await });
+    let mut deployments = answer!(deployments.await);
     deployments.retain(|deployment| {
         deployment.create_index > submission.index
             && Some(deployment.job_version) >= submission.expected_version

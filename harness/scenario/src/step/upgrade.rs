@@ -5,12 +5,13 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
-use super::readdress::quoted_names;
 use super::{AddedStep, Form, Scene, Step, StepError};
 use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
+use crate::lists::quoted;
 use crate::pick::Pick;
 use crate::poll::Look;
+use crate::probe::look::{answer, done_if};
 use crate::spec::AgentName;
 use crate::target::AgentState;
 use crate::timeline::Kind;
@@ -59,7 +60,7 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         });
     };
     let picked = scene.pick(on).await?;
-    scene.record_upgrade(&version);
+    scene.lock().upgraded = Some(version.clone());
     scene.lock().on_next_version.extend(picked.clone());
     start_as(scene, &picked, &version.to_string(), true).await
 }
@@ -125,7 +126,7 @@ async fn start_as(
             .unless_cut(wait_for_start(scene, agent, version))
             .await?;
     }
-    Ok(format!("{} started as {version}", quoted_names(picked)))
+    Ok(format!("{} started as {version}", quoted(picked)))
 }
 
 /// Shows that the new program runs. A client attaches to its tasks before it registers.
@@ -145,17 +146,9 @@ async fn wait_for_start(
     let agents = scene.agents_to_ask(&what)?;
     scene
         .wait(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, || async {
-            match agents.ask(|api| async move { api.nodes().await }).await {
-                Ok(all)
-                    if all
-                        .iter()
-                        .any(|node| node.name == agent.as_str() && node.version == version) =>
-                {
-                    Look::Done(())
-                }
-                Ok(_) => Look::NotYet("it has not".to_owned()),
-                Err(error) => Look::failed(&error),
-            }
+            let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
+            nodes.retain(|node| node.name == agent.as_str() && node.version == version);
+            done_if(!nodes.is_empty(), "it has not".to_owned())
         })
         .await?;
     Ok(())

@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 
 use super::{Context, Load};
+use crate::mutex::lock;
 use crate::nomad::types::AllocStub;
 use crate::nomad::{Api, Query};
 use crate::own_job::Endpoint;
@@ -138,7 +139,7 @@ impl<'l> Instances<'l> {
         let Some(endpoint) = &self.load.endpoint else {
             return healthy_or_new(&known);
         };
-        let delay = self.context.setting.time_scale.exact(PROXY_DELAY);
+        let delay = self.context.time_scale.exact(PROXY_DELAY);
         let mut routable = Vec::new();
         for instance in known.values() {
             let is_listed = match instance.stopping_since {
@@ -391,10 +392,6 @@ impl<'l> Instances<'l> {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -405,13 +402,7 @@ mod tests {
             name: String::new(),
             node: String::new(),
             at: (Ipv4Addr::LOCALHOST, 80),
-            load: Arc::new(Load::of_script(
-                String::new(),
-                String::new(),
-                1,
-                false,
-                None,
-            )),
+            load: Arc::new(Load::of_script(String::new(), String::new(), 1, false)),
             in_deployment: true,
             was_healthy: false,
             running,

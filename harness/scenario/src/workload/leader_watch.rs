@@ -19,6 +19,7 @@ use crate::directory::{Directory, Entry};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
 use crate::measure::Measure;
+use crate::plural::counted;
 use crate::spec::AgentName;
 use crate::timeline::{Kind, millis};
 
@@ -169,14 +170,17 @@ fn record_change(context: &Context, server: &AgentName, log: &[Stretch], view: &
 fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -> Outcome {
     let windows = windows(logs, answer_within);
     let mut outcome = Outcome::default();
-    let mut longest = Duration::ZERO;
+    let (mut longest, mut changes) = (Duration::ZERO, 0);
     for window in &windows {
         match &window.end {
-            Some((end, _)) => longest = longest.max(end.saturating_duration_since(window.from)),
-            None => outcome.breaches.push(
-                FailureKind::TooLate
-                    .breach(format!("no server became leader after `{}`", window.old)),
-            ),
+            Some((end, new)) => {
+                longest = longest.max(end.saturating_duration_since(window.from));
+                changes += usize::from(*new != window.old);
+            }
+            None => {
+                let what = format!("no server became leader after `{}`", window.old);
+                outcome.breaches.push(FailureKind::TooLate.breach(what));
+            }
         }
     }
     match (first_leader(logs), first_report_of_no_leader(logs)) {
@@ -190,20 +194,13 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
         }
         (Some(_), None) => {}
     }
-    let changes = windows
-        .iter()
-        .filter(|window| {
-            let new = window.end.as_ref().map(|(_, new)| new);
-            new.is_some_and(|new| *new != window.old)
-        })
-        .count();
     outcome.measures = vec![
         Measure::new("leaderless_ms", millis(longest)),
         Measure::count("leader_changes", changes),
     ];
     outcome.summary = format!(
-        "{changes} leader change{}, at most {:.0} ms without a leader",
-        if changes == 1 { "" } else { "s" },
+        "{}, at most {:.0} ms without a leader",
+        counted(changes, "leader change"),
         millis(longest)
     );
     outcome
@@ -243,12 +240,7 @@ fn windows(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) ->
             .map(|stretch| stretch.first);
         let from = lost + (next - lost).min(INTERVAL) / 2;
         let another = another.filter(|(at, _)| again.is_none_or(|again| *at <= again));
-        let end = match (another, again) {
-            (Some((at, new)), _) => Some((at, new)),
-            (None, Some(again)) => Some((again, leader.clone())),
-            (None, None) => None,
-        };
-        let Some((at, new)) = end else {
+        let Some((at, new)) = another.or(again.map(|again| (again, leader.clone()))) else {
             // The watch ended here. If only the leader's own API did not answer, there was still a leader.
             if was_missing(logs, &leader, (lost, None), answer_within) {
                 found.push(Window {

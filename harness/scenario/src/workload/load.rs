@@ -84,7 +84,7 @@ pub(super) const WORD: Word<Workload> = Word {
         job: args.text("job"),
         port: args.text("port"),
         rate: args.rate("rate"),
-        tolerant: args.opt_flag("tolerant").unwrap_or(false),
+        tolerant: args.is_on("tolerant"),
     },
 };
 
@@ -151,18 +151,12 @@ pub struct Load {
 }
 
 impl Load {
-    pub(crate) fn of_script(
-        job: String,
-        port: String,
-        rate: u32,
-        tolerant: bool,
-        request: Option<Request>,
-    ) -> Self {
+    pub(crate) fn of_script(job: String, port: String, rate: u32, tolerant: bool) -> Self {
         Self {
             job,
             port,
             rate,
-            question: request.map_or(Question::Sample, Question::Http),
+            question: Question::Sample,
             loss: Loss::of(tolerant),
             endpoint: None,
             is_check: false,
@@ -181,22 +175,19 @@ impl Load {
         loss: Loss,
     ) -> Self {
         let is_check = question.is_none();
+        let service = &endpoint.service;
+        let port = if is_check {
+            &endpoint.check_port
+        } else {
+            &service.port
+        };
         Self {
-            job: endpoint.service.job.clone(),
-            port: if is_check {
-                &endpoint.check_port
-            } else {
-                &endpoint.service.port
-            }
-            .clone(),
-            rate,
             question: question.unwrap_or_else(|| endpoint.check.clone()),
             loss,
             endpoint: Some(endpoint.clone()),
             is_check,
             prefix,
-            next: None,
-            route: None,
+            ..Self::of_script(service.job.clone(), port.clone(), rate, false)
         }
     }
 
@@ -264,10 +255,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
         Question::Sample => service::ANSWER_WITHIN,
         Question::Open | Question::Http(_) => own_services::ANSWER_WITHIN,
     });
-    let is_static = load
-        .endpoint
-        .as_ref()
-        .is_some_and(|endpoint| endpoint.is_static);
+    let is_static = load.endpoint.iter().any(|to| to.is_static);
     let mut left = None;
     while left != Some(0) {
         tokio::select! {

@@ -4,7 +4,7 @@
 //! old. They are counted separately, and fail the scenario only if they are real requests of the user.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,9 @@ use super::instances::{Instance, Instances};
 use super::load::{Load, Loss};
 use super::{Context, Outcome};
 use crate::failure_kind::FailureKind;
-use crate::measure::{Measure, longest_pause, quantile};
+use crate::lists::{joined, tally};
+use crate::measure::{Measure, longest_pause};
+use crate::mutex::lock;
 use crate::own_job::Endpoint;
 use crate::probe::http::Refusal;
 use crate::timeline::{Kind, Recorder, Sample, Series, millis};
@@ -63,14 +65,11 @@ pub(crate) struct Losses(Arc<Mutex<Vec<Sent>>>);
 
 impl Losses {
     pub(crate) fn take(&self) -> Vec<Sent> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut lock(&self.0))
     }
 
     fn add(&self, sent: Sent) {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .push(sent);
+        lock(&self.0).push(sent);
     }
 }
 
@@ -126,7 +125,8 @@ impl RequestLog {
             .iter()
             .partition(|request| instances.was_being_stopped(&request.to.alloc, request.ended));
         let unsent = self.without_instance.len();
-        let mut measures = latencies(&answered);
+        let took = answered.iter().map(|request| request.ended - request.sent);
+        let mut measures = super::latencies("request", took);
         let gap = self.longest_gap(&answered);
         let gap_max = longest_allowed_gap(context, load);
         let mut measure = Measure::new("service_gap_ms", millis(gap));
@@ -217,7 +217,7 @@ impl RequestLog {
             ended_ms: recorder.at_ms(*due),
             answer: None,
         });
-        context.setting.losses.add(Sent {
+        context.losses.add(Sent {
             to,
             began_ms: self.time.map_or(0.0, |(began, _)| recorder.at_ms(began)),
             is_check: load.is_check,
@@ -280,33 +280,14 @@ fn samples(recorder: &Recorder, log: &RequestLog) -> Vec<Sample> {
         .collect()
 }
 
-fn latencies(answered: &[&Attempt]) -> Vec<Measure> {
-    let mut took: Vec<_> = answered
-        .iter()
-        .map(|request| millis(request.ended - request.sent))
-        .collect();
-    took.sort_by(f64::total_cmp);
-    [("request_ms_p50", 0.5), ("request_ms_p99", 0.99)]
-        .into_iter()
-        .filter_map(|(name, share)| Some(Measure::new(name, quantile(&took, share)?)))
-        .collect()
-}
-
 fn by_node(answered: &[&Attempt]) -> String {
-    let mut count: BTreeMap<&str, usize> = BTreeMap::new();
-    for request in answered {
-        *count.entry(request.to.node.as_str()).or_default() += 1;
-    }
-    let words: Vec<_> = count
-        .iter()
-        .map(|(node, count)| format!("{node} {count}"))
-        .collect();
-    words.join(", ")
+    let counts = tally(answered.iter().map(|request| &request.to.node));
+    joined(counts.iter().map(|(node, count)| format!("{node} {count}")))
 }
 
 fn longest_allowed_gap(context: &Context, load: &Load) -> Duration {
     context
-        .allowed(context.setting.time_scale.exact(GAP_MAX))
+        .allowed(context.time_scale.exact(GAP_MAX))
         .max(super::interval_for(load.rate) * GAP_REQUESTS_MAX)
 }
 

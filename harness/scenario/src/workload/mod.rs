@@ -24,11 +24,12 @@ use tokio::task::JoinHandle;
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::Word;
-use crate::measure::Measure;
+use crate::measure::{Measure, quantile};
 use crate::own_job::{Endpoint, OwnService};
 use crate::slowness::Slowness;
+use crate::target::Target;
 use crate::time_scale::TimeScale;
-use crate::timeline::{Kind, Recorder};
+use crate::timeline::{Kind, Recorder, millis};
 
 pub use load::Load;
 pub(crate) use load_result::{Failure, Losses, Sent};
@@ -123,6 +124,18 @@ fn interval_for(rate: u32) -> Duration {
     (Duration::from_secs(1) / rate.max(1)).max(Duration::from_micros(1))
 }
 
+/// Returns the measurements `NOUN_ms_p50` and `NOUN_ms_p99` of these times, if there are any.
+fn latencies(noun: &str, took: impl Iterator<Item = Duration>) -> Vec<Measure> {
+    let mut took: Vec<_> = took.map(millis).collect();
+    took.sort_by(f64::total_cmp);
+    let mut measures = Vec::new();
+    for (ending, share) in [("p50", 0.5), ("p99", 0.99)] {
+        let name = format!("{noun}_ms_{ending}");
+        measures.extend(quantile(&took, share).map(|value| Measure::new(name, value)));
+    }
+    measures
+}
+
 /// A failure that a workload saw.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Breach {
@@ -148,8 +161,13 @@ pub struct Outcome {
 pub(crate) struct Context {
     pub(crate) agents: Directory,
     pub(crate) recorder: Recorder,
-    setting: Setting,
-    stop: watch::Receiver<Option<StopReason>>,
+    slowness: Slowness,
+    time_scale: TimeScale,
+    /// On a live cluster, the word by which the run knows its jobs.
+    pub(crate) run: String,
+    /// Gets the requests to the user's services that have failed.
+    pub(crate) losses: Losses,
+    stop: watch::Sender<Option<StopReason>>,
 }
 
 /// Why a workload must stop.
@@ -159,21 +177,29 @@ pub(crate) enum StopReason {
     RunEndedEarly,
 }
 
-/// What a workload knows of its run.
-#[derive(Clone, Default)]
-pub(crate) struct Setting {
-    pub(crate) slowness: Slowness,
-    pub(crate) time_scale: TimeScale,
-    /// On a live cluster, the word by which the run knows its jobs.
-    pub(crate) run: String,
-    /// Gets the requests to the user's services that have failed.
-    pub(crate) losses: Losses,
-}
-
 impl Context {
+    /// Creates the context of one workload, for agents with the normal speed.
+    pub(crate) fn new(agents: &Directory, recorder: &Recorder) -> Self {
+        Self {
+            agents: agents.clone(),
+            recorder: recorder.clone(),
+            slowness: Slowness::default(),
+            time_scale: TimeScale::default(),
+            run: String::new(),
+            losses: Losses::default(),
+            stop: watch::Sender::new(None),
+        }
+    }
+
+    pub(crate) fn at_speed_of(mut self, target: &dyn Target) -> Self {
+        self.slowness = target.engine().slowness;
+        self.time_scale = target.engine().time_scale;
+        self
+    }
+
     /// Returns a time limit for an answer of these agents, which may be emulated.
     pub(crate) fn allowed(&self, limit: Duration) -> Duration {
-        self.setting.slowness.allowed(limit)
+        self.slowness.allowed(limit)
     }
 
     fn stop_reason(&self) -> Option<StopReason> {
@@ -182,9 +208,9 @@ impl Context {
 
     /// Waits until the workload must stop.
     pub(crate) fn stopped(&self) -> impl Future<Output = ()> + Send + 'static {
-        let mut stop = self.stop.clone();
+        let mut stop = self.stop.subscribe();
         async move {
-            // An error means that the sender was dropped. Then the workload must stop, too.
+            // An error means that all senders were dropped. Then the workload must stop, too.
             let _ended = stop.wait_for(Option::is_some).await.is_ok();
         }
     }
@@ -204,49 +230,36 @@ impl Workload {
     /// Starts the workload on agents that are not emulated.
     #[must_use]
     pub fn start(&self, agents: &Directory, recorder: &Recorder) -> Running {
-        self.start_in(agents, recorder, Setting::default())
+        self.start_in(Context::new(agents, recorder))
     }
 
-    pub(crate) fn start_in(
-        &self,
-        agents: &Directory,
-        recorder: &Recorder,
-        setting: Setting,
-    ) -> Running {
-        Running::start(
-            self,
-            agents,
-            recorder,
-            setting,
-            |context, not_ready| match self.clone() {
-                Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
-                Self::Load {
-                    job,
-                    port,
-                    rate,
-                    tolerant,
-                } => {
-                    let load = Load::of_script(job, port, rate, tolerant, None);
-                    tokio::spawn(load::run(context, load, not_ready))
-                }
-                Self::Service {
-                    service,
-                    rate,
-                    tolerant,
-                } => {
-                    let (endpoint, label) =
-                        (Endpoint::of_service(&service), service.measure_name(""));
-                    let load =
-                        Load::of_user(&endpoint, None, label, rate, load::Loss::of(tolerant));
-                    tokio::spawn(load::run(context, load, not_ready))
-                }
-                Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
-                Self::TermWatch => tokio::spawn(term_watch::run(context)),
-                Self::Rollout { job } => {
-                    tokio::spawn(rollout::run(context, job, String::new(), not_ready))
-                }
-            },
-        )
+    pub(crate) fn start_in(&self, context: Context) -> Running {
+        Running::start(self, context, |context, not_ready| match self.clone() {
+            Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
+            Self::Load {
+                job,
+                port,
+                rate,
+                tolerant,
+            } => {
+                let load = Load::of_script(job, port, rate, tolerant);
+                tokio::spawn(load::run(context, load, not_ready))
+            }
+            Self::Service {
+                service,
+                rate,
+                tolerant,
+            } => {
+                let (endpoint, label) = (Endpoint::of_service(&service), service.measure_name(""));
+                let load = Load::of_user(&endpoint, None, label, rate, load::Loss::of(tolerant));
+                tokio::spawn(load::run(context, load, not_ready))
+            }
+            Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
+            Self::TermWatch => tokio::spawn(term_watch::run(context)),
+            Self::Rollout { job } => {
+                tokio::spawn(rollout::run(context, job, String::new(), not_ready))
+            }
+        })
     }
 }
 
@@ -254,24 +267,15 @@ impl Running {
     /// Starts a workload. Its task drops the sender as soon as it works.
     pub(crate) fn start(
         what: &dyn fmt::Display,
-        agents: &Directory,
-        recorder: &Recorder,
-        setting: Setting,
+        context: Context,
         spawn: impl FnOnce(Context, oneshot::Sender<()>) -> JoinHandle<Outcome>,
     ) -> Self {
-        let (stop, stopped) = watch::channel(None);
         let (not_ready, ready) = oneshot::channel();
-        let context = Context {
-            agents: agents.clone(),
-            recorder: recorder.clone(),
-            setting,
-            stop: stopped,
-        };
         Self {
             what: what.to_string(),
-            stop,
+            stop: context.stop.clone(),
+            recorder: context.recorder.clone(),
             task: spawn(context, not_ready),
-            recorder: recorder.clone(),
             ready,
         }
     }

@@ -11,8 +11,8 @@ use super::{Breach, Context, Outcome, StopReason, Workload};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::Measure;
+use crate::nomad::ApiError;
 use crate::nomad::types::{AllocStub, Job};
-use crate::nomad::{ApiError, Reply};
 use crate::poll;
 use crate::spec::AgentName;
 use crate::timeline::Kind;
@@ -127,7 +127,10 @@ impl Watch {
         job: &str,
         index: u64,
     ) -> Result<u64, ApiError> {
-        let reply = allocations(context, job, index).await?;
+        let reply = context
+            .agents
+            .ask(|api| async move { api.job_allocations_since(job, index, WAIT).await })
+            .await?;
         self.check_state(context, job, &reply.value).await;
         Ok(reply.index.unwrap_or(0))
     }
@@ -211,12 +214,8 @@ impl Watch {
         self.least_healthy = Some(self.least_healthy.map_or(healthy, |l| l.min(healthy)));
         self.most_replacing = self.most_replacing.max(replacing);
         // A new version may ask for more instances than there were.
-        let count = limits.count.min(
-            *self
-                .first_counts
-                .entry(group.to_owned())
-                .or_insert(limits.count),
-        );
+        let first_count = self.first_counts.entry(group.to_owned());
+        let count = limits.count.min(*first_count.or_insert(limits.count));
         let least = count.saturating_sub(limits.max_parallel);
         if healthy < least {
             self.add_breach(format!(
@@ -265,17 +264,6 @@ impl Watch {
             breaches: self.breaches,
         }
     }
-}
-
-async fn allocations(
-    context: &Context,
-    job: &str,
-    index: u64,
-) -> Result<Reply<Vec<AllocStub>>, ApiError> {
-    context
-        .agents
-        .ask(|api| async move { api.job_allocations_since(job, index, WAIT).await })
-        .await
 }
 
 fn group_limits(job: &Job) -> Vec<(String, GroupLimits)> {

@@ -5,7 +5,7 @@ use tokio::task::JoinSet;
 
 use super::instances::Instances;
 use super::load::{self, CONNECT_WITHIN, Loss};
-use super::{Context, Load, Outcome, Running, Setting};
+use super::{Context, Load, Outcome, Running};
 use crate::directory::Directory;
 use crate::own_job::Endpoint;
 use crate::probe::http::Port;
@@ -49,11 +49,7 @@ pub async fn route(
         Loss::Nothing,
     );
     load.route = Some(name.to_owned());
-    let setting = Setting {
-        slowness: target.engine().slowness,
-        time_scale: target.engine().time_scale,
-        ..Setting::default()
-    };
+    let context = Context::new(&agents, &Recorder::new(None)).at_speed_of(target);
     let spawn = |context: Context, not_ready| match requests {
         Requests::Get(_) => tokio::spawn(load::run(context, load, not_ready)),
         Requests::From(listener) => tokio::spawn(async move {
@@ -68,7 +64,7 @@ pub async fn route(
             Outcome::default()
         }),
     };
-    let mut running = Running::start(&name, &agents, &Recorder::new(None), setting, spawn);
+    let mut running = Running::start(&name, context, spawn);
     running.ready().await;
     Ok(running)
 }

@@ -13,6 +13,7 @@ use super::{Breach, Context, Outcome, Workload};
 use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
+use crate::lists::quoted;
 use crate::measure::Measure;
 use crate::nomad::types::AgentSelf;
 use crate::plural::counted;
@@ -69,8 +70,6 @@ pub(super) async fn run(context: Context) -> Outcome {
 async fn watch(context: &Context, server: Entry) -> (AgentName, LedTerms) {
     let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
     let mut led_terms = LedTerms::default();
-    let stopped = context.stopped();
-    tokio::pin!(stopped);
     let polling = async {
         loop {
             // No answer changes nothing.
@@ -84,7 +83,7 @@ async fn watch(context: &Context, server: Entry) -> (AgentName, LedTerms) {
     };
     tokio::select! {
         biased;
-        () = &mut stopped => {}
+        () = context.stopped() => {}
         () = polling => {}
     }
     (server.info.name, led_terms)
@@ -107,24 +106,14 @@ fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
     let mut breaches: Vec<Breach> = Vec::new();
     for (term, leaders) in &terms {
         if leaders.len() > 1 {
-            let names: Vec<_> = leaders.iter().map(|name| format!("`{name}`")).collect();
-            let what = format!(
-                "term {term} had {} leaders: {}",
-                leaders.len(),
-                names.join(", ")
-            );
+            let names = quoted(leaders);
+            let what = format!("term {term} had {} leaders: {names}", leaders.len());
             breaches.push(FailureKind::BrokenPromise.breach(what));
         }
     }
-    if !led_terms
-        .iter()
-        .any(|(_, led_terms)| led_terms.has_answered)
-    {
-        breaches.push(
-            FailureKind::NoAnswer.breach(
-                "no server returned its term, so nothing is proved about leaders".to_owned(),
-            ),
-        );
+    if !led_terms.iter().any(|(_, terms)| terms.has_answered) {
+        let what = "no server returned its term, so nothing is proved about leaders";
+        breaches.push(FailureKind::NoAnswer.breach(what.to_owned()));
     }
     Outcome {
         breaches,

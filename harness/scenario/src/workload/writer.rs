@@ -16,8 +16,9 @@ use super::{Breach, Context, Outcome, Workload};
 use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
-use crate::measure::{Measure, longest_pause, quantile};
+use crate::measure::{Measure, longest_pause};
 use crate::nomad::ApiError;
+use crate::plural::counted;
 use crate::poll::{self, Look};
 use crate::timeline::{Kind, Recorder, Sample, Series, millis};
 
@@ -66,16 +67,14 @@ pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<
     let lanes = u32::try_from(servers.len()).unwrap_or(1).max(1);
     let interval = super::interval_for(rate) * lanes;
     let observations = SharedObservations::new(&context);
-    let datacenter = context
+    let agent = context
         .agents
-        .ask(|api| async move { api.agent_self().await })
-        .await
-        .map(|agent| agent.config.datacenter);
-    let datacenter = match datacenter {
-        Ok(datacenter) => datacenter,
+        .ask(|api| async move { api.agent_self().await });
+    let datacenter = match agent.await {
+        Ok(agent) => agent.config.datacenter,
         Err(error) => return failed_to_start(&error),
     };
-    let run = context.setting.run.clone() + &uuid::Uuid::new_v4().simple().to_string()[..6];
+    let run = context.run.clone() + &uuid::Uuid::new_v4().simple().to_string()[..6];
     let began = Instant::now();
     drop(not_ready);
     let lanes: Vec<_> = (0..servers.len())
@@ -197,12 +196,6 @@ fn summarize(
     let name = "writes through all servers";
     let samples = samples(&context.recorder, &observations);
     context.recorder.keep_series(Series::of(name, samples));
-    let mut took: Vec<_> = observations
-        .acks
-        .iter()
-        .map(|(_, took)| millis(*took))
-        .collect();
-    took.sort_by(f64::total_cmp);
     let mut measures = vec![
         Measure::count("writes_acknowledged", observations.acks.len()),
         Measure::count("writes_failed", observations.failed.len()),
@@ -218,15 +211,14 @@ fn summarize(
             .breaches
             .push(FailureKind::NoAnswer.breach("no write was acknowledged".to_owned()));
     }
-    for (name, share) in [("write_ms_p50", 0.5), ("write_ms_p99", 0.99)] {
-        measures.extend(quantile(&took, share).map(|value| Measure::new(name, value)));
-    }
+    let took = observations.acks.iter().map(|(_, took)| *took);
+    measures.extend(super::latencies("write", took));
     Outcome {
         summary: format!(
-            "{} writes acknowledged in {jobs} jobs, {} attempts failed, {lost} violation{}",
+            "{} writes acknowledged in {jobs} jobs, {} attempts failed, {}",
             observations.acks.len(),
             observations.failed.len(),
-            if lost == 1 { "" } else { "s" }
+            counted(lost, "violation")
         ),
         measures,
         breaches: observations.breaches,

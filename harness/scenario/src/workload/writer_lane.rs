@@ -5,7 +5,7 @@
 //! starts a new job. If the answer arrives later, it still counts.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
@@ -18,6 +18,7 @@ use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, Context};
 use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
+use crate::mutex::lock;
 use crate::nomad::{ApiError, SERVER_HOLD};
 use crate::poll;
 use crate::spec::AgentName;
@@ -159,7 +160,7 @@ impl Lane<'_> {
         let mut writes = JobWrites::new(format!("{}-token", self.name));
         writes.next_may_be_stored = true;
         let write = || self.attempt(context, self.number, &writes).call;
-        let wait = TokenWait::new(context.setting.slowness);
+        let wait = TokenWait::new(context.slowness);
         // Other errors do not count: the scenario may have stopped the server since.
         if let Err(error) = wait.call(&self.servers[self.number].api, write).await
             && error.is_unknown_token()
@@ -215,9 +216,7 @@ impl SharedObservations {
     }
 
     fn lock(&self) -> MutexGuard<'_, Observations> {
-        self.observations
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        lock(&self.observations)
     }
 
     /// Records the result of a write. Returns what the lane must do next.

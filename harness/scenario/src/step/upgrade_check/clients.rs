@@ -195,36 +195,20 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
     }
     for job in upgrade.jobs {
         for what in lost_by(job, &old, &new) {
-            found.about_job(
-                Kind::Problem,
-                format!("clients of Nomad {} {what}, which breaks ", upgrade.new),
-                job,
-                "",
-            );
+            let start = format!("clients of Nomad {} {what}, which breaks ", upgrade.new);
+            found.about_job(Kind::Problem, start, job, "");
         }
     }
-    let drivers = upgrade
-        .jobs
-        .iter()
-        .flat_map(Job::tasks)
-        .map(|task| text(task, "Driver"));
+    let tasks = Vec::from_iter(upgrade.jobs.iter().flat_map(Job::tasks));
+    let drivers = tasks.iter().map(|task| text(task, "Driver"));
     let unasked = BTreeSet::from_iter(drivers.filter(|driver| !new.lacks_option(driver, NONSENSE)));
     if !unasked.is_empty() {
-        found.add(
-            Kind::NotTested,
-            format!(
-                "the options of these drivers, which do not run here: {}",
-                some_of(&Vec::from_iter(unasked))
-            ),
-        );
+        let names = some_of(unasked);
+        let what = format!("the options of these drivers, which do not run here: {names}");
+        found.add(Kind::NotTested, what);
     }
-    if upgrade
-        .jobs
-        .iter()
-        .flat_map(Job::tasks)
-        .flat_map(|task| list(task, "Templates"))
-        .any(|template| !text(template, "SourcePath").is_empty())
-    {
+    let mut templates = tasks.iter().flat_map(|task| list(task, "Templates"));
+    if templates.any(|template| !text(template, "SourcePath").is_empty()) {
         found.add(
             Kind::NotTested,
             "templates with a `source`, whose text is not in the snapshot",
@@ -252,21 +236,14 @@ fn lost_by(job: &Job, old: &Client, new: &Client) -> Vec<String> {
     }
     let all_texts = texts(&job.stored);
     // Whether a driver works depends on the probe's machine.
-    for name in old
-        .node
-        .attributes
-        .keys()
-        .filter(|name| !name.starts_with("driver.") && !new.node.attributes.contains_key(*name))
-    {
-        if all_texts
-            .iter()
-            .any(|text| has_word(text, &format!("attr.{name}")))
-        {
+    for name in old.node.attributes.keys() {
+        let is_gone = !name.starts_with("driver.") && !new.node.attributes.contains_key(name);
+        let word = format!("attr.{name}");
+        if is_gone && all_texts.iter().any(|text| has_word(text, &word)) {
             lost.push(format!("have no attribute `{name}`"));
         }
     }
-    let owners = job.tasks().chain(job.groups()).chain([&job.stored]);
-    for written in owners.flat_map(|owner| list(owner, "Constraints")) {
+    for written in job.on_all_levels("Constraints") {
         if let Ok(constraint) = serde_json::from_value::<Constraint>(written.clone())
             && constraint.l_target.starts_with("${attr.nomad.")
             && meets_constraint(&constraint, &old.node)

@@ -7,6 +7,7 @@ use semver::Version;
 
 use super::{Forecast, one_line};
 use crate::finding::Kind;
+use crate::lists::joined;
 use crate::runner::AgentFiles;
 use crate::step::{Scene, StepError};
 
@@ -54,10 +55,7 @@ fn expression(value: &Value) -> Option<String> {
         Value::Text(text) => serde_json::json!(text).to_string(),
         Value::Number(number) => number.to_string(),
         Value::Bool(flag) => flag.to_string(),
-        Value::List(items) => format!(
-            "[{}]",
-            Vec::from_iter(items.iter().filter_map(expression)).join(", ")
-        ),
+        Value::List(items) => format!("[{}]", joined(items.iter().filter_map(expression))),
         Value::Block(_) => return None,
     })
 }
@@ -66,16 +64,9 @@ fn expression(value: &Value) -> Option<String> {
 pub(super) async fn loads(scene: &Scene<'_>, is_next: bool, snapshot: &[u8]) -> Option<bool> {
     // It prints the whole state.
     let script = "nomad operator snapshot state /snapshot >/dev/null 2>&1";
-    let code = scene
-        .target
-        .run_alone(
-            is_next,
-            script,
-            &[("/snapshot".to_owned(), snapshot.to_vec())],
-        )
-        .await
-        .ok()?
-        .code;
+    let files = [("/snapshot".to_owned(), snapshot.to_vec())];
+    let output = scene.target.run_alone(is_next, script, &files).await;
+    let code = output.ok()?.code;
     // Higher codes come from the shell, e.g. after a lack of memory.
     (code <= 2).then_some(code == 0)
 }

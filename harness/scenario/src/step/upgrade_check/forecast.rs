@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::jobs::Job;
-use super::{some_of, unknown};
+use super::some_of;
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
+use crate::lists::quoted;
 use crate::step::StepError;
 
 #[derive(Default)]
@@ -65,12 +66,11 @@ impl Forecast {
         let tested = jobs - self.count_jobs(&[Kind::Assumed]);
         let fine = jobs - self.count_jobs(&[Kind::Problem, Kind::Assumed]);
         for ((kind, before, after), names) in std::mem::take(&mut self.of_jobs) {
-            let names = Vec::from_iter(names);
             let plural = if names.len() == 1 { "" } else { "s" };
             let list = if kind == Kind::Warning {
                 some_of(&names)
             } else {
-                format!("`{}`", names.join("`, `"))
+                quoted(&names)
             };
             let mut finding = kind.with(format!("{before}job{plural} {list}{after}"));
             finding.subjects.extend(names.into_iter().map(Subject::Job));
@@ -94,7 +94,7 @@ impl Forecast {
         findings.extend(self.findings);
         match cause {
             Some(problem) => Err(FailureKind::Refused.error(problem)),
-            None if jobs > 0 && tested == 0 => Err(unknown(
+            None if jobs > 0 && tested == 0 => Err(StepError::inconclusive(
                 "none of the jobs could be tested: give the files of your servers with `--agent-config`",
             )),
             None => Ok("no problem found".to_owned()),

@@ -220,12 +220,10 @@ const ROWS: &[Row] = &[
         kind: Warning,
         text: "moves no allocation when you change only `affinity` or `spread`, in",
         applies_to: Part::Job(|job, _| {
-            job.tasks()
-                .chain(job.groups())
-                .chain([&job.stored])
-                .any(|owner| {
-                    !list(owner, "Affinities").is_empty() || !list(owner, "Spreads").is_empty()
-                })
+            let mut wishes = job
+                .on_all_levels("Affinities")
+                .chain(job.on_all_levels("Spreads"));
+            wishes.next().is_some()
         }),
     },
     Row {

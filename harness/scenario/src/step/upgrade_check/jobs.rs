@@ -46,14 +46,11 @@ impl JobPlan {
     fn read(mut answer: Value) -> Self {
         drop_nulls(&mut answer);
         let count = |kind: &str| -> u64 {
-            let groups = answer["Annotations"]["DesiredTGUpdates"]
-                .as_object()
-                .into_iter()
-                .flatten();
+            let groups = fields(&answer["Annotations"]["DesiredTGUpdates"]);
             groups.filter_map(|(_, counts)| counts[kind].as_u64()).sum()
         };
         let mut unplaced = BTreeMap::new();
-        for (group, metrics) in answer["FailedTGAllocs"].as_object().into_iter().flatten() {
+        for (group, metrics) in fields(&answer["FailedTGAllocs"]) {
             let metrics = serde_json::from_value(metrics.clone()).unwrap_or_default();
             unplaced.insert(group.clone(), cause::of_placement(&metrics));
         }
@@ -70,6 +67,10 @@ impl JobPlan {
             warnings: warnings.filter(|line| !line.is_empty()).collect(),
         }
     }
+}
+
+fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    object.as_object().into_iter().flatten()
 }
 
 /// Returns a function to call for each job that is done.
@@ -153,11 +154,7 @@ fn parse_requests(submission: &Value) -> Vec<Value> {
         .filter(|_| format.starts_with("hcl"))
     {
         let mut variables = text(submission, "Variables").to_owned();
-        for (name, value) in submission["VariableFlags"]
-            .as_object()
-            .into_iter()
-            .flatten()
-        {
+        for (name, value) in fields(&submission["VariableFlags"]) {
             let written = match value.as_str() {
                 Some(list) if reads_lists && list.trim_start().starts_with(['[', '{']) => {
                     list.to_owned()
@@ -264,6 +261,12 @@ impl Job {
         self.groups().iter().flat_map(|group| list(group, "Tasks"))
     }
 
+    /// Returns the items of a list in its tasks, in its groups and in itself.
+    pub(super) fn on_all_levels(&self, name: &'static str) -> impl Iterator<Item = &Value> {
+        let owners = self.tasks().chain(self.groups()).chain([&self.stored]);
+        owners.flat_map(move |owner| list(owner, name))
+    }
+
     fn compare(
         &self,
         answer: &Answer,
@@ -273,35 +276,23 @@ impl Job {
         let hidden = |message: &str| without_values(&self.stored, message);
         let (before, after) = match (&self.answer, answer) {
             (Err(why), _) => {
-                return found.untested(
-                    self,
-                    &format!("{old} already refuses that here: {}", hidden(why)),
-                );
+                let why = format!("{old} already refuses that here: {}", hidden(why));
+                return found.untested(self, &why);
             }
             (_, Err(why)) => {
-                return found.about_job(
-                    Kind::Problem,
-                    format!("Nomad {new} would refuse "),
-                    self,
-                    format!(": {}", hidden(why)),
-                );
+                let start = format!("Nomad {new} would refuse ");
+                return found.about_job(Kind::Problem, start, self, format!(": {}", hidden(why)));
             }
             (Ok(before), Ok(after)) => (before, after),
         };
         for warning in after.warnings.difference(&before.warnings) {
             found.about_job(Kind::Warning, "", self, format!(": {}", hidden(warning)));
         }
-        if let Some((_, why)) = after
-            .unplaced
-            .iter()
-            .find(|(group, _)| !before.unplaced.contains_key(*group))
-        {
-            return found.about_job(
-                Kind::Problem,
-                format!("on Nomad {new}, no node can run "),
-                self,
-                format!(": {}", hidden(why)),
-            );
+        for (group, why) in &after.unplaced {
+            if !before.unplaced.contains_key(group) {
+                let start = format!("on Nomad {new}, no node can run ");
+                return found.about_job(Kind::Problem, start, self, format!(": {}", hidden(why)));
+            }
         }
         if before.restarts > 0 {
             return found.untested(self, &format!("{old} would already restart that here"));
@@ -328,12 +319,8 @@ impl Job {
         } else {
             format!("changes {}", some_of(&fields))
         };
-        found.about_job(
-            kind,
-            format!("Nomad {new} would {action} the unchanged "),
-            self,
-            format!("; its plan {changes}"),
-        );
+        let start = format!("Nomad {new} would {action} the unchanged ");
+        found.about_job(kind, start, self, format!("; its plan {changes}"));
     }
 
     #[cfg(test)]

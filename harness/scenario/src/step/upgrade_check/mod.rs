@@ -18,9 +18,10 @@ use semver::Version;
 use serde_json::Value;
 
 use self::forecast::Forecast;
-use super::{Choice, Form, Label, Scene, Step, StepError};
+use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::finding::Kind;
+use crate::lists::first_few;
 use crate::nomad::{Api, ApiError};
 
 /// For lists and snapshots of large clusters.
@@ -33,12 +34,9 @@ const NAMES_MAX: usize = 5;
 pub(super) const BEFORE: Form = Form {
     name: "before_upgrade",
     about: "records the servers' state and what they say about each job, and fails if the next version cannot load that state",
-    label: Label::None,
-    args: &[],
-    choice: Choice::Free,
-    steps: false,
     example: "before_upgrade {}",
     build: |_| Step::BeforeUpgrade,
+    ..Form::USUAL
 };
 
 pub(super) const AFTER: Form = Form {
@@ -69,12 +67,8 @@ struct Upgrade<'u> {
 }
 
 /// Lists the first few names.
-fn some_of(names: &[impl AsRef<str>]) -> String {
-    let first: Vec<&str> = names.iter().take(NAMES_MAX).map(AsRef::as_ref).collect();
-    match names.len() - first.len() {
-        0 => format!("`{}`", first.join("`, `")),
-        more => format!("`{}` and {more} more", first.join("`, `")),
-    }
+fn some_of(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    first_few(NAMES_MAX, names.into_iter().map(|name| format!("`{name}`")))
 }
 
 /// Returns the message of an agent as one line.
@@ -95,27 +89,13 @@ fn one_line(text: &str) -> String {
 
 /// Returns a server, and both versions.
 fn parties(scene: &Scene<'_>) -> Result<(Api, Version, Version), StepError> {
-    let api = scene
-        .untouched()
-        .servers()
-        .next()
-        .map(|server| server.api.timeout(ANSWERS_WITHIN));
-    let versions = scene
-        .target
-        .engine()
-        .version
-        .parse()
-        .ok()
-        .zip(scene.target.next_version());
-    let (api, (old, new)) = api
-        .zip(versions)
-        .ok_or_else(|| unknown("there is no server with a next version"))?;
-    Ok((api, old, new))
-}
-
-fn unknown(why: impl ToString) -> StepError {
-    StepError::Inconclusive {
-        why: why.to_string(),
+    let agents = scene.untouched();
+    let old = scene.target.engine().version.parse();
+    match (agents.servers().next(), old, scene.target.next_version()) {
+        (Some(server), Ok(old), Some(new)) => Ok((server.api.timeout(ANSWERS_WITHIN), old, new)),
+        _ => Err(StepError::inconclusive(
+            "there is no server with a next version",
+        )),
     }
 }
 
@@ -136,7 +116,7 @@ pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
             snapshot: api.snapshot().await?,
         })
     };
-    let before = read.await.map_err(unknown)?;
+    let before = read.await.map_err(StepError::inconclusive)?;
     if files::loads(scene, true, &before.snapshot).await == Some(false)
         && files::loads(scene, false, &before.snapshot).await == Some(true)
     {
@@ -154,13 +134,12 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     let before = scene.lock().before.take();
     let before = before
         .filter(|_| scene.upgraded().is_some())
-        .ok_or_else(|| unknown("this needs `before_upgrade` and `upgrade` first"))?;
+        .ok_or_else(|| {
+            StepError::inconclusive("this needs `before_upgrade` and `upgrade` first")
+        })?;
     let mut found = Forecast::default();
-    state::compare(
-        &before.state,
-        &state::read(&api).await.map_err(unknown)?,
-        &mut found,
-    );
+    let now = state::read(&api).await.map_err(StepError::inconclusive)?;
+    state::compare(&before.state, &now, &mut found);
     let agents = scene
         .request
         .agent_files
@@ -176,10 +155,10 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     };
     jobs::compare(&scene.recorder, &api, &upgrade, &mut found)
         .await
-        .map_err(unknown)?;
+        .map_err(StepError::inconclusive)?;
     objects::compare(&api, &before.objects, &upgrade, &mut found)
         .await
-        .map_err(unknown)?;
+        .map_err(StepError::inconclusive)?;
     Box::pin(clients::compare(scene, &upgrade, &mut found)).await;
     files::compare(scene, &new, &mut found).await?;
     guide::apply(&upgrade, &mut found);
@@ -212,7 +191,7 @@ async fn try_way_back(
     found: &mut Forecast,
 ) -> Result<(), StepError> {
     let (api, old, _) = parties(scene)?;
-    let later = api.snapshot().await.map_err(unknown)?;
+    let later = api.snapshot().await.map_err(StepError::inconclusive)?;
     match (
         files::loads(scene, false, &before.snapshot).await,
         files::loads(scene, false, &later).await,

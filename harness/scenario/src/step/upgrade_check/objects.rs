@@ -71,23 +71,14 @@ pub(super) async fn compare(
     found: &mut Forecast,
 ) -> Result<(), ApiError> {
     for object @ Object { title, .. } in objects {
-        match (
-            &object.refusal,
-            refusal(api, &object.path, &object.stored).await?,
-        ) {
-            (_, None) => {}
-            (None, Some(why)) => found.add(
-                Kind::Problem,
-                format!(
-                    "Nomad {} refuses to store {title} again: {why}",
-                    upgrade.new
-                ),
-            ),
-            (Some(_), Some(why)) => found.add(
-                Kind::Warning,
-                format!("both versions refuse to store {title} again: {why}"),
-            ),
-        }
+        let Some(why) = refusal(api, &object.path, &object.stored).await? else {
+            continue;
+        };
+        let (kind, start) = match object.refusal {
+            None => (Kind::Problem, format!("Nomad {} refuses", upgrade.new)),
+            Some(_) => (Kind::Warning, "both versions refuse".to_owned()),
+        };
+        found.add(kind, format!("{start} to store {title} again: {why}"));
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::{AT_ONCE, Forecast, some_of};
 use crate::adapt::json::text;
 use crate::finding::Kind;
+use crate::lists::joined;
 use crate::nomad::{Api, ApiError, Query};
 
 /// Each kind with its path in the API, and the field that names one of them.
@@ -43,7 +44,7 @@ impl std::fmt::Display for State {
             .iter()
             .zip(&self.all)
             .map(|((kind, ..), all)| format!("{kind} {}", all.len()));
-        f.write_str(&counts.collect::<Vec<_>>().join(", "))
+        f.write_str(&joined(counts))
     }
 }
 
@@ -55,17 +56,13 @@ pub(super) fn label(namespace: &str, name: &str) -> String {
 }
 
 pub(super) async fn read(api: &Api) -> Result<State, ApiError> {
-    let (mut state, query) = (
-        State::default(),
-        Query::default()
-            .param("namespace", "*")
-            .param("task_states", "false"),
-    );
+    let mut state = State::default();
+    let query = Query::default()
+        .param("namespace", "*")
+        .param("task_states", "false")
+        .timeout(super::ANSWERS_WITHIN);
     for ((_, path, key), all) in KINDS.iter().zip(&mut state.all) {
-        let listed = api
-            .get_value(path, &query.clone().timeout(super::ANSWERS_WITHIN))
-            .await?
-            .value;
+        let listed = api.get_value(path, &query).await?.value;
         for entry in listed.as_array().into_iter().flatten() {
             let place = (
                 text(entry, "Namespace").to_owned(),
@@ -85,14 +82,8 @@ pub(super) async fn read(api: &Api) -> Result<State, ApiError> {
         let query = Query::default()
             .param("namespace", namespace)
             .timeout(DECRYPTS_WITHIN);
-        Some((
-            label,
-            api.get_value(&format!("var/{path}"), &query)
-                .await
-                .ok()?
-                .value["Items"]
-                .clone(),
-        ))
+        let variable = api.get_value(&format!("var/{path}"), &query).await.ok()?;
+        Some((label, variable.value["Items"].clone()))
     });
     state.values = reads
         .buffered(AT_ONCE)
