@@ -47,6 +47,8 @@ pub(crate) struct Defects {
     pub(crate) shows_network_slowly: bool,
     /// Healing a network fault leaves a route behind.
     pub(crate) residue: bool,
+    /// The Docker proxy has ended.
+    pub(crate) proxy_is_dead: bool,
 }
 
 /// A stored job.

@@ -146,6 +146,11 @@ impl Target for FakeTarget {
         &self.engine
     }
 
+    async fn own_failure(&self) -> Option<String> {
+        let is_dead = lock(&self.cluster).defects.proxy_is_dead;
+        is_dead.then(|| "the Docker proxy has ended".to_owned())
+    }
+
     fn notes(&self) -> Vec<String> {
         self.notes.clone()
     }

@@ -19,6 +19,14 @@ impl Call {
         pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
     }
 
+    /// Returns the job that it registers, unless it expects a refusal.
+    pub(super) fn registered_job(&self) -> Option<&Value> {
+        match (self.method.as_str(), &self.segments()[..], self.status) {
+            ("PUT" | "POST", ["jobs"] | ["job", _], Some(200)) => self.body.as_ref()?.get("Job"),
+            _ => None,
+        }
+    }
+
     /// Returns what stands where the API takes or returns the ID of a job, or the name of its service.
     pub(super) fn jobs(&self) -> Vec<&str> {
         let mut jobs = Vec::from_iter(self.at.as_ref().and_then(|pick| pick.job()));

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::json;
+
 use super::*;
 use crate::step::{Call, Certificate, TokenSent};
 
@@ -116,6 +118,30 @@ async fn a_job_that_is_not_simulated_skips_the_scenario_before_its_first_fault()
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
     assert!(reason(&report).contains("`ephemeral_disk`"), "{report:?}");
     assert_eq!(target.calls(), [""; 0]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_call_that_registers_containers_does_not_pass_without_the_docker_proxy() {
+    for (id, driver, status, verdict) in [
+        ("web", "docker", 200, Verdict::Inconclusive),
+        ("web", "raw_exec", 200, Verdict::Passed),
+        ("answer-403", "docker", 403, Verdict::Passed),
+    ] {
+        let Step::Call(mut register) = call("jobs", TokenSent::Management, status) else {
+            panic!("it is a call");
+        };
+        let group = json!({ "Tasks": [{ "Driver": driver }] });
+        register.method = "PUT".into();
+        register.body = Some(json!({ "Job": { "ID": id, "TaskGroups": [group] } }));
+        let target = fake(Defects {
+            proxy_is_dead: true,
+            ..Defects::default()
+        })
+        .await;
+        let report = run_on(&target, vec![Step::Call(register)]).await;
+        assert_eq!(report.steps[0].verdict, Verdict::Passed, "{report:?}");
+        assert_eq!(report.verdict, verdict, "{report:?}");
+    }
 }
 
 #[test]
