@@ -136,7 +136,9 @@ pub fn available(version: &Version, arch: Arch) -> Result<(), Unavailable> {
 /// Returns the known versions near one that does not exist.
 #[must_use]
 pub fn nearest(version: &Version) -> String {
-    let known = last_patches();
+    let mut known = last_patches();
+    // A mirror may lack a known version.
+    known.retain(|last| last != version);
     let order = |last: &&Version| (last.major, last.minor).cmp(&(version.major, version.minor));
     let below = known.iter().rfind(|last| order(last).is_lt());
     let same = known.iter().find(|last| order(last).is_eq());
@@ -253,6 +255,16 @@ mod tests {
                     assert!(error.hint().contains("--nomad-binary s390x="), "{error:?}");
                 }
             }
+        }
+    }
+
+    #[test]
+    fn a_version_is_not_near_itself() {
+        assert_eq!(nearest(&version("1.8.4")), "`1.7.7`, `1.9.7`");
+        for last in last_patches() {
+            let near = nearest(&last);
+            assert!(!near.is_empty(), "{last}");
+            assert!(!near.contains(&format!("`{last}`")), "{last}: {near}");
         }
     }
 
