@@ -78,4 +78,8 @@ impl Progress {
     pub fn report(&self, event: Event) {
         (self.0)(event);
     }
+
+    pub(crate) fn note(&self, text: impl ToString) {
+        self.report(Event::Note(text.to_string()));
+    }
 }

@@ -12,9 +12,9 @@ use serde_json::{Value, json};
 
 use super::DockerCluster;
 use super::certificates::PaperError;
-use super::plan::FilesError;
-use crate::agent_config::{self, CONFIG_DIR, CONFIG_FILE, DATA_DIR, Secrets};
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
+use super::plan::{FilesError, config_path};
+use crate::agent_config::{self, DATA_DIR, Secrets};
+use crate::docker::DockerErrorKind;
 use crate::spec::{AgentName, AgentPlan, RPC_PORT, Role, other_address};
 
 /// What this process has changed since the cluster was created.
@@ -71,14 +71,13 @@ impl DockerCluster {
         let mut spec = self.record.spec.clone();
         if let Some(text) = search {
             let texts = serde_json::json!([text]).to_string();
-            spec.set
-                .insert("client.servers".to_owned(), "[]".to_owned());
-            spec.set
-                .insert("client.server_join.retry_join".to_owned(), texts);
-            spec.set.insert(
-                "client.server_join.retry_interval".to_owned(),
-                "2s".to_owned(),
-            );
+            for (key, value) in [
+                ("client.servers", "[]"),
+                ("client.server_join.retry_join", &texts),
+                ("client.server_join.retry_interval", "2s"),
+            ] {
+                spec.set.insert(key.to_owned(), value.to_owned());
+            }
         }
         let gossip_key = self.folder.read_gossip_key()?;
         let secrets = Secrets {
@@ -91,8 +90,7 @@ impl DockerCluster {
         if own.address != first {
             text.push_str(&format!("addresses {{\n  http = \"{first}\"\n}}\n"));
         }
-        let file = format!("{CONFIG_DIR}/{CONFIG_FILE}");
-        self.write_files(agent, &[(file, text.as_str())]).await
+        Ok(self.write_file(agent, config_path(), &text).await?)
     }
 
     /// Writes `peers.json`, which contains the addresses of all servers.
@@ -110,7 +108,7 @@ impl DockerCluster {
         let text = Value::from(peers).to_string();
         for server in servers {
             let file = format!("{DATA_DIR}/server/raft/peers.json");
-            self.write_files(server, &[(file, &text)]).await?;
+            self.write_file(server, file, &text).await?;
         }
         Ok(addresses)
     }
@@ -138,11 +136,9 @@ impl DockerCluster {
                 .map(|server| self.current_plan(&server.plan.name).address)
                 .collect();
             let started = Endpoint::start(&addresses).await;
-            *ec2 = Some(started.map_err(|problem| DockerError {
-                action: "simulate EC2 for",
-                object: self.record.spec.name.clone(),
-                trouble: DockerErrorKind::Other,
-                source: EngineSaid(format!("{problem}: {}", problem.source)),
+            *ec2 = Some(started.map_err(|problem| {
+                let why = format!("{problem}: {}", problem.source);
+                DockerErrorKind::Other.error("simulate EC2 for", &self.record.spec.name, why)
             })?);
         }
         let endpoint = ec2.as_ref().expect("it was just started");

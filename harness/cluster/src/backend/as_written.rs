@@ -206,10 +206,7 @@ impl DockerCluster {
                         || logged(leader, &format!("EventMemberJoin: {}.", server.name))
                 })
         });
-        let mut clients = self
-            .agents
-            .iter()
-            .filter(|agent| self.runs_tasks(&agent.name));
+        let mut clients = self.task_runners();
         leader_knows_all
             && servers
                 .iter()

@@ -38,7 +38,7 @@ impl DockerCluster {
         pem: &str,
     ) -> Result<(), PaperError> {
         let file = format!("{TLS_DIR}/{CA_FILE}");
-        self.write_files(agent, &[(file, pem)]).await
+        Ok(self.write_file(agent, file, pem).await?)
     }
 
     /// From now on, signs with this authority, and calls the agents with its certificate.
@@ -59,16 +59,14 @@ impl DockerCluster {
     /// Sets the clock of a simulated agent.
     pub(super) async fn put_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), PaperError> {
         let file = format!("{CONFIG_DIR}/{}", rehearse_jobspec::clock::AHEAD_FILE);
-        self.write_files(agent, &[(file, ahead.to_string().as_str())])
-            .await?;
+        self.write_file(agent, file, &ahead.to_string()).await?;
         // An agent that does not run reads it when it starts.
-        let container = self.container(agent);
-        if self.runs(container).await {
+        if self.runs(self.container(agent)).await {
             // The tool `unit` would take SIGUSR1 as the order to stop its agent.
             let has_unit =
                 self.runs_tasks(agent) && self.capabilities.contains(&Capability::KeepTasks);
             let signal = if has_unit { "WINCH" } else { "USR1" };
-            self.docker.signal_container(container, signal).await?;
+            self.signal(agent, signal).await?;
         }
         Ok(())
     }

@@ -7,8 +7,8 @@ use time::{Duration, OffsetDateTime};
 
 use super::DockerCluster;
 use super::folder::FolderError;
-use super::plan::FilesError;
-use crate::agent_config::{self, CONFIG_DIR, CONFIG_FILE, DATA_DIR, Secrets, TLS_DIR};
+use super::plan::{FilesError, config_path, leaf_files};
+use crate::agent_config::{self, DATA_DIR, Secrets};
 use crate::docker::{DockerError, archive};
 use crate::engine::AGENT_USER;
 use crate::nomad::Token;
@@ -69,26 +69,16 @@ impl DockerCluster {
             signed.region = None;
         }
         let leaf = self.authority_for(kind)?.agent_leaf(&signed)?;
-        let region = self.record.spec.region_of(plan);
-        let (certificate, key) = tls::leaf_files(region, plan.role.into());
-        let files = [
-            (
-                format!("{TLS_DIR}/{certificate}"),
-                leaf.certificate.as_str(),
-            ),
-            (format!("{TLS_DIR}/{key}"), leaf.key.as_str()),
-        ];
-        self.write_files(agent, &files).await
+        let files = leaf_files(&self.record, plan, &leaf);
+        let tar = archive::upload(AGENT_USER, &[], &files);
+        Ok(self.upload(agent, tar).await?)
     }
 
     fn render(&self, agent: &AgentName, key: &str) -> Result<String, PaperError> {
         // Read the file again, because agents may have been added or upgraded.
         let record = self.folder.read()?;
         let plans: Vec<AgentPlan> = record.agents.iter().map(|a| a.plan.clone()).collect();
-        let is_upgraded = record
-            .agents
-            .iter()
-            .any(|own| own.upgraded && own.plan.name == *agent);
+        let is_upgraded = record.agent(agent).is_some_and(|own| own.upgraded);
         let version = match &record.next {
             Some(next) if is_upgraded => &next.programs[&self.plan(agent).arch].version,
             _ => &record.version,
@@ -118,8 +108,7 @@ impl DockerCluster {
     ) -> Result<(), PaperError> {
         self.changes().insert(agent.clone(), changes.clone());
         let config = self.render(agent, &self.folder.read_gossip_key()?)?;
-        self.write_files(agent, &[(format!("{CONFIG_DIR}/{CONFIG_FILE}"), &config)])
-            .await
+        Ok(self.write_file(agent, config_path(), &config).await?)
     }
 
     pub(super) async fn write_gossip_key(
@@ -131,11 +120,12 @@ impl DockerCluster {
         let config = self.render(agent, key)?;
         // The format of Serf's keyring: a list of keys, the current one first.
         let keyring = serde_json::json!([key]).to_string();
-        let mut files = vec![(format!("{CONFIG_DIR}/{CONFIG_FILE}"), config.as_str())];
+        let mut files = vec![(config_path(), config.as_str())];
         if ring {
             files.push((format!("{DATA_DIR}/server/serf.keyring"), keyring.as_str()));
         }
-        self.write_files(agent, &files).await
+        let tar = archive::upload(AGENT_USER, &[], &files);
+        Ok(self.upload(agent, tar).await?)
     }
 
     /// Returns the token that servers of additional regions need to copy the access control.
@@ -147,13 +137,14 @@ impl DockerCluster {
         further.then(|| self.folder.read_token()).transpose()
     }
 
-    pub(super) async fn write_files(
+    pub(super) async fn write_file(
         &self,
         agent: &AgentName,
-        files: &[(String, &str)],
-    ) -> Result<(), PaperError> {
-        let tar = archive::upload(AGENT_USER, &[], files);
-        Ok(self.docker.upload(self.container(agent), tar).await?)
+        path: String,
+        text: &str,
+    ) -> Result<(), DockerError> {
+        let tar = archive::upload(AGENT_USER, &[], &[(path, text)]);
+        self.upload(agent, tar).await
     }
 
     pub(super) fn plan(&self, agent: &AgentName) -> &AgentPlan {

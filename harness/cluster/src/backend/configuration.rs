@@ -1,8 +1,7 @@
 //! Reads files of an agent from its container.
 
 use super::DockerCluster;
-use crate::agent_config::{CONFIG_DIR, CONFIG_FILE};
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid, archive};
+use crate::docker::{DockerError, DockerErrorKind, archive};
 use crate::spec::AgentName;
 
 impl DockerCluster {
@@ -12,8 +11,7 @@ impl DockerCluster {
     /// # Errors
     /// If the engine refuses, or the file does not exist.
     pub async fn configuration(&self, agent: &AgentName) -> Result<String, DockerError> {
-        let path = format!("{CONFIG_DIR}/{CONFIG_FILE}");
-        self.read_file(agent, &path).await
+        self.read_file(agent, &super::plan::config_path()).await
     }
 
     /// Returns the text of a file. The agent does not have to run.
@@ -26,12 +24,10 @@ impl DockerCluster {
         let tar = self.docker.download(container, path).await?;
         match archive::downloaded_text(&tar) {
             Some(text) if !text.is_empty() => Ok(text),
-            _ => Err(DockerError {
-                action: "read a file in",
-                object: container.to_owned(),
-                trouble: DockerErrorKind::Other,
-                source: EngineSaid(format!("`{path}` is empty or not text")),
-            }),
+            _ => {
+                let why = format!("`{path}` is empty or not text");
+                Err(DockerErrorKind::Other.error("read a file in", container, why))
+            }
         }
     }
 }

@@ -10,15 +10,15 @@ use semver::Version;
 use tokio::time::Instant;
 
 use super::DockerCluster;
-use super::tool::read_log;
-use crate::docker::{ContainerState, DockerError, DockerErrorKind};
+use crate::companion::{Companion, Product};
+use crate::docker::{ContainerState, DockerError, DockerErrorKind, read_log};
 use crate::engine::AGENT_USER;
 use crate::nomad::Api;
 use crate::poll::rest;
 use crate::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use crate::target::{
     AgentInfo, AgentState, Capability, CertificateKind, ControlError, EngineInfo, ExecOutput,
-    Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Way, all_agents,
+    Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
 };
 
 /// The exit code of a program that SIGKILL ended.
@@ -148,6 +148,16 @@ impl DockerCluster {
         tried.map(drop).map_err(|error| error.to_string())
     }
 
+    async fn change_data(
+        &self,
+        action: &'static str,
+        agent: &AgentName,
+        verb: &str,
+    ) -> Result<(), ControlError> {
+        let outcome = self.data_tool(agent, verb).await;
+        outcome.map(drop).map_err(self.failed(action, agent))
+    }
+
     fn addresses(&self, peers: &[AgentName]) -> Vec<String> {
         self.agents()
             .iter()
@@ -181,26 +191,23 @@ impl Target for DockerCluster {
         script: &str,
         files: &[(String, Vec<u8>)],
     ) -> Result<ExecOutput, ControlError> {
+        const ACTION: &str = "run a container beside";
         let first = &self.record.agents[0];
         let image = match self.next() {
             _ if self.docker.processes().is_some() => {
-                return Err(self.failed("run a container beside", &all_agents())(
-                    crate::target::Unsupported,
-                ));
+                return Err(self.failed(ACTION, &all_agents())(Unsupported));
             }
             Some(next) if is_next => &next.programs[&first.plan.arch].image,
             _ => &first.image,
         };
         self.run_script(image, script, files)
             .await
-            .map_err(self.failed("run a container beside", &all_agents()))
+            .map_err(self.failed(ACTION, &all_agents()))
     }
 
     async fn own_failure(&self) -> Option<String> {
         // Only the start of a client starts the proxy again.
-        self.agents()
-            .iter()
-            .find(|agent| self.runs_tasks(&agent.name))?;
+        self.task_runners().next()?;
         self.end_of_proxy().await
     }
 
@@ -265,7 +272,7 @@ impl Target for DockerCluster {
     }
 
     /// The harness has no way into a Consul with the user's files.
-    fn companions(&self) -> Vec<crate::companion::Companion> {
+    fn companions(&self) -> Vec<Companion> {
         let usable = self
             .latest()
             .members
@@ -457,11 +464,11 @@ impl Target for DockerCluster {
             // Removing a limit that does not exist changes nothing, but shows whether limits work.
             Capability::Throttle => {
                 let tried = self.docker.limit_cpus(self.container(agent), None).await;
-                tried.map_err(|error| with_source(&error))
+                tried.map_err(|error| error.with_source())
             }
             Capability::Squeeze => {
                 let tried = self.docker.limit_memory(self.container(agent), None).await;
-                tried.map_err(|error| with_source(&error))
+                tried.map_err(|error| error.with_source())
             }
             Capability::Fill => {
                 let available = self.check_data().await;
@@ -522,10 +529,7 @@ impl Target for DockerCluster {
     }
 
     async fn wipe(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.data_tool(agent, "wipe").await;
-        outcome
-            .map(drop)
-            .map_err(self.failed("wipe the data of", agent))
+        self.change_data("wipe the data of", agent, "wipe").await
     }
 
     async fn give_certificate(
@@ -578,8 +582,7 @@ impl Target for DockerCluster {
 
     async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {
         self.expect("reload", agent, AgentState::Running).await?;
-        let container = self.container(agent);
-        let outcome = self.docker.signal_container(container, "HUP").await;
+        let outcome = self.signal(agent, "HUP").await;
         outcome.map_err(self.failed("reload", agent))
     }
 
@@ -620,10 +623,8 @@ impl Target for DockerCluster {
     }
 
     async fn spoil_log(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.data_tool(agent, "spoil").await;
-        outcome
-            .map(drop)
-            .map_err(self.failed("damage the Raft log of", agent))
+        self.change_data("damage the Raft log of", agent, "spoil")
+            .await
     }
 
     async fn log_is_spoiled(&self, agent: &AgentName) -> Result<bool, ControlError> {
@@ -634,17 +635,11 @@ impl Target for DockerCluster {
     }
 
     async fn fill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.data_tool(agent, "fill").await;
-        outcome
-            .map(drop)
-            .map_err(self.failed("fill the disk of", agent))
+        self.change_data("fill the disk of", agent, "fill").await
     }
 
     async fn unfill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.data_tool(agent, "unfill").await;
-        outcome
-            .map(drop)
-            .map_err(self.failed("free the disk of", agent))
+        self.change_data("free the disk of", agent, "unfill").await
     }
 
     async fn restart_engine(&self) -> Result<(), ControlError> {
@@ -655,11 +650,7 @@ impl Target for DockerCluster {
     async fn engine_is_back(&self) -> Result<(), ControlError> {
         let outcome = self.wait_for_engine().await;
         outcome.map_err(self.failed("reach the engine of", &all_agents()))?;
-        for vault in self
-            .members
-            .iter()
-            .filter(|member| member.machine.is_none())
-        {
+        if let Some(vault) = self.first(Product::Vault) {
             self.start(&vault.name).await?;
         }
         Ok(())
@@ -746,9 +737,4 @@ fn shape_arguments(verb: &str, line: Line) -> [String; 3] {
         Line::Slow { kbit_per_s } => ("rate", kbit_per_s),
     };
     [verb.to_owned(), kind.to_owned(), number.to_string()]
-}
-
-/// Returns the error with the engine's own message.
-fn with_source(error: &DockerError) -> String {
-    format!("{error}: {}", error.source)
 }

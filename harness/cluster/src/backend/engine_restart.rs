@@ -102,7 +102,7 @@ impl DockerCluster {
         poll::eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
             match self.docker.facts().await {
                 Ok(_) => Look::Done(()),
-                Err(error) => Look::NotYet(format!("{error}: {}", error.source)),
+                Err(error) => Look::NotYet(error.with_source()),
             }
         })
         .await

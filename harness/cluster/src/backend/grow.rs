@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::folder::{AgentRecord, Record};
-use super::{DockerCluster, StateRoot, plan, proxy};
+use super::{DockerCluster, plan, proxy};
 use crate::docker::labels;
 use crate::spec::{AgentName, AgentPlan, Role};
 use crate::target::{Capability, Target as _};
@@ -69,7 +69,7 @@ impl DockerCluster {
             self.start_proxy().await?;
         }
         self.folder.write(&record)?;
-        let root = StateRoot::new(self.folder.path().parent().unwrap_or(self.folder.path()));
+        let root = self.folder.root();
         let mut grown = Self::open(&record.spec.name, &root, self.docker.clone()).await?;
         // Earlier steps may have changed how the other agents are reached.
         grown.apis.extend(self.latest().apis.clone());

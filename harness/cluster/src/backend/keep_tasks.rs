@@ -31,15 +31,11 @@ impl DockerCluster {
         limit: Duration,
     ) -> Result<Option<Killed>, ToolError> {
         self.folder.set_agent_stopped(agent, true)?;
-        self.docker
-            .signal_container(self.container(agent), "USR1")
-            .await?;
+        self.signal(agent, "USR1").await?;
         if self.wait_until_stopped_is(true, agent, limit).await.is_ok() {
             return Ok(None);
         }
-        self.docker
-            .signal_container(self.container(agent), "USR1")
-            .await?;
+        self.signal(agent, "USR1").await?;
         self.wait_until_stopped_is(true, agent, STOP_WITHIN).await?;
         Ok(Some(Killed(limit)))
     }
@@ -50,9 +46,7 @@ impl DockerCluster {
             return Ok(());
         }
         if self.runs(self.container(agent)).await {
-            self.docker
-                .signal_container(self.container(agent), "USR2")
-                .await?;
+            self.signal(agent, "USR2").await?;
             self.wait_until_stopped_is(false, agent, STOP_WITHIN)
                 .await?;
         }

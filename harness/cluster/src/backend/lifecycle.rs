@@ -112,7 +112,7 @@ pub enum LifecycleError {
     #[error("cannot start the replacement for EC2 and the metadata service")]
     Responder(#[source] ToolError),
     /// The cluster did not become ready again.
-    #[error("cluster `{name}` is not ready {:.1} s after it was started{}", .unready.after.as_secs_f64(), missing(.unready))]
+    #[error("cluster `{name}` is not ready {:.1} s after it was started{}", .unready.after.as_secs_f64(), .unready.lines())]
     NotReady {
         /// The cluster.
         name: String,
@@ -145,14 +145,6 @@ pub fn recreate_hint(cluster: &str) -> String {
     format!("rehearse down {cluster} && rehearse up {cluster}    # creates it again")
 }
 
-fn missing(unready: &Unready) -> String {
-    unready
-        .missing
-        .iter()
-        .map(|missing| format!("\n  missing: {missing}"))
-        .collect()
-}
-
 impl LifecycleError {
     /// Returns the command that fixes it.
     #[must_use]
@@ -183,22 +175,13 @@ impl LifecycleError {
             } => Some("rehearse doctor    # shows how to fix the emulation".to_owned()),
             Self::Ended { cluster, agent, .. } => Some(format!("rehearse logs {cluster} {agent}")),
             Self::NotReady { name, unready } => {
-                let agent = unready.missing.iter().find_map(|m| m.agent.as_ref())?;
-                Some(format!("rehearse logs {name} {agent}"))
+                Some(format!("rehearse logs {name} {}", unready.blamed()?))
             }
             Self::NoAgent { .. } | Self::InUse { .. } | Self::Ports { .. } | Self::Responder(_) => {
                 None
             }
         }
     }
-}
-
-/// Why an agent will not answer.
-enum Gone {
-    /// It ended with this exit code.
-    Ended(i64),
-    /// The engine does not report its state.
-    Unknown(DockerError),
 }
 
 /// Removes all objects of one run.
@@ -257,7 +240,7 @@ pub async fn tear_down(
         // The disk is read-only. The cluster is removed anyway, and the next `rehearse ls` or `sweep`
         // removes its folder.
         let note = format!("{}: remove it yourself", with_causes(&error));
-        progress.report(Event::Note(note));
+        progress.note(note);
     }
     Ok(swept)
 }
@@ -407,26 +390,31 @@ impl DockerCluster {
             self.look_for_answer(agent, &api)
         });
         match waited.await {
-            Ok(Ok(())) => Ok(true),
-            Ok(Err(Gone::Ended(code))) => Err(self.ended(agent, code).await),
-            Ok(Err(Gone::Unknown(error))) => Err(error.into()),
+            Ok(Ok(None)) => Ok(true),
+            Ok(Ok(Some(code))) => Err(self.ended(agent, code).await),
+            Ok(Err(error)) => Err(error.into()),
             Err(_) => Ok(false),
         }
     }
 
-    async fn look_for_answer(&self, agent: &AgentName, api: &Api) -> Look<Result<(), Gone>> {
+    /// Is done when the agent answers, or with its exit code if it has ended.
+    async fn look_for_answer(
+        &self,
+        agent: &AgentName,
+        api: &Api,
+    ) -> Look<Result<Option<i64>, DockerError>> {
         let error = match api.leader().await {
             Ok(_) | Err(ApiError::Status { .. } | ApiError::TimedOut { .. }) => {
-                return Look::Done(Ok(()));
+                return Look::Done(Ok(None));
             }
             Err(error) => error,
         };
         match self.docker.container(self.container(agent)).await {
             Ok(container) => match container.state {
-                ContainerState::Exited { code, .. } => Look::Done(Err(Gone::Ended(code))),
+                ContainerState::Exited { code, .. } => Look::Done(Ok(Some(code))),
                 _ => Look::NotYet(error.to_string()),
             },
-            Err(error) => Look::Done(Err(Gone::Unknown(error))),
+            Err(error) => Look::Done(Err(error)),
         }
     }
 
@@ -536,10 +524,8 @@ impl DockerCluster {
     }
 
     pub(crate) async fn remove(&self, progress: &Progress) -> Result<(), LifecycleError> {
-        let name = self.record.spec.name.clone();
-        let root = StateRoot::new(self.folder.path().parent().unwrap_or(self.folder.path()));
-        tear_down(&name, self.docker.as_ref(), &root, progress)
-            .await
-            .map(drop)
+        let root = self.folder.root();
+        tear_down(self.name(), self.docker.as_ref(), &root, progress).await?;
+        Ok(())
     }
 }

@@ -42,7 +42,7 @@ use std::time::SystemTime;
 use crate::docker::{DockerEngine, DockerError};
 use crate::nomad::{Api, ApiConfig, ApiError, Token};
 use crate::spec::AgentName;
-use crate::target::{AgentInfo, Capability, EngineInfo};
+use crate::target::{AgentInfo, Capability, EngineInfo, Target as _};
 
 use addresses::Moved;
 
@@ -157,29 +157,24 @@ impl DockerCluster {
             Phase::Kept if !folder.has_token() => None,
             _ => Some(folder.read_token()?),
         };
-        let assembled = Self::assemble(docker, record, folder, token);
-        let mut cluster = assembled.map_err(|error| match error {
-            OpenOrFolder::Folder(error) => OpenError::Folder(error),
-            OpenOrFolder::Api(source) => OpenError::Api {
-                name: name.to_owned(),
-                source,
-            },
+        let mut cluster = Self::assemble(docker, record, folder, token, |source| OpenError::Api {
+            name: name.to_owned(),
+            source,
         })?;
         cluster.open_relay().await;
         Ok(cluster)
     }
 
     /// Creates the value from the content of the folder.
-    fn assemble(
+    fn assemble<E: From<FolderError>>(
         docker: Arc<dyn DockerEngine>,
         record: Record,
         folder: Folder,
         token: Option<Token>,
-    ) -> Result<Self, OpenOrFolder> {
-        let (ca_pem, cli) = folder
-            .read_cli(&record.spec.region)
-            .map_err(OpenOrFolder::Folder)?;
-        let as_written = folder.read_access().map_err(OpenOrFolder::Folder)?;
+        api_error: impl Fn(ApiError) -> E,
+    ) -> Result<Self, E> {
+        let (ca_pem, cli) = folder.read_cli(&record.spec.region)?;
+        let as_written = folder.read_access()?;
         let mut agents: Vec<AgentInfo> = record.agents.iter().map(AgentRecord::info).collect();
         let mut apis = BTreeMap::new();
         for (agent, AgentRecord { api_port, .. }) in agents.iter_mut().zip(&record.agents) {
@@ -200,7 +195,7 @@ impl DockerCluster {
                 Some(access) => access.api(&agent.name, *api_port, config),
                 None => Api::new(config),
             };
-            let mut api = api.map_err(OpenOrFolder::Api)?;
+            let mut api = api.map_err(&api_error)?;
             // Simulated agents know the path of their own program.
             if let Some(processes) = docker.processes()
                 && !record.engine.simulated
@@ -211,14 +206,14 @@ impl DockerCluster {
             apis.insert(agent.name.clone(), api);
         }
         let mut capabilities = capabilities(docker.as_ref(), &record);
-        let stored = folder.read_companions().map_err(OpenOrFolder::Folder)?;
+        let stored = folder.read_companions()?;
         if stored.consul.is_some() && as_written.is_none() {
             capabilities.insert(Capability::Consul);
         }
         if stored.vault.is_some() {
             capabilities.insert(Capability::Vault);
         }
-        let programs = folder.read_programs().map_err(OpenOrFolder::Folder)?;
+        let programs = folder.read_programs()?;
         if as_written.is_none() && !programs.is_empty() {
             if can_grow(&record, &folder) {
                 capabilities.insert(Capability::AddClient);
@@ -228,7 +223,7 @@ impl DockerCluster {
             }
         }
         Ok(Self {
-            members: stored.members(&record).map_err(OpenOrFolder::Api)?,
+            members: stored.members(&record).map_err(&api_error)?,
             stored,
             docker,
             record,
@@ -307,6 +302,26 @@ impl DockerCluster {
         }
         &self.agent_record(agent).container
     }
+
+    /// Returns the clients, and the servers that are clients, too.
+    fn task_runners(&self) -> impl Iterator<Item = &AgentInfo> {
+        let agents = self.agents().iter();
+        agents.filter(|agent| self.runs_tasks(&agent.name))
+    }
+
+    /// Returns the HTTP API of the first server.
+    fn first_api(&self) -> Api {
+        self.api(&self.agents[0].name)
+    }
+
+    async fn upload(&self, agent: &AgentName, tar: bytes::Bytes) -> Result<(), DockerError> {
+        self.docker.upload(self.container(agent), tar).await
+    }
+
+    async fn signal(&self, agent: &AgentName, signal: &str) -> Result<(), DockerError> {
+        let container = self.container(agent);
+        self.docker.signal_container(container, signal).await
+    }
 }
 
 fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capability> {
@@ -315,8 +330,6 @@ fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capabili
         Capability::StopStart,
         Capability::Pause,
         Capability::Exec,
-    ]);
-    capabilities.extend([
         Capability::Reconfigure,
         Capability::Throttle,
         Capability::Squeeze,
@@ -359,9 +372,4 @@ fn can_grow(record: &Record, folder: &Folder) -> bool {
         && spec.adoption.is_none()
         && spec.data_size.is_none()
         && spec.further_regions.is_empty()
-}
-
-enum OpenOrFolder {
-    Folder(FolderError),
-    Api(ApiError),
 }

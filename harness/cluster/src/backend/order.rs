@@ -1,6 +1,5 @@
 //! Starts the agents of a cluster in the right order.
 
-use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use futures::future::try_join_all;
@@ -11,7 +10,7 @@ use serde_json::Value;
 use super::{AgentRecord, DockerCluster, UpError};
 use crate::nomad::Exchange;
 use crate::poll::{Look, eventually};
-use crate::spec::{HTTP_PORT, Role};
+use crate::spec::Role;
 use crate::target::Target as _;
 
 /// How many clients start at the same time. More would take processor time from the servers, so that
@@ -100,10 +99,7 @@ async fn wait_for_root_key(cluster: &DockerCluster, server: &AgentRecord) {
 }
 
 async fn wait_for_port(client: &AgentRecord, port: u16) {
-    let address = match port {
-        0 => (client.plan.address, HTTP_PORT),
-        port => (Ipv4Addr::LOCALHOST, port),
-    };
+    let address = client.api_at(port);
     let waited = eventually(WITHIN, LOOK_AGAIN, "a client that listens", || async {
         match tokio::net::TcpStream::connect(address).await {
             Ok(_) => Look::Done(()),

@@ -118,16 +118,11 @@ fn spec_hash(spec: &ClusterSpec) -> String {
 pub(super) fn free_ports(count: usize) -> Vec<u16> {
     let mut candidates: Vec<u16> = PORTS.collect();
     candidates.shuffle(&mut rand::rng());
-    let mut ports = Vec::with_capacity(count);
-    for port in candidates {
-        if ports.len() == count {
-            break;
-        }
-        if TcpListener::bind(("127.0.0.1", port)).is_ok() {
-            ports.push(port);
-        }
-    }
-    ports
+    candidates
+        .into_iter()
+        .filter(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
+        .take(count)
+        .collect()
 }
 
 /// See [`Target::runs_tasks`](crate::target::Target::runs_tasks).
@@ -262,15 +257,8 @@ pub(super) fn keeper(
     record: &Record,
     tags: &dyn Fn(&AgentRecord) -> Labels,
 ) -> ContainerPlan {
-    let command = [BUILT_IN, "data", "keep"].map(str::to_owned).into();
-    let platform = tools.arch.platform();
-    let mut plan = ContainerPlan::alone(common.keeper(), tools.image.clone(), platform, command);
-    plan.user = AGENT_USER.to_string();
-    // As process 1, it would ignore SIGTERM.
-    plan.init = true;
-    plan.labels = common.labels.clone();
-    let role = labels::KEEPER.to_owned();
-    plan.labels.insert(labels::ROLE.to_owned(), role);
+    let arguments = ["data", "keep"];
+    let mut plan = tools.helper(common.keeper(), labels::KEEPER, &common.labels, &arguments);
     for agent in &record.agents {
         let path = format!("/data/{}", agent.plan.name);
         plan.volumes.push(data(agent, record, path, tags(agent)));
@@ -329,9 +317,7 @@ pub(super) fn container(
         capabilities: Vec::new(),
         // With strict filtering, blocking a route blocks both directions: packets that come from there
         // are dropped, too.
-        sysctls: [("net.ipv4.conf.all.rp_filter", "1")]
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-            .into(),
+        sysctls: [("net.ipv4.conf.all.rp_filter".into(), "1".into())].into(),
         engine_socket: None,
     }
 }
@@ -385,33 +371,40 @@ pub(super) fn files(
         changes,
     )?;
     let leaf = authority.agent_leaf(agent)?;
-    let (certificate, key) = tls::leaf_files(record.spec.region_of(agent), agent.role.into());
+    let trusted = authority.pair().certificate.as_str();
     let mut files = vec![
-        (format!("{CONFIG_DIR}/{CONFIG_FILE}"), config.as_str()),
-        (
-            format!("{TLS_DIR}/{}", tls::CA_FILE),
-            authority.pair().certificate.as_str(),
-        ),
-        (
-            format!("{TLS_DIR}/{certificate}"),
-            leaf.certificate.as_str(),
-        ),
-        (format!("{TLS_DIR}/{key}"), leaf.key.as_str()),
+        (config_path(), config.as_str()),
+        (format!("{TLS_DIR}/{}", tls::CA_FILE), trusted),
     ];
+    files.extend(leaf_files(record, agent, &leaf));
     if let Some(license) = license.filter(|_| agent.role == Role::Server) {
         files.push((format!("{CONFIG_DIR}/{LICENSE_FILE}"), license));
     }
     if responder::cloud(record).is_some() {
-        files.push((
-            responder::TRUST_FILE.to_owned(),
-            authority.pair().certificate.as_str(),
-        ));
+        files.push((responder::TRUST_FILE.to_owned(), trusted));
     }
     // The data folder is a volume. Only our own images set its owner.
     let mut folders = vec![(CONFIG_DIR, 0o700), (TLS_DIR, 0o700), (DATA_DIR, 0o700)];
     let volumes = agent_config::volume_folders(&record.spec, agent);
     folders.extend(volumes.iter().map(|folder| (folder.as_str(), 0o755)));
     Ok(archive::upload(AGENT_USER, &folders, &files))
+}
+
+pub(super) fn config_path() -> String {
+    format!("{CONFIG_DIR}/{CONFIG_FILE}")
+}
+
+/// Returns the files with an agent's certificate and key.
+pub(super) fn leaf_files<'a>(
+    record: &Record,
+    agent: &AgentPlan,
+    leaf: &'a tls::Pair,
+) -> [(String, &'a str); 2] {
+    let (certificate, key) = tls::leaf_files(record.spec.region_of(agent), agent.role.into());
+    [
+        (format!("{TLS_DIR}/{certificate}"), &leaf.certificate),
+        (format!("{TLS_DIR}/{key}"), &leaf.key),
+    ]
 }
 
 #[cfg(test)]

@@ -56,11 +56,9 @@ pub(super) fn addresses(subnet: Subnet, plan: &[AgentPlan]) -> Option<Subnet> {
         .filter_map(|address| Subnet::new(address, 32))
         .collect();
     (subnet.prefix() + 1..=TASK_PREFIX_MAX).find_map(|prefix| {
-        let parts = (1..1_u32 << (prefix - subnet.prefix())).rev();
-        let parts =
-            parts.filter_map(|part| Subnet::new(subnet.host(part << (32 - prefix)), prefix));
-        parts
-            .into_iter()
+        (1..1_u32 << (prefix - subnet.prefix()))
+            .rev()
+            .filter_map(|part| Subnet::new(subnet.host(part << (32 - prefix)), prefix))
             .find(|part| !fixed.iter().any(|range| range.overlaps(*part)))
     })
 }
@@ -213,14 +211,10 @@ impl DockerCluster {
     /// Starts it, if the cluster has one. It must start before the clients: if the driver does not find
     /// it, it tries again only half a minute later.
     pub(super) async fn start_proxy(&self) -> Result<(), DockerError> {
-        match self.record.no_containers {
-            None => {
-                self.docker
-                    .start_container(&name(&self.record.spec.name))
-                    .await
-            }
-            Some(_) => Ok(()),
+        if self.record.no_containers.is_none() {
+            self.docker.start_container(&name(self.name())).await?;
         }
+        Ok(())
     }
 }
 

@@ -12,8 +12,8 @@ use rehearse_tools::cloud::{
 use super::DockerCluster;
 use super::folder::{Record, ToolImage};
 use super::plan::Common;
-use super::tool::{ToolError, read_log};
-use crate::docker::{Attachment, ContainerPlan, archive, labels};
+use super::tool::ToolError;
+use crate::docker::{Attachment, ContainerPlan, archive, labels, read_log};
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::spec::{Adoption, Arch, CloudMachine};
 use crate::tls::{Authority, TlsError};
@@ -51,9 +51,7 @@ pub(super) fn container(
             link_local: Some(METADATA),
         },
         // It listens on ports 80 and 443 without being root.
-        sysctls: [("net.ipv4.ip_unprivileged_port_start", "0")]
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-            .into(),
+        sysctls: [("net.ipv4.ip_unprivileged_port_start".into(), "0".into())].into(),
         ..tools.helper(name(record), labels::RESPONDER, &common.labels, &arguments)
     }
 }
@@ -86,8 +84,7 @@ pub(super) fn files(
 }
 
 fn machine_of(record: &Record, machine: &CloudMachine) -> Option<Machine> {
-    let mut agents = record.agents.iter();
-    let agent = agents.find(|agent| agent.plan.name == machine.agent)?;
+    let agent = record.agent(&machine.agent)?;
     let architecture = match agent.plan.arch {
         Arch::Arm64 => "arm64",
         // AWS has no s390x machines.

@@ -1,8 +1,7 @@
 //! Runs a command beside a task. It asks Docker, because simulated agents have no `nomad alloc exec`.
 
 use super::DockerCluster;
-use super::tool::read_log;
-use crate::docker::DockerError;
+use crate::docker::{DockerError, read_log};
 use crate::spec::AgentName;
 use crate::target::ExecOutput;
 

@@ -4,14 +4,13 @@ use std::fs;
 use std::path::Path;
 
 use super::DockerCluster;
-use super::folder::FolderError;
+use super::folder::disk;
 use super::upgrade::UpgradeError;
 use crate::causes::with_causes;
 use crate::engine::{EngineError, Supply};
 use crate::environment::Environment;
 use crate::progress::Progress;
 use crate::spec::Arch;
-use crate::target::Target as _;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -32,11 +31,7 @@ impl DockerCluster {
         if self.docker.processes().is_some() {
             return Ok((program.display().to_string(), None));
         }
-        let clients = Vec::from_iter(
-            self.agents()
-                .iter()
-                .filter(|agent| self.runs_tasks(&agent.name)),
-        );
+        let clients = Vec::from_iter(self.task_runners());
         let arch = clients.first().ok_or("the cluster has no client")?.arch;
         let (environment, progress) = (Environment::of_process(), Progress::silent());
         let supply = Supply::new(&environment, self.docker.as_ref(), &progress);
@@ -52,9 +47,7 @@ impl DockerCluster {
         let _alone = UPLOADING.lock().await;
         if !copy.exists() {
             for client in clients {
-                self.docker
-                    .upload(self.container(&client.name), archive.clone())
-                    .await?;
+                self.upload(&client.name, archive.clone()).await?;
             }
             fs::create_dir_all(uploaded)?;
             fs::write(copy, archive)?;
@@ -68,15 +61,9 @@ impl DockerCluster {
         if !uploaded.exists() {
             return Ok(());
         }
-        let unreadable = |source| FolderError::Disk {
-            action: "read",
-            path: uploaded.clone(),
-            source,
-        };
-        for copy in fs::read_dir(&uploaded).map_err(unreadable)? {
-            let archive = copy
-                .and_then(|copy| fs::read(copy.path()))
-                .map_err(unreadable)?;
+        for copy in fs::read_dir(&uploaded).map_err(disk("read", &uploaded))? {
+            let archive = copy.and_then(|copy| fs::read(copy.path()));
+            let archive = archive.map_err(disk("read", &uploaded))?;
             self.docker.upload(container, archive.into()).await?;
         }
         Ok(())

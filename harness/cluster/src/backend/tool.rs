@@ -1,7 +1,6 @@
 //! Runs the built-in program as a tool in a short-lived container, in an agent's network or with its
 //! data. The agent's own image may not have a shell, and its user has no privileges.
 
-use futures::StreamExt as _;
 use futures::future::try_join_all;
 use rehearse_tools::docker;
 
@@ -9,7 +8,7 @@ use super::DockerCluster;
 use crate::agent_config::DATA_DIR;
 use crate::docker::{
     Attachment, ContainerPlan, ContainerState, DockerEngine, DockerError, Labels, VolumePlan,
-    archive, labels,
+    archive, labels, read_log, run_and_remove,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::owner::Owner;
@@ -254,26 +253,21 @@ impl DockerCluster {
         arguments: &[String],
     ) -> Result<ContainerPlan, ToolError> {
         let Some(tools) = &self.record.tools else {
+            let image = self.record.agent(agent).map(|own| own.image.clone());
             return Err(ToolError::NoTool {
-                image: self.image_of(agent).to_owned(),
+                image: image.unwrap_or_default(),
             });
         };
-        let mut command = vec![BUILT_IN.to_owned(), tool.to_owned()];
-        command.extend_from_slice(arguments);
+        let mut words = vec![tool];
+        words.extend(arguments.iter().map(String::as_str));
         let unique = uuid::Uuid::new_v4().simple().to_string();
         let name = format!("{}-{tool}-{}", self.container(agent), &unique[..8]);
-        let platform = tools.arch.platform();
-        let mut plan = ContainerPlan::alone(name, tools.image.clone(), platform, command);
-        plan.user = "0".to_owned();
-        plan.labels = [
-            (labels::CLUSTER, self.record.spec.name.clone()),
-            (labels::RUN, self.record.run.clone()),
-            (labels::ROLE, labels::TOOL.to_owned()),
-            (labels::AGENT, agent.to_string()),
-            (labels::OWNER, Owner::this().to_string()),
-        ]
-        .map(|(key, value)| (key.to_owned(), value))
-        .into();
+        let mut plan = tools.helper(name, labels::TOOL, &Labels::new(), &words);
+        (plan.user, plan.init) = ("0".to_owned(), false);
+        labels::set(&mut plan.labels, labels::CLUSTER, &self.record.spec.name);
+        labels::set(&mut plan.labels, labels::RUN, &self.record.run);
+        labels::set(&mut plan.labels, labels::AGENT, agent);
+        labels::set(&mut plan.labels, labels::OWNER, Owner::this());
         Ok(plan)
     }
 
@@ -291,63 +285,22 @@ impl DockerCluster {
         plan.user = crate::engine::AGENT_USER.to_string();
         plan.command = ["/bin/sh", "-c", script].map(str::to_owned).into();
         let files = files.iter().map(|(path, data)| (path.as_str(), &data[..]));
-        Ok(self
-            .run_and_remove(
-                &plan,
-                Some(archive::of_files(crate::engine::AGENT_USER, 0o600, files)),
-            )
-            .await?)
+        let files = archive::of_files(AGENT_USER, 0o600, files);
+        Ok(run_and_remove(self.docker.as_ref(), &plan, Some(files)).await?)
     }
 
     async fn run_once(&self, plan: &ContainerPlan) -> Result<String, ToolError> {
-        let ExecOutput { code, text: output } = self.run_and_remove(plan, None).await?;
+        let ExecOutput { code, text } = run_and_remove(self.docker.as_ref(), plan, None).await?;
         if code == 0 {
-            Ok(output)
+            Ok(text)
         } else {
             Err(ToolError::Failed {
                 command: plan.command.join(" "),
                 code,
-                said: output.trim().to_owned(),
+                said: text.trim().to_owned(),
             })
         }
     }
-
-    fn image_of(&self, agent: &AgentName) -> &str {
-        let mut all = self.record.agents.iter();
-        let found = all.find(|recorded| recorded.plan.name == *agent);
-        found.map_or("", |recorded| &recorded.image)
-    }
-
-    async fn run_and_remove(
-        &self,
-        plan: &ContainerPlan,
-        files: Option<bytes::Bytes>,
-    ) -> Result<ExecOutput, DockerError> {
-        let id = self.docker.create_container(plan).await?;
-        let ran = async {
-            if let Some(files) = files {
-                self.docker.upload(&id, files).await?;
-            }
-            self.docker.start_container(&id).await?;
-            let code = self.docker.wait_container(&id).await?;
-            let text = read_log(self.docker.logs(&id, None, false)).await?;
-            Ok(ExecOutput { code, text })
-        };
-        let outcome = ran.await;
-        self.docker.remove_container(&id).await?;
-        outcome
-    }
-}
-
-/// Reads a log until it ends.
-pub(super) async fn read_log(
-    mut log: futures::stream::BoxStream<'static, Result<crate::docker::Output, DockerError>>,
-) -> Result<String, DockerError> {
-    let mut output = Vec::new();
-    while let Some(piece) = log.next().await {
-        output.extend_from_slice(piece?.bytes());
-    }
-    Ok(String::from_utf8_lossy(&output).into_owned())
 }
 
 /// How many lines of an agent's log are shown in an error.

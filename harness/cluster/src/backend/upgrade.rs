@@ -12,7 +12,7 @@ use super::folder::{AgentRecord, FolderError, Record};
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
 use crate::agent_config::{CONFIG_DIR, Secrets};
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid, archive, labels};
+use crate::docker::{DockerError, DockerErrorKind, archive, labels};
 use crate::engine::{NOMAD, Next, Program};
 use crate::nomad::Token;
 use crate::spec::{AgentName, Arch};
@@ -57,10 +57,8 @@ impl DockerCluster {
         // Do everything first that can fail without changing anything.
         let own = self.agent_record(agent);
         let program = &self.program(own.plan.arch, is_next).await?;
-        let (files, common) = (
-            self.files_for(&self.latest().record, own, program)?,
-            self.common_of(agent).await?,
-        );
+        let files = self.files_for(&self.latest().record, own, program)?;
+        let common = self.common_of(agent).await?;
         self.stop_container(agent, STOP_WITHIN).await?;
         // Its volume has a name, so it is kept.
         self.docker.remove_container(&own.container).await?;
@@ -82,22 +80,13 @@ impl DockerCluster {
                 .read_nomad(agent, program)
                 .await?
                 .ok_or_else(|| FilesError::NoProgram(program.image.clone()))?;
-            self.docker
-                .upload(
-                    &own.container,
-                    archive::of_files(0, 0o755, [(NOMAD, &nomad[..])]),
-                )
-                .await?;
+            let tar = archive::of_files(0, 0o755, [(NOMAD, &nomad[..])]);
+            self.docker.upload(&own.container, tar).await?;
         }
         self.docker.upload(&own.container, files).await?;
-        self.write_files(
-            agent,
-            &[(
-                format!("{CONFIG_DIR}/{ENVIRONMENT}"),
-                &program.env.join("\n"),
-            )],
-        )
-        .await?;
+        let path = format!("{CONFIG_DIR}/{ENVIRONMENT}");
+        let written = self.write_file(agent, path, &program.env.join("\n")).await;
+        written.map_err(PaperError::Docker)?;
         Ok(self.record_upgrade(agent, &own.image, true)?)
     }
 
@@ -113,13 +102,10 @@ impl DockerCluster {
         (plan.image, plan.platform) = (program.image.clone(), self.plan(agent).arch.platform());
         let (id, mut found) = (self.docker.create_container(&plan).await?, None);
         for path in [NOMAD, "/usr/bin/nomad", "/bin/nomad"] {
-            if found.is_none() {
-                found = self
-                    .docker
-                    .download(&id, path)
-                    .await
-                    .ok()
-                    .and_then(|tar| archive::downloaded(&tar));
+            if found.is_none()
+                && let Ok(tar) = self.docker.download(&id, path).await
+            {
+                found = archive::downloaded(&tar);
             }
         }
         self.docker.remove_container(&id).await?;
@@ -158,10 +144,8 @@ impl DockerCluster {
             gossip_key: &self.folder.read_gossip_key()?,
             replication_token: token.as_ref().map(Token::secret),
         };
-        let (authority, license) = (
-            self.authority_for(CertificateKind::Own)?,
-            self.folder.read_license()?,
-        );
+        let authority = self.authority_for(CertificateKind::Own)?;
+        let license = self.folder.read_license()?;
         Ok(plan::files(
             record,
             &own.plan,
@@ -243,27 +227,18 @@ impl DockerCluster {
     }
 
     pub(super) fn agent_record(&self, agent: &AgentName) -> &AgentRecord {
-        let found = self
-            .latest()
-            .record
-            .agents
-            .iter()
-            .find(|a| a.plan.name == *agent);
+        let found = self.latest().record.agent(agent);
         found.expect("agents are named from the cluster's own list")
     }
 
     /// Returns the ID of the cluster's network. Names may not be unique.
     async fn network(&self) -> Result<String, DockerError> {
-        let networks = self.docker.networks().await?;
-        let run = Some(self.record.run.as_str());
-        let own = networks
-            .into_iter()
-            .find(|network| labels::get(&network.labels, labels::RUN) == run);
-        own.map(|network| network.id).ok_or_else(|| DockerError {
-            action: "find the network of",
-            object: self.record.spec.name.clone(),
-            trouble: DockerErrorKind::NotFound,
-            source: EngineSaid("no network has the label of the cluster".to_owned()),
-        })
+        for network in self.docker.networks().await? {
+            if network.labels.get(labels::RUN) == Some(&self.record.run) {
+                return Ok(network.id);
+            }
+        }
+        let why = "no network has the label of the cluster";
+        Err(DockerErrorKind::NotFound.error("find the network of", &self.record.spec.name, why))
     }
 }

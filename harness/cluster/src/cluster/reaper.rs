@@ -42,13 +42,8 @@ pub(super) struct Reaper {
 }
 
 impl Reaper {
-    pub(super) fn of(
-        Setup {
-            request,
-            environment,
-            ..
-        }: &Setup,
-    ) -> Self {
+    pub(super) fn of(setup: &Setup) -> Self {
+        let (request, environment) = (&setup.request, &setup.environment);
         Self {
             cluster: request.spec.name.clone(),
             owner: request.owner.to_string(),

@@ -184,7 +184,7 @@ impl Setup {
     }
 
     pub async fn connect(&self) -> Result<Arc<dyn DockerEngine>, ConnectError> {
-        let report = |note| self.progress().report(Event::Note(note));
+        let report = |note: String| self.progress().note(note);
         process::connect(
             self.request.runtime,
             &self.environment,

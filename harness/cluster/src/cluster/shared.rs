@@ -1,9 +1,8 @@
 //! Lets the tests of one run take turns on a cluster. They meet only in a locked file, and each opens its own
 //! connections, so it does not matter whether they are threads or processes.
 
-use std::fs::{DirBuilder, File};
+use std::fs::File;
 use std::io;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,7 +19,7 @@ use crate::nomad::{Api, Exchange, Query, segment};
 use crate::owner::Owner;
 use crate::poll::{Look, eventually};
 use crate::process::Runtime;
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::target::Target as _;
 
 /// How long all other tests may keep the cluster.
@@ -73,10 +72,7 @@ fn common_name(setup: &Setup) -> String {
 }
 
 async fn lock(setup: &Setup) -> io::Result<File> {
-    DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(&setup.environment.state_root)?;
+    crate::process::private_folder(&setup.environment.state_root)?;
     let reaper = Reaper::of(setup);
     let file = match File::create_new(reaper.lock_file()) {
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
@@ -102,19 +98,17 @@ async fn reuse_or_remove(
     file: &File,
     docker: Arc<dyn DockerEngine>,
 ) -> io::Result<Option<(DockerCluster, u64)>> {
-    let (name, root) = (
-        &setup.request.spec.name,
-        StateRoot::new(&setup.environment.state_root),
-    );
+    let name = &setup.request.spec.name;
+    let root = StateRoot::new(&setup.environment.state_root);
     let was_given_back = file.metadata()?.len() > 0;
     // If this test is killed, the next one sees it.
     file.set_len(0)?;
     if was_given_back {
         match open_and_clean(name, &root, docker.clone()).await {
             Ok(cleaned) => return Ok(Some(cleaned)),
-            Err(error) => setup.progress().report(Event::Note(format!(
-                "replacing the shared cluster: {error}"
-            ))),
+            Err(error) => setup
+                .progress()
+                .note(format!("replacing the shared cluster: {error}")),
         }
     }
     match tear_down(name, docker.as_ref(), &root, &Progress::silent()).await {
@@ -166,19 +160,14 @@ async fn remove_jobs(api: &Api, within: Duration) -> Result<u64, Error> {
             Ok(allocations) => allocations,
             Err(error) => return Look::failed(&error),
         };
-        match allocations
-            .iter()
-            .find(|alloc| matches!(alloc.client_status.as_str(), "pending" | "running"))
-        {
-            Some(alloc) => Look::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status)),
-            None => Look::Done(
-                allocations
-                    .iter()
-                    .map(|alloc| alloc.create_index)
-                    .max()
-                    .unwrap_or(0),
-            ),
+        let mut last_index = 0;
+        for alloc in allocations {
+            if matches!(alloc.client_status.as_str(), "pending" | "running") {
+                return Look::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status));
+            }
+            last_index = last_index.max(alloc.create_index);
         }
+        Look::Done(last_index)
     });
     Ok(ended.await?)
 }

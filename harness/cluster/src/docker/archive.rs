@@ -12,6 +12,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
+use tar::EntryType::{Directory, Regular};
 
 use super::Labels;
 use crate::spec::Arch;
@@ -195,20 +196,14 @@ impl ImageRecipe {
         // A program with many names, e.g. busybox or the coreutils of Ubuntu, is stored once.
         let mut stored = std::collections::HashMap::new();
         for entry in &self.entries {
-            let mut header = tar::Header::new_gnu();
-            header.set_mode(entry.mode);
-            header.set_uid(entry.owner.into());
-            header.set_gid(entry.owner.into());
-            header.set_mtime(0);
+            let mut header = owned_header(entry.mode, entry.owner);
             match &entry.kind {
                 Kind::Folder => {
-                    header.set_entry_type(tar::EntryType::Directory);
-                    header.set_size(0);
+                    header.set_entry_type(Directory);
                     tar.append_data(&mut header, format!("{}/", entry.path), io::empty())?;
                 }
                 Kind::Link(target) => {
                     header.set_entry_type(tar::EntryType::Symlink);
-                    header.set_size(0);
                     tar.append_link(&mut header, &entry.path, target)?;
                 }
                 Kind::File(Content::Text(text)) => {
@@ -225,7 +220,6 @@ impl ImageRecipe {
                     let identity = (meta.dev(), meta.ino(), entry.mode);
                     if let Some(first) = stored.get(&identity) {
                         header.set_entry_type(tar::EntryType::Link);
-                        header.set_size(0);
                         tar.append_link(&mut header, &entry.path, first)?;
                         continue;
                     }
@@ -279,10 +273,10 @@ impl ImageArchive {
         .to_string();
         let mut tar = tar::Builder::new(out);
         for (name, text) in [("manifest.json", &manifest), (&config_name, &self.config)] {
-            tar.append_data(&mut file_header(text.len() as u64), name, text.as_bytes())?;
+            tar.append_data(&mut header(0o644, text.len() as u64), name, text.as_bytes())?;
         }
         // The layer is written directly, because the builder would need it as a reader.
-        let mut layer = file_header(self.layer_bytes);
+        let mut layer = header(0o644, self.layer_bytes);
         layer.set_path("layer.tar")?;
         layer.set_cksum();
         let out = tar.get_mut();
@@ -318,14 +312,9 @@ impl ImageArchive {
         self,
         write: fn(&Self, &mut dyn Write) -> io::Result<()>,
     ) -> BoxStream<'static, io::Result<Bytes>> {
-        let (sender, receiver) = tokio::sync::mpsc::channel(CHUNKS_WAITING_MAX);
+        let (sender, mut receiver) = tokio::sync::mpsc::channel(CHUNKS_WAITING_MAX);
         tokio::task::spawn_blocking(move || {
-            let mut pieces = io::BufWriter::with_capacity(
-                CHUNK,
-                Pieces {
-                    sender: sender.clone(),
-                },
-            );
+            let mut pieces = io::BufWriter::with_capacity(CHUNK, Pieces(sender.clone()));
             let outcome = write(&self, &mut pieces).and_then(|()| pieces.flush());
             if let Err(error) = outcome {
                 // If the engine refused the rest, the receiver is gone, and the engine has reported
@@ -333,29 +322,31 @@ impl ImageArchive {
                 drop(sender.blocking_send(Err(error)));
             }
         });
-        Box::pin(futures::stream::unfold(
-            receiver,
-            |mut receiver| async move { receiver.recv().await.map(|piece| (piece, receiver)) },
-        ))
+        Box::pin(futures::stream::poll_fn(move |cx| receiver.poll_recv(cx)))
     }
 }
 
-fn file_header(size: u64) -> tar::Header {
+fn header(mode: u32, size: u64) -> tar::Header {
     let mut header = tar::Header::new_gnu();
-    header.set_mode(0o644);
+    header.set_mode(mode);
     header.set_mtime(0);
     header.set_size(size);
     header
 }
 
-/// Sends everything that is written to it.
-struct Pieces {
-    sender: tokio::sync::mpsc::Sender<io::Result<Bytes>>,
+fn owned_header(mode: u32, owner: u32) -> tar::Header {
+    let mut header = header(mode, 0);
+    header.set_uid(owner.into());
+    header.set_gid(owner.into());
+    header
 }
+
+/// Sends everything that is written to it.
+struct Pieces(tokio::sync::mpsc::Sender<io::Result<Bytes>>);
 
 impl Write for Pieces {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.sender
+        self.0
             .blocking_send(Ok(Bytes::copy_from_slice(bytes)))
             .map_err(|_| io::Error::from(io::ErrorKind::BrokenPipe))?;
         Ok(bytes.len())
@@ -412,7 +403,7 @@ pub(crate) fn of_files<'a>(
         owner,
         files
             .into_iter()
-            .map(|(path, data)| (path.to_owned(), mode, tar::EntryType::Regular, data)),
+            .map(|(path, data)| (path.to_owned(), mode, Regular, data)),
     )
 }
 
@@ -420,22 +411,12 @@ pub(crate) fn of_files<'a>(
 /// belongs to `owner`.
 #[must_use]
 pub fn upload(owner: u32, folders: &[(&str, u32)], files: &[(String, &str)]) -> Bytes {
-    let folders = folders.iter().map(|(path, mode)| {
-        (
-            format!("{path}/"),
-            *mode,
-            tar::EntryType::Directory,
-            &[][..],
-        )
-    });
-    let files = files.iter().map(|(path, text)| {
-        (
-            path.clone(),
-            0o600,
-            tar::EntryType::Regular,
-            text.as_bytes(),
-        )
-    });
+    let folders = folders
+        .iter()
+        .map(|(path, mode)| (format!("{path}/"), *mode, Directory, &[][..]));
+    let files = files
+        .iter()
+        .map(|(path, text)| (path.clone(), 0o600, Regular, text.as_bytes()));
     pack(owner, folders.chain(files))
 }
 
@@ -445,12 +426,8 @@ fn pack<'a>(
 ) -> Bytes {
     let mut tar = tar::Builder::new(Vec::new());
     for (path, mode, entry_type, data) in entries {
-        let mut header = tar::Header::new_gnu();
+        let mut header = owned_header(mode, owner);
         header.set_entry_type(entry_type);
-        header.set_mode(mode);
-        header.set_uid(owner.into());
-        header.set_gid(owner.into());
-        header.set_mtime(0);
         header.set_size(data.len() as u64);
         let path = path.trim_start_matches('/');
         tar.append_data(&mut header, path, data)
@@ -495,14 +472,11 @@ impl Member {
 pub fn bundle(members: &[Member]) -> Bytes {
     let mut tar = tar::Builder::new(Vec::new());
     for member in members {
-        let mut header = tar::Header::new_gnu();
-        header.set_mode(member.mode);
-        header.set_mtime(0);
+        let mut header = header(member.mode, 0);
         let path = member.path.trim_start_matches('/');
         let written = match &member.kind {
             Kind::Link(target) => {
                 header.set_entry_type(tar::EntryType::Symlink);
-                header.set_size(0);
                 tar.append_link(&mut header, path, target)
             }
             Kind::File(Content::Text(text)) => {

@@ -175,13 +175,9 @@ pub async fn connect(environment: &Environment) -> Result<Docker, ConnectError> 
 
 /// Returns whether the engine is Podman, according to its version.
 async fn is_podman(client: &bollard::Docker) -> bool {
-    let parts = client
-        .version()
-        .await
-        .ok()
-        .and_then(|version| version.components);
-    let mut parts = parts.unwrap_or_default().into_iter();
-    parts.any(|part| part.name == PODMAN)
+    let version = client.version().await.unwrap_or_default();
+    let parts = version.components.unwrap_or_default();
+    parts.iter().any(|part| part.name == PODMAN)
 }
 
 fn unreachable(address: &str, origin: Origin, error: &DockerError) -> ConnectError {

@@ -32,6 +32,23 @@ pub enum DockerErrorKind {
     Other,
 }
 
+impl DockerErrorKind {
+    /// Returns an error of this kind.
+    pub(crate) fn error(
+        self,
+        action: &'static str,
+        object: &str,
+        why: impl ToString,
+    ) -> DockerError {
+        DockerError {
+            action,
+            object: object.to_owned(),
+            trouble: self,
+            source: EngineSaid(why.to_string()),
+        }
+    }
+}
+
 /// The engine could not do what was requested.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {action} `{object}`")]
@@ -52,6 +69,11 @@ pub struct DockerError {
 pub struct EngineSaid(pub String);
 
 impl DockerError {
+    /// Returns the error with the engine's own message.
+    pub(crate) fn with_source(&self) -> String {
+        format!("{self}: {}", self.source)
+    }
+
     /// Returns the command that fixes it.
     #[must_use]
     pub fn hint(&self) -> Option<String> {

@@ -1,7 +1,7 @@
 //! The labels of every Docker object that `rehearse` creates. There is no other database: leftovers of
 //! a killed `rehearse` are found by these labels, and objects without them are never changed.
 
-use super::Labels;
+use super::{LabelFilter, Labels};
 use crate::owner::Owner;
 
 /// The cluster's name.
@@ -38,6 +38,17 @@ pub const ORIGIN: &str = "rehearse.origin";
 #[must_use]
 pub fn get<'a>(labels: &'a Labels, key: &str) -> Option<&'a str> {
     labels.get(key).map(String::as_str)
+}
+
+/// Returns whether the filter selects an object with these labels.
+pub(crate) fn matches(labels: &Labels, filter: LabelFilter<'_>) -> bool {
+    filter.iter().all(|(key, value)| {
+        get(labels, key).is_some_and(|found| value.is_none_or(|value| value == found))
+    })
+}
+
+pub(crate) fn set(labels: &mut Labels, key: &str, value: impl ToString) {
+    labels.insert(key.to_owned(), value.to_string());
 }
 
 /// Returns whether an object belongs to a short-lived helper. Its labels may name the agent that it

@@ -22,9 +22,10 @@ use std::net::Ipv4Addr;
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use futures::stream::BoxStream;
+use futures::stream::{BoxStream, StreamExt as _};
 
 use crate::spec::Subnet;
+use crate::target::ExecOutput;
 
 pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
@@ -360,12 +361,7 @@ pub trait DockerEngine: Send + Sync {
     /// Makes an image of a container that has ended.
     #[doc(hidden)]
     async fn commit(&self, _id: &str, plan: &LayerPlan) -> Result<(), DockerError> {
-        Err(DockerError {
-            action: "make image",
-            object: plan.name.clone(),
-            trouble: DockerErrorKind::Other,
-            source: EngineSaid("this engine has no images".to_owned()),
-        })
+        Err(DockerErrorKind::Other.error("make image", &plan.name, "this engine has no images"))
     }
     /// Pulls an image from its registry.
     async fn pull_image(&self, reference: &str, platform: &str) -> Result<(), DockerError>;
@@ -415,7 +411,9 @@ pub trait DockerEngine: Send + Sync {
     /// Ends a container's process with SIGTERM, and with SIGKILL after `grace_secs`.
     async fn stop_container(&self, id: &str, grace_secs: u32) -> Result<(), DockerError>;
     /// Ends a container's process with SIGKILL.
-    async fn kill_container(&self, id: &str) -> Result<(), DockerError>;
+    async fn kill_container(&self, id: &str) -> Result<(), DockerError> {
+        self.signal_container(id, "KILL").await
+    }
     /// Sends a signal to a container's process, e.g. `HUP`.
     async fn signal_container(&self, id: &str, signal: &str) -> Result<(), DockerError>;
     /// Limits a container to this many processors; `None` removes the limit.
@@ -461,4 +459,36 @@ pub async fn remove_labelled(
         docker.remove_container(&container.id).await?;
     }
     Ok(())
+}
+
+/// Runs a container with these files until it ends, and removes it.
+pub(crate) async fn run_and_remove(
+    docker: &dyn DockerEngine,
+    plan: &ContainerPlan,
+    files: Option<Bytes>,
+) -> Result<ExecOutput, DockerError> {
+    let id = docker.create_container(plan).await?;
+    let ran = async {
+        if let Some(files) = files {
+            docker.upload(&id, files).await?;
+        }
+        docker.start_container(&id).await?;
+        let code = docker.wait_container(&id).await?;
+        let text = read_log(docker.logs(&id, None, false)).await?;
+        Ok(ExecOutput { code, text })
+    };
+    let outcome = ran.await;
+    docker.remove_container(&id).await?;
+    outcome
+}
+
+/// Reads a log until it ends.
+pub(crate) async fn read_log(
+    mut log: BoxStream<'static, Result<Output, DockerError>>,
+) -> Result<String, DockerError> {
+    let mut output = Vec::new();
+    while let Some(piece) = log.next().await {
+        output.extend_from_slice(piece?.bytes());
+    }
+    Ok(String::from_utf8_lossy(&output).into_owned())
 }

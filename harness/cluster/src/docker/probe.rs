@@ -5,11 +5,9 @@
 
 use std::time::Duration;
 
-use bollard::models;
-use bollard::query_parameters as query;
 use futures::StreamExt as _;
 
-use super::live::{Docker, wrap};
+use super::live::{Docker, ask};
 use super::{ContainerPlan, DockerEngine as _, DockerError, DockerErrorKind, Labels, Output};
 
 /// The former name of [`TestProgram`].
@@ -88,11 +86,7 @@ impl Docker {
     /// # Errors
     /// If it does not answer.
     pub async fn report(&self) -> Result<EngineReport, DockerError> {
-        let info = self
-            .client
-            .info()
-            .await
-            .map_err(|error| wrap("inspect", "engine", error))?;
+        let info = ask("inspect", "engine", self.client.info()).await?;
         let positive = |number: Option<i64>| number.and_then(|n| u64::try_from(n).ok());
         let security = info.security_options.unwrap_or_default();
         Ok(EngineReport {
@@ -155,20 +149,8 @@ impl Docker {
             )
         };
         let mut body = super::request::body(&plan);
-        let host = body
-            .host_config
-            .get_or_insert_with(models::HostConfig::default);
-        host.privileged = Some(privilege == Privilege::All);
-        let options = query::CreateContainerOptionsBuilder::new()
-            .name(name)
-            .platform(&plan.platform)
-            .build();
-        let made = self
-            .client
-            .create_container(Some(options), body)
-            .await
-            .map_err(|error| wrap("create container", name, error))?;
-        Ok(made.id)
+        body.host_config.get_or_insert_default().privileged = Some(privilege == Privilege::All);
+        self.create_from(&plan, body).await
     }
 
     async fn run_trial(&self, id: &str) -> Result<Trial, DockerError> {

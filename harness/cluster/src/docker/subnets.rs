@@ -3,7 +3,7 @@
 
 use std::net::Ipv4Addr;
 
-use super::{DockerError, DockerErrorKind, EngineSaid, NetworkFacts};
+use super::{DockerError, DockerErrorKind, NetworkFacts};
 use crate::spec::Subnet;
 
 /// Prefix length of a cluster's network: 254 addresses.
@@ -84,12 +84,7 @@ impl Surroundings {
 }
 
 fn no_network(range: &str, why: String) -> DockerError {
-    DockerError {
-        action: "find a free network in",
-        object: range.to_owned(),
-        trouble: DockerErrorKind::SubnetTaken,
-        source: EngineSaid(why),
-    }
+    DockerErrorKind::SubnetTaken.error("find a free network in", range, why)
 }
 
 /// Returns the destinations of a routing table, without the default route.

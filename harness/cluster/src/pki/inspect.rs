@@ -8,7 +8,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
-use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::sign::CertifiedKey;
@@ -102,7 +102,7 @@ pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> Report {
         let (certificate, key) = (folder.join(certificate), folder.join(key));
         check_mode(&key, &mut report);
         let leaf = read_certificate(&certificate, &mut report);
-        let key_der = read_key(&key, &mut report);
+        let key_der = read_pem(&key, "private key", &mut report);
         if let Some(leaf) = &leaf {
             check_validity(&certificate, leaf, now, &mut report);
             if let Some(key_der) = key_der {
@@ -126,17 +126,7 @@ pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> Report {
 }
 
 fn read_certificate(file: &Path, report: &mut Report) -> Option<CertificateDer<'static>> {
-    let der = match CertificateDer::from_pem_file(file) {
-        Ok(der) => der,
-        Err(_) if !file.exists() => {
-            report.fatal(file, "is missing");
-            return None;
-        }
-        Err(error) => {
-            report.fatal(file, format!("is not a certificate in PEM format: {error}"));
-            return None;
-        }
-    };
+    let der: CertificateDer<'static> = read_pem(file, "certificate", report)?;
     match X509Certificate::from_der(&der) {
         Ok((_, parsed)) => report.certificates.push(describe(file, &parsed)),
         Err(error) => {
@@ -242,18 +232,13 @@ fn check_validity(file: &Path, der: &CertificateDer<'_>, now: OffsetDateTime, re
     }
 }
 
-fn read_key(file: &Path, report: &mut Report) -> Option<PrivateKeyDer<'static>> {
-    match PrivateKeyDer::from_pem_file(file) {
-        Ok(key) => Some(key),
-        Err(_) if !file.exists() => {
-            report.fatal(file, "is missing");
-            None
-        }
-        Err(error) => {
-            report.fatal(file, format!("is not a private key in PEM format: {error}"));
-            None
-        }
+fn read_pem<T: PemObject>(file: &Path, what: &str, report: &mut Report) -> Option<T> {
+    match T::from_pem_file(file) {
+        Ok(object) => return Some(object),
+        Err(_) if !file.exists() => report.fatal(file, "is missing"),
+        Err(error) => report.fatal(file, format!("is not a {what} in PEM format: {error}")),
     }
+    None
 }
 
 fn check_mode(file: &Path, report: &mut Report) {

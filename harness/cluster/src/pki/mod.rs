@@ -24,7 +24,6 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use rand::RngCore as _;
 use time::OffsetDateTime;
 
 use crate::spec::{AgentName, AgentPlan, Arch, Role};
@@ -115,10 +114,7 @@ pub fn create(dir: &Path, region: &str, now: OffsetDateTime) -> Result<(), Creat
 }
 
 fn partial_path(dir: &Path) -> PathBuf {
-    let name = dir
-        .file_name()
-        .map(|name| name.to_string_lossy().into_owned())
-        .unwrap_or_default();
+    let name = dir.file_name().unwrap_or_default().to_string_lossy();
     dir.with_file_name(format!(".{name}.partial-{}", std::process::id()))
 }
 
@@ -127,32 +123,31 @@ fn fill(dir: &Path, region: &str, now: OffsetDateTime) -> Result<(), CreateError
     folder(dir)?;
     write_pair(&dir.join("ca"), (CA_FILE, CA_KEY_FILE), authority.pair())?;
     for kind in [LeafKind::Server, LeafKind::Client, LeafKind::Cli] {
-        let pair = match kind {
-            LeafKind::Server => authority.agent_leaf(&agent_with_role(Role::Server))?,
-            LeafKind::Client => authority.agent_leaf(&agent_with_role(Role::Client))?,
-            LeafKind::Cli => authority.cli_leaf()?,
-        };
+        let pair = sign(&authority, kind)?;
         let (certificate, key) = leaf_files(region, kind);
         write_pair(&dir.join(folder_of(kind)), (&certificate, &key), &pair)?;
     }
-    let mut key = [0_u8; 32];
-    rand::rng().fill_bytes(&mut key);
-    write(
-        &dir.join(GOSSIP_FILE),
-        &format!("{}\n", STANDARD.encode(key)),
-    )
+    write(&dir.join(GOSSIP_FILE), &format!("{}\n", new_gossip_key()))
 }
 
-/// A placeholder for all agents of a role: the certificate contains the role's name, and no address of
-/// a machine.
-fn agent_with_role(role: Role) -> AgentPlan {
-    AgentPlan {
+pub(crate) fn new_gossip_key() -> String {
+    STANDARD.encode(rand::random::<[u8; 32]>())
+}
+
+/// Signs a certificate. That of agents is for all of a role: it contains the role's name, and no address of a machine.
+fn sign(authority: &Authority, kind: LeafKind) -> Result<Pair, TlsError> {
+    let role = match kind {
+        LeafKind::Server => Role::Server,
+        LeafKind::Client => Role::Client,
+        LeafKind::Cli => return authority.cli_leaf(),
+    };
+    authority.agent_leaf(&AgentPlan {
         name: AgentName(role.to_string()),
         role,
         region: None,
         address: Ipv4Addr::LOCALHOST,
         arch: Arch::Amd64,
-    }
+    })
 }
 
 fn write_pair(

@@ -11,9 +11,8 @@ use std::path::{Path, PathBuf};
 use time::OffsetDateTime;
 
 use super::inspect::refusal;
-use super::{agent_with_role, folder_of, write};
+use super::{folder_of, io_error, sign, write};
 use crate::pki::CreateError;
-use crate::spec::Role;
 use crate::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
 
 /// Why the certificates were not renewed.
@@ -77,11 +76,7 @@ pub fn rotate(dir: &Path, region: &str, now: OffsetDateTime) -> Result<Vec<PathB
     }
     let mut files = Vec::new();
     for kind in [LeafKind::Server, LeafKind::Client, LeafKind::Cli] {
-        let pair = match kind {
-            LeafKind::Server => authority.agent_leaf(&agent_with_role(Role::Server))?,
-            LeafKind::Client => authority.agent_leaf(&agent_with_role(Role::Client))?,
-            LeafKind::Cli => authority.cli_leaf()?,
-        };
+        let pair = sign(&authority, kind)?;
         let (certificate, key) = leaf_files(region, kind);
         let folder = dir.join(folder_of(kind));
         let signed = &authority.pair().certificate;
@@ -98,10 +93,7 @@ pub fn rotate(dir: &Path, region: &str, now: OffsetDateTime) -> Result<Vec<PathB
         write(&new_path, text)?;
     }
     for (path, _) in &files {
-        std::fs::rename(new_path_of(path), path).map_err(|source| CreateError::Io {
-            path: path.clone(),
-            source,
-        })?;
+        std::fs::rename(new_path_of(path), path).map_err(io_error(path))?;
     }
     Ok(files.into_iter().map(|(path, _)| path).collect())
 }

@@ -18,7 +18,7 @@ use super::folders::AgentFolders;
 use super::freeze::freeze;
 use super::limits::Groups;
 use super::store::{self, NETWORK, Network, StoredProcess};
-use super::{ID, Processes, failed, io_error, namespaces, run};
+use super::{ID, Processes, io_error, namespaces, run};
 use crate::agent_config::CONFIG_FILE;
 use crate::docker::probe::EngineReport;
 use crate::docker::{
@@ -32,19 +32,7 @@ use crate::spec::{RPC_PORT, Subnet};
 /// The error for images, limits and other things that only containers have.
 fn containers_only<T>(action: &'static str, object: &str) -> Result<T, DockerError> {
     let reason = "the agents run as processes, and this needs containers (`--target docker`)";
-    Err(failed(
-        action,
-        object,
-        DockerErrorKind::NotPermitted,
-        reason,
-    ))
-}
-
-fn matches(tags: &Labels, filter: LabelFilter<'_>) -> bool {
-    filter.iter().all(|(key, value)| {
-        let found = labels::get(tags, key);
-        found.is_some_and(|found| value.is_none_or(|value| value == found))
-    })
+    Err(DockerErrorKind::NotPermitted.error(action, object, reason))
 }
 
 fn facts(folder: &Path, plan: StoredProcess) -> ContainerFacts {
@@ -216,12 +204,7 @@ impl DockerEngine for Processes {
         let mut known = known.iter().flat_map(|network| &network.subnets);
         if known.any(|subnet| subnet.overlaps(plan.subnet)) || is_taken(plan.subnet) {
             let reason = format!("another cluster uses {}", plan.subnet);
-            return Err(failed(
-                ACTION,
-                &plan.name,
-                DockerErrorKind::SubnetTaken,
-                reason,
-            ));
+            return Err(DockerErrorKind::SubnetTaken.error(ACTION, &plan.name, reason));
         }
         let run = self.run_folder(&plan.labels);
         write_network(&run, plan).map_err(io_error(ACTION, &plan.name))?;
@@ -244,7 +227,7 @@ impl DockerEngine for Processes {
 
     async fn volumes(&self, filter: LabelFilter<'_>) -> Result<Vec<VolumeFacts>, DockerError> {
         let all = self.list_volumes().into_iter();
-        let all = all.filter(|(_, _, tags)| matches(tags, filter));
+        let all = all.filter(|(_, _, tags)| labels::matches(tags, filter));
         Ok(all
             .map(|(name, _, labels)| VolumeFacts { name, labels })
             .collect())
@@ -283,7 +266,7 @@ impl DockerEngine for Processes {
     ) -> Result<Vec<ContainerFacts>, DockerError> {
         let found = self
             .agents()
-            .filter(|(_, plan)| matches(&plan.labels, filter));
+            .filter(|(_, plan)| labels::matches(&plan.labels, filter));
         Ok(found.map(|(folder, plan)| facts(&folder, plan)).collect())
     }
 
@@ -301,12 +284,7 @@ impl DockerEngine for Processes {
     async fn create_container(&self, plan: &ContainerPlan) -> Result<String, DockerError> {
         if self.agent("find", &plan.name).is_ok() {
             let reason = format!("the name `{}` is in use", plan.name);
-            return Err(failed(
-                "make",
-                &plan.name,
-                DockerErrorKind::Conflict,
-                reason,
-            ));
+            return Err(DockerErrorKind::Conflict.error("make", &plan.name, reason));
         }
         let kept = StoredProcess::from(plan);
         let run = self.run_folder(&plan.labels);
@@ -314,10 +292,9 @@ impl DockerEngine for Processes {
             && self.agent("look at", agent)?.1.address.is_none()
         {
             let reason = "it shares this machine's network, which must not be changed";
-            return Err(failed(
+            return Err(DockerErrorKind::NotPermitted.error(
                 "change the network of",
                 agent,
-                DockerErrorKind::NotPermitted,
                 reason,
             ));
         }
@@ -363,15 +340,11 @@ impl DockerEngine for Processes {
         stopped.map_err(io_error("stop", id))
     }
 
-    async fn kill_container(&self, id: &str) -> Result<(), DockerError> {
-        self.signal_container(id, "KILL").await
-    }
-
     async fn signal_container(&self, id: &str, signal: &str) -> Result<(), DockerError> {
         let (folder, _) = self.agent("signal", id)?;
         let signal: Signal = format!("SIG{signal}")
             .parse()
-            .map_err(|errno| failed("signal", id, DockerErrorKind::Other, errno))?;
+            .map_err(|errno| DockerErrorKind::Other.error("signal", id, errno))?;
         let sent = AgentProcess::new(folder).signal(signal);
         sent.map_err(io_error("signal", id))
     }
@@ -447,14 +420,7 @@ impl DockerEngine for Processes {
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError> {
         let codes = self.codes.lock().unwrap_or_else(PoisonError::into_inner);
         let code = codes.get(exec).copied();
-        code.ok_or_else(|| {
-            failed(
-                "look at",
-                exec,
-                DockerErrorKind::NotFound,
-                "it has not ended",
-            )
-        })
+        code.ok_or_else(|| DockerErrorKind::NotFound.error("look at", exec, "it has not ended"))
     }
 
     fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death> {
@@ -470,7 +436,7 @@ impl DockerEngine for Processes {
                 .iter()
                 .map(|(key, value)| (key.as_str(), value.as_deref()))
                 .collect();
-            std::future::ready(matches(&death.labels, &filter))
+            std::future::ready(labels::matches(&death.labels, &filter))
         })
         .boxed()
     }

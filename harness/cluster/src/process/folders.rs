@@ -95,19 +95,16 @@ fn quoted(path: &Path) -> String {
 
 /// Replaces paths at the beginning of quoted values. Each value is replaced once, because the new text
 /// may itself contain a path from the list.
-fn replaced(text: &str, pairs: impl Iterator<Item = (String, String)>) -> String {
-    let pairs: Vec<_> = pairs.collect();
-    let marked = pairs
-        .iter()
-        .enumerate()
-        .fold(text.to_owned(), |text, (number, (from, _))| {
-            let text = text.replace(&format!("\"{from}/"), &format!("\"\0{number}\0/"));
-            text.replace(&format!("\"{from}\""), &format!("\"\0{number}\0\""))
-        });
-    let filled = pairs.iter().enumerate();
-    filled.fold(marked, |text, (number, (_, to))| {
-        text.replace(&format!("\0{number}\0"), to)
-    })
+fn replaced(text: &str, pairs: impl Iterator<Item = (String, String)> + Clone) -> String {
+    let mut text = text.to_owned();
+    for (number, (from, _)) in pairs.clone().enumerate() {
+        text = text.replace(&format!("\"{from}/"), &format!("\"\0{number}\0/"));
+        text = text.replace(&format!("\"{from}\""), &format!("\"\0{number}\0\""));
+    }
+    for (number, (_, to)) in pairs.enumerate() {
+        text = text.replace(&format!("\0{number}\0"), &to);
+    }
+    text
 }
 
 #[cfg(test)]

@@ -89,12 +89,12 @@ impl Groups {
         files.find(|file| file.exists())
     }
 
+    fn text(&self, name: &str) -> Option<String> {
+        fs::read_to_string(self.file(name)?).ok()
+    }
+
     fn number(&self, name: &str) -> Option<u64> {
-        fs::read_to_string(self.file(name)?)
-            .ok()?
-            .trim()
-            .parse()
-            .ok()
+        self.text(name)?.trim().parse().ok()
     }
 
     /// Writes to those of the files that exist: some belong to cgroup v1, some to v2.
@@ -133,12 +133,8 @@ impl Groups {
             .map(fs::read_to_string)
             .transpose()?;
         let stat = stat.unwrap_or_default();
-        let cached = ["total_inactive_file ", "inactive_file "]
-            .iter()
-            .find_map(|name| {
-                let number = stat.lines().find_map(|line| line.strip_prefix(name));
-                number?.parse::<u64>().ok()
-            });
+        let cached =
+            figure(&stat, "total_inactive_file ").or_else(|| figure(&stat, "inactive_file "));
         Ok(used.saturating_sub(cached.unwrap_or(0)))
     }
 
@@ -165,14 +161,8 @@ impl Groups {
     /// Returns how many of its processes the kernel killed because there was no memory left.
     pub(super) fn killed(&self) -> u64 {
         let files = ["memory.oom_control", "memory.events"];
-        let text = files
-            .iter()
-            .find_map(|name| fs::read_to_string(self.file(name)?).ok());
-        let text = text.unwrap_or_default();
-        let count = text
-            .lines()
-            .find_map(|line| line.strip_prefix("oom_kill ")?.parse().ok());
-        count.unwrap_or(0)
+        let text = files.iter().find_map(|name| self.text(name));
+        figure(&text.unwrap_or_default(), "oom_kill ").unwrap_or(0)
     }
 
     /// Returns the current limits.
@@ -192,9 +182,14 @@ impl Groups {
         if let Some(time) = self.number("cpu.cfs_quota_us") {
             return Some(time as f64);
         }
-        let text = fs::read_to_string(self.file("cpu.max")?).ok()?;
-        text.split(' ').next()?.parse::<f64>().ok()
+        self.text("cpu.max")?.split(' ').next()?.parse::<f64>().ok()
     }
+}
+
+/// Returns the number in the line that begins with this name.
+fn figure(text: &str, name: &str) -> Option<u64> {
+    text.lines()
+        .find_map(|line| line.strip_prefix(name)?.parse().ok())
 }
 
 #[cfg(test)]

@@ -20,11 +20,12 @@ use std::sync::Arc;
 
 use tokio::sync::broadcast;
 
-use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKind, EngineSaid};
+use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKind};
 use crate::environment::Environment;
 use crate::spec::{Arch, ClusterSpec};
 use crate::target::Capability;
 
+pub(crate) use self::store::{private_folder, remove as remove_folder};
 pub use crate::docker::processes::Processes;
 
 /// The ID of this engine in a cluster's record, in place of a Docker engine's ID.
@@ -193,20 +194,6 @@ impl Processes {
     }
 }
 
-fn failed(
-    action: &'static str,
-    object: &str,
-    trouble: DockerErrorKind,
-    reason: impl ToString,
-) -> DockerError {
-    DockerError {
-        action,
-        object: object.to_owned(),
-        trouble,
-        source: EngineSaid(reason.to_string()),
-    }
-}
-
 /// Converts an error of the operating system.
 fn io_error<'a>(
     action: &'static str,
@@ -219,6 +206,6 @@ fn io_error<'a>(
             ErrorKind::StorageFull => DockerErrorKind::DiskFull,
             _ => DockerErrorKind::Other,
         };
-        failed(action, object, trouble, error)
+        trouble.error(action, object, error)
     }
 }

@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders};
-use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
-use super::{Processes, failed, io_error, limits, store};
+use super::{Processes, io_error, limits, store};
 use crate::docker::{DockerError, DockerErrorKind};
 use crate::spec::Subnet;
 
@@ -49,21 +48,19 @@ impl Processes {
         let program = run.join("bin/rehearse-agent");
         let mut command = command(&program, &["hold", &folder.display().to_string()]);
         let mut process = command.spawn().map_err(io_error(ACTION, &name))?;
-        let stdout = process.stdout.take().expect("standard output is piped");
-        let mut line = String::new();
-        let read = BufReader::new(stdout).read_line(&mut line).await;
-        read.map_err(io_error(ACTION, &name))?;
+        let line = super::run::first_line(&mut process).await;
+        let line = line.map_err(io_error(ACTION, &name))?;
         // Wait for it, so that it does not become a zombie.
         tokio::spawn(async move { process.wait().await });
-        if line.trim() != STARTED {
-            return Err(failed(ACTION, &name, DockerErrorKind::Other, line.trim()));
+        if line != STARTED {
+            return Err(DockerErrorKind::Other.error(ACTION, &name, line));
         }
         let [_, second, third, _] = subnet.gateway().octets();
         let interface = format!("rehearse-{second:02x}{third:02x}");
         let address = format!("{}/{}", subnet.gateway(), subnet.prefix());
         let folder = folder.display().to_string();
         let linked = run_tool(&program, &["link", &folder, &interface, &address]).await;
-        linked.map_err(|error| failed(ACTION, &name, DockerErrorKind::Other, error))?;
+        linked.map_err(|error| DockerErrorKind::Other.error(ACTION, &name, error))?;
         // Everything else works without control groups. If they are missing, setting a limit reports
         // it.
         drop(make_groups(run, &name));
@@ -90,12 +87,7 @@ impl Processes {
         words.extend(paths.iter().map(String::as_str));
         let mounted = run_tool(&run.join("bin/rehearse-agent"), &words).await;
         mounted.map_err(|error| {
-            failed(
-                "create a disk for",
-                &paths.join(" "),
-                DockerErrorKind::Other,
-                error,
-            )
+            DockerErrorKind::Other.error("create a disk for", &paths.join(" "), error)
         })
     }
 }

@@ -8,6 +8,7 @@ use std::process::{ChildStdin, Stdio};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::{StreamExt as _, stream};
 use nix::sys::signal::Signal;
 use rehearse_tools::processes::{AgentProcess, HOLDER, STARTED, State, groups};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
@@ -17,7 +18,7 @@ use tokio::sync::mpsc;
 use super::folders::AgentFolders;
 use super::limits::Groups;
 use super::store::StoredProcess;
-use super::{Processes, failed, io_error};
+use super::{Processes, io_error};
 use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
 use crate::engine::{BUILT_IN, NOMAD};
 use crate::poll;
@@ -82,7 +83,7 @@ impl Processes {
         self.program.as_deref().ok_or_else(|| {
             let reason =
                 "the program `rehearse` is not this process, not beside it, and not on `PATH`";
-            failed("find", "rehearse", DockerErrorKind::NotFound, reason)
+            DockerErrorKind::NotFound.error("find", "rehearse", reason)
         })
     }
 
@@ -151,18 +152,11 @@ impl Processes {
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command.stderr(Stdio::null());
         let mut supervisor = command.spawn().map_err(io_error(ACTION, &plan.name))?;
-        let stdout = supervisor.stdout.take().expect("standard output is piped");
-        let mut line = String::new();
-        let read = BufReader::new(stdout).read_line(&mut line).await;
-        read.map_err(io_error(ACTION, &plan.name))?;
-        if line.trim() != STARTED {
+        let line = first_line(&mut supervisor).await;
+        let line = line.map_err(io_error(ACTION, &plan.name))?;
+        if line != STARTED {
             drop(supervisor.wait().await);
-            return Err(failed(
-                ACTION,
-                &plan.name,
-                DockerErrorKind::Other,
-                line.trim(),
-            ));
+            return Err(DockerErrorKind::Other.error(ACTION, &plan.name, line));
         }
         self.report_end(supervisor, held, plan.clone());
         Ok(())
@@ -192,12 +186,7 @@ impl Processes {
     ) -> Result<Running, DockerError> {
         let place = AgentFolders::new(folder, plan);
         let Some(program) = words.first() else {
-            return Err(failed(
-                "run",
-                "",
-                DockerErrorKind::Other,
-                "there is no command",
-            ));
+            return Err(DockerErrorKind::Other.error("run", "", "there is no command"));
         };
         let mut all: Vec<String> = words.iter().map(|word| place.word(word)).collect();
         if plan.address.is_some() {
@@ -216,7 +205,7 @@ impl Processes {
         let mut child = started.map_err(io_error("run", program))?;
         let (out, err) = (child.stdout.take(), child.stderr.take());
         let id = uuid::Uuid::new_v4().simple().to_string();
-        let (sender, receiver) = mpsc::channel(16);
+        let (sender, mut receiver) = mpsc::channel(16);
         let (codes, name) = (self.codes.clone(), id.clone());
         tokio::spawn(async move {
             let out = forward(out, &sender, Output::Out);
@@ -230,12 +219,19 @@ impl Processes {
             let mut codes = codes.lock().unwrap_or_else(PoisonError::into_inner);
             codes.insert(name, code);
         });
-        let output = Box::pin(futures::stream::unfold(
-            receiver,
-            |mut receiver| async move { receiver.recv().await.map(|piece| (Ok(piece), receiver)) },
-        ));
+        let output = stream::poll_fn(move |cx| receiver.poll_recv(cx))
+            .map(Ok)
+            .boxed();
         Ok(Running { output, id })
     }
+}
+
+/// Reads the line in which a supervisor says whether it has started.
+pub(super) async fn first_line(child: &mut Child) -> io::Result<String> {
+    let stdout = child.stdout.take().expect("standard output is piped");
+    let mut line = String::new();
+    BufReader::new(stdout).read_line(&mut line).await?;
+    Ok(line.trim().to_owned())
 }
 
 fn install_program(from: &Path, to: &Path) -> Result<(), DockerError> {
@@ -370,13 +366,12 @@ pub(super) fn log(
     held: AgentProcess,
     tail: Option<usize>,
     follow: bool,
-) -> futures::stream::BoxStream<'static, Result<Output, DockerError>> {
+) -> stream::BoxStream<'static, Result<Output, DockerError>> {
     let text = fs::read(held.log()).unwrap_or_default();
     let at = text.len() as u64;
     let end = bytes::Bytes::copy_from_slice(last(&text, tail));
-    let rest = futures::stream::unfold(Follow { held, at, follow }, Follow::next_piece);
-    let first = futures::stream::iter([Ok(Output::Out(end))]);
-    Box::pin(futures::StreamExt::chain(first, rest))
+    let rest = stream::unfold(Follow { held, at, follow }, Follow::next_piece);
+    stream::iter([Ok(Output::Out(end))]).chain(rest).boxed()
 }
 
 fn read_from(path: &Path, at: u64) -> io::Result<Vec<u8>> {

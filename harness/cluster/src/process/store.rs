@@ -130,9 +130,7 @@ impl Processes {
             let plan = read(&folder.join(PLAN))?;
             Some((folder, plan))
         });
-        found.ok_or_else(|| {
-            super::failed(action, name, DockerErrorKind::NotFound, "no such process")
-        })
+        found.ok_or_else(|| DockerErrorKind::NotFound.error(action, name, "no such process"))
     }
 
     /// Creates an agent's folders.
@@ -230,13 +228,13 @@ pub(super) fn write(path: &Path, value: &impl Serialize) -> io::Result<()> {
 }
 
 /// Creates a folder that only its owner can enter.
-pub(super) fn private_folder(path: &Path) -> io::Result<()> {
+pub(crate) fn private_folder(path: &Path) -> io::Result<()> {
     let mut builder = fs::DirBuilder::new();
     builder.recursive(true).mode(0o700).create(path)
 }
 
 /// Removes a folder. It is not an error if it does not exist.
-pub(super) fn remove(folder: &Path) -> io::Result<()> {
+pub(crate) fn remove(folder: &Path) -> io::Result<()> {
     match fs::remove_dir_all(folder) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -268,9 +268,7 @@ fn unready_text(
     };
     let cause = blocking_rule(closed);
     let mut text = format!("cluster `{cluster}` {verb} ready within {secs:.1} s{cause}");
-    for missing in &unready.missing {
-        text.push_str(&format!("\n  missing: {missing}"));
-    }
+    text.push_str(&unready.lines());
     if let Some(agent) = agent {
         text.push_str(&log_text(agent, log));
     }

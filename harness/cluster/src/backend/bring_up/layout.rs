@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
-use semver::Version;
 use time::OffsetDateTime;
 
 use super::{Attempt, UpError};
@@ -19,12 +18,14 @@ use crate::docker::{
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
-use crate::spec::{Adopted, AgentName, AgentPlan, Arch, CloudJoin, ClusterSpec, Role, Subnet};
+use crate::spec::{Adopted, AgentName, Arch, CloudJoin, ClusterSpec, Role, Subnet};
 use crate::tls::Authority;
 
 /// A planned cluster, with its names, addresses and keys.
 pub(super) struct Planned {
     pub record: Record,
+    /// The ID of its network.
+    pub network: String,
     /// The same with the machines that only run Consul, if there are any.
     pub all_machines: Option<Record>,
     pub programs: BTreeMap<Arch, Program>,
@@ -42,21 +43,6 @@ pub(super) struct Extras {
     pub next: Option<Next>,
     pub license: Option<License>,
     pub cloud: Option<CloudJoin>,
-}
-
-/// Adds the settings that must differ from a configuration for AWS. They depend on the version and the addresses.
-fn declared(spec: &ClusterSpec, version: &Version, plan: &[AgentPlan]) -> ClusterSpec {
-    let mut declared = spec.clone();
-    if let Some(adoption) = &mut declared.adoption {
-        adoption.runs(version);
-    }
-    for adopted in adopted_agents(&mut declared) {
-        if let Some(agent) = plan.iter().find(|agent| agent.name == adopted.name) {
-            let changes = agent_config::substitutions(adopted, spec, plan, agent, version);
-            adopted.substitutions = changes;
-        }
-    }
-    declared
 }
 
 fn adopted_agents(spec: &mut ClusterSpec) -> impl Iterator<Item = &mut Adopted> {
@@ -77,12 +63,11 @@ impl Attempt<'_> {
         facts: &EngineFacts,
         programs: BTreeMap<Arch, Program>,
         extras: Extras,
-    ) -> Result<(String, Planned), UpError> {
+    ) -> Result<Planned, UpError> {
         let offers = self.free_networks(facts).await?;
         let authority = Authority::new(&self.spec.region, OffsetDateTime::now_utc())?;
         let cli = authority.cli_leaf()?;
-        let key: [u8; 32] = rand::random();
-        let gossip_key = base64::Engine::encode(&base64::engine::general_purpose::STANDARD, key);
+        let gossip_key = crate::pki::new_gossip_key();
         let mut refusal = None;
         for subnet in offers {
             let record = self.record(facts, &programs, extras.clone(), subnet);
@@ -107,16 +92,16 @@ impl Attempt<'_> {
             match self.docker.create_network(&plan).await {
                 Ok(network) => {
                     self.folder.write(&record)?;
-                    let planned = Planned {
+                    return Ok(Planned {
                         record,
+                        network,
                         all_machines: None,
                         programs,
                         authority,
                         gossip_key,
                         own: BTreeMap::new(),
                         license: extras.license,
-                    };
-                    return Ok((network, planned));
+                    });
                 }
                 Err(error) if error.trouble == DockerErrorKind::SubnetTaken => {
                     refusal = Some(error)
@@ -146,12 +131,9 @@ impl Attempt<'_> {
                 .blocking_routes()
                 .map_or(UpError::Subnet(taken), UpError::Docker)
         })?;
-        let preferred = self
-            .spec
-            .adoption
-            .as_ref()
-            .and_then(|adoption| adoption.prefer);
-        if let Some(subnet) = preferred.filter(|subnet| around.is_free(*subnet)) {
+        if let Some(adoption) = &self.spec.adoption
+            && let Some(subnet) = adoption.prefer.filter(|subnet| around.is_free(*subnet))
+        {
             offers.insert(0, subnet);
         }
         Ok(offers)
@@ -226,8 +208,16 @@ impl Attempt<'_> {
         if let Some(adoption) = &mut requested.adoption {
             adoption.cloud = extras.cloud;
         }
-        let mut spec = declared(&requested, &main.version, &plan);
+        // Add the settings that must differ from a configuration for AWS. They depend on the version and the addresses.
+        let mut spec = requested.clone();
+        if let Some(adoption) = &mut spec.adoption {
+            adoption.runs(&main.version);
+        }
         for adopted in adopted_agents(&mut spec) {
+            if let Some(agent) = plan.iter().find(|agent| agent.name == adopted.name) {
+                adopted.substitutions =
+                    agent_config::substitutions(adopted, &requested, &plan, agent, &main.version);
+            }
             adopted.substitutions.retain(|substitution| {
                 self.companions.vault.is_none() || substitution.key != "vault.enabled"
             });

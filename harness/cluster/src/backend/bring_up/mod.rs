@@ -32,7 +32,7 @@ use crate::engine::{EngineError, EngineKind, EngineRequest, TESTED};
 use crate::environment::Environment;
 use crate::nomad::Token;
 use crate::process;
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::spec::{ClusterSpec, Subnet};
 
 pub use error::UpError;
@@ -86,19 +86,17 @@ impl ClusterRequest {
     ) -> Result<DockerCluster, UpError> {
         let (spec, request, options) = (&self.spec, &self.engine, &self.options);
         let (interrupt, release) = (&mut interrupt, &OnceLock::new());
-        let first = request.clone();
-        let error =
-            match Box::pin(self.attempt(first, environment, &docker, progress, release, interrupt))
-                .await
-            {
-                Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
-                outcome => {
-                    if let (Ok(_), Some(version)) = (&outcome, release.get()) {
-                        request.releases().set_failed(version, false);
-                    }
-                    return outcome;
+        let first =
+            Box::pin(self.attempt(request, environment, &docker, progress, release, interrupt));
+        let error = match first.await {
+            Err(error @ (UpError::Died { .. } | UpError::NotReady { .. })) => error,
+            outcome => {
+                if let (Ok(_), Some(version)) = (&outcome, release.get()) {
+                    request.releases().set_failed(version, false);
                 }
-            };
+                return outcome;
+            }
+        };
         // With the user's own settings or state, the failure is a result, which another version must not hide.
         let is_plain = spec.adoption.is_none() && spec.set.is_empty() && self.snapshot.is_none();
         let is_default = request.version.is_none() && request.upgrade_to.is_none();
@@ -106,10 +104,10 @@ impl ClusterRequest {
         match release.get() {
             Some(failed) if failed > tested && is_default && is_plain && !options.keep => {
                 let error = error.to_string();
-                progress.report(Event::Note(format!(
+                progress.note(format!(
                 "using Nomad {tested}, the newest tested version, because {failed} did not come up: {}",
                 error.lines().next().unwrap_or_default()
-            )));
+            ));
                 let releases = request.releases();
                 let is_remembered = releases.set_failed(failed, true);
                 let request = EngineRequest {
@@ -118,7 +116,7 @@ impl ClusterRequest {
                     ..request.clone()
                 };
                 let attempt =
-                    self.attempt(request, environment, &docker, progress, release, interrupt);
+                    self.attempt(&request, environment, &docker, progress, release, interrupt);
                 let outcome = Box::pin(attempt).await;
                 // If neither comes up, the version is not the cause.
                 releases.set_failed(failed, outcome.is_ok());
@@ -131,7 +129,7 @@ impl ClusterRequest {
     /// `release` gets the version of the first attempt, if that uses one of HashiCorp's releases.
     async fn attempt(
         &self,
-        request: EngineRequest,
+        request: &EngineRequest,
         environment: &Environment,
         docker: &Arc<dyn DockerEngine>,
         progress: &Progress,
@@ -146,16 +144,14 @@ impl ClusterRequest {
             let fits = processes.fit(spec).await;
             adapted = fits.map_err(|what| EngineError::NeedsContainers { what })?;
             spec = &adapted;
-            progress.report(Event::Note(process::TASKS.to_owned()));
+            progress.note(process::TASKS);
         }
         let root = StateRoot::new(&environment.state_root);
         // It is held, so that no other `up` of the name runs.
         let lock = root.lock(&spec.name)?;
         let folder = root.cluster(&spec.name);
         let mut common = Common::new(spec, folder.path(), options.ephemeral);
-        common
-            .labels
-            .insert(labels::OWNER.to_owned(), self.owner.to_string());
+        labels::set(&mut common.labels, labels::OWNER, &self.owner);
         let attempt = Attempt {
             spec,
             machines: self.machines.as_deref(),
@@ -163,7 +159,7 @@ impl ClusterRequest {
             snapshot: self.snapshot.as_deref(),
             subnet: self.subnet,
             consul_tokens: OnceCell::new(),
-            request: &request,
+            request,
             options,
             environment,
             docker: docker.clone(),
@@ -184,15 +180,8 @@ impl ClusterRequest {
                 for product in optional {
                     self.companions.give_up(product, &error, progress);
                 }
-                Box::pin(self.attempt(
-                    request.clone(),
-                    environment,
-                    docker,
-                    progress,
-                    release,
-                    interrupt,
-                ))
-                .await
+                Box::pin(self.attempt(request, environment, docker, progress, release, interrupt))
+                    .await
             }
             outcome => outcome,
         }
@@ -267,7 +256,7 @@ impl Attempt<'_> {
                 .try_for_each(|program| snapshot.check(self.spec, program))?;
         }
         let companions = self.get_companions(&facts, &programs).await?;
-        let (network, mut planned) = self.lay_out(&facts, programs, extras).await?;
+        let mut planned = self.lay_out(&facts, programs, extras).await?;
         companions.map_or(Ok(()), |stored| self.folder.write_companions(&stored))?;
         self.folder.write_programs(&planned.programs)?;
         self.snapshot
@@ -282,7 +271,7 @@ impl Attempt<'_> {
         });
         let outcome = tokio::select! {
             biased;
-            outcome = Box::pin(self.make_and_wait(&network, &planned)) => outcome,
+            outcome = Box::pin(self.make_and_wait(&planned)) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
         };
         if let (Err(_), Some(machines)) = (&outcome, self.machines) {

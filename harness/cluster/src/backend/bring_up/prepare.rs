@@ -12,7 +12,7 @@ use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, EngineHost, Rates};
 use crate::engine::{self, EngineError, EngineRequest, Program, Supply};
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::slowness::Slowness;
 use crate::spec::{Arch, CloudJoin, Role};
 
@@ -56,7 +56,7 @@ impl Attempt<'_> {
         };
         if self.request.license.is_some() && extras.license.is_none() {
             let note = format!("`--license` has no effect: Nomad {version} is no Enterprise build");
-            self.progress.report(Event::Note(note));
+            self.progress.note(note);
         }
         Ok((facts, programs, extras))
     }
@@ -84,11 +84,8 @@ impl Attempt<'_> {
         programs: &BTreeMap<Arch, Program>,
         tools: bool,
     ) -> Result<Option<CloudJoin>, UpError> {
-        let cloud = self
-            .spec
-            .adoption
-            .as_ref()
-            .and_then(|adoption| adoption.cloud.clone());
+        let adoption = self.spec.adoption.as_ref();
+        let cloud = adoption.and_then(|adoption| adoption.cloud.clone());
         if !matches!(cloud, Some(CloudJoin::Answered(_))) {
             return Ok(cloud);
         }
@@ -140,11 +137,8 @@ impl Attempt<'_> {
     /// agent. Returns how many times longer the slowest one takes than a program of the engine's own architecture.
     async fn check_emulation(&self, facts: &EngineFacts) -> Result<Slowness, UpError> {
         let own = facts.arch.parse::<Arch>().ok();
-        let archs = self.spec.archs();
-        let foreign: Vec<Arch> = archs
-            .into_iter()
-            .filter(|arch| own != Some(*arch))
-            .collect();
+        let mut foreign = self.spec.archs();
+        foreign.retain(|arch| own != Some(*arch));
         if foreign.is_empty() {
             return Ok(Slowness::default());
         }
@@ -182,25 +176,24 @@ impl Attempt<'_> {
         let slowness = native.map_or_else(Slowness::default, |native| {
             let slowness = Slowness::of_ratio(rates.slowness_beside(&native));
             let text = emulation_text(arch, rates, &native, slowness);
-            self.progress.report(Event::Note(text));
+            self.progress.note(text);
             slowness
         });
         let servers = self.spec.archs_of(Role::Server);
         if servers.contains(&arch) && !self.spec.set.contains_key(plan::RAFT_MULTIPLIER) {
-            self.progress.report(Event::Note(format!(
+            self.progress.note(format!(
                 "emulated servers get `{}` = {}: elections take longer by this factor",
                 plan::RAFT_MULTIPLIER,
                 plan::EMULATED_MULTIPLIER
-            )));
+            ));
         }
         slowness
     }
 
     /// Removes what interrupted starts of any cluster left behind. It is an error if the cluster's name is in use.
     async fn clear_name(&self, engine: &str) -> Result<(), UpError> {
-        let report = |what: String| self.progress.report(Event::Note(what));
         let docker = self.docker.as_ref();
-        match sweep::clear_for(docker, self.folder, engine, &report).await? {
+        match sweep::clear_for(docker, self.folder, engine, self.progress).await? {
             InTheWay::Nothing => Ok(()),
             InTheWay::Cluster(state) => Err(UpError::NameTaken {
                 name: self.spec.name.clone(),

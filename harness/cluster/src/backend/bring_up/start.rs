@@ -7,7 +7,7 @@ use super::wait::Waited;
 use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::folder::{AgentRecord, Phase, Record};
-use crate::backend::{DockerCluster, OpenOrFolder, order, plan, proxy, responder};
+use crate::backend::{DockerCluster, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::nomad::Token;
@@ -16,23 +16,19 @@ use crate::progress::Event;
 impl Attempt<'_> {
     /// Starts all agents, waits until the cluster is ready, and records that. Regions start one after the other,
     /// because additional regions copy the access control from the first one, with a token that is created there.
-    pub(super) async fn make_and_wait(
-        &self,
-        network: &str,
-        planned: &Planned,
-    ) -> Result<DockerCluster, UpError> {
+    pub(super) async fn make_and_wait(&self, planned: &Planned) -> Result<DockerCluster, UpError> {
         let mut cluster = self.assemble(planned.record.clone())?;
-        cluster.create_vault(self.common, network).await?;
-        self.answer_for_aws(&cluster, network, planned).await?;
+        cluster.create_vault(self.common, &planned.network).await?;
+        self.answer_for_aws(&cluster, planned).await?;
         self.keep_data(planned).await?;
-        Box::pin(self.start_consul_servers(network, planned)).await?;
+        Box::pin(self.start_consul_servers(planned)).await?;
         let regions = async {
-            let started = self.start_regions(cluster, network, planned).await;
+            let started = self.start_regions(&mut cluster, planned).await;
             self.all_run.notify_one();
             started
         };
         let (refusal, started) = futures::join!(self.offer_containers(&planned.record), regions);
-        let mut cluster = started?;
+        started?;
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
@@ -41,9 +37,9 @@ impl Attempt<'_> {
         if let Some(snapshot) = self.snapshot
             && let Some(note) = cluster.restore(snapshot).await?
         {
-            self.progress.report(Event::Note(note));
+            self.progress.note(note);
         }
-        cluster.create_relay(self.common, network).await;
+        cluster.create_relay(self.common, &planned.network).await;
         cluster.as_written = self.folder.read_access()?;
         cluster.record.phase = Phase::Ready;
         self.folder.write(&cluster.record)?;
@@ -53,35 +49,30 @@ impl Attempt<'_> {
 
     async fn start_regions(
         &self,
-        mut cluster: DockerCluster,
-        network: &str,
+        cluster: &mut DockerCluster,
         planned: &Planned,
-    ) -> Result<DockerCluster, UpError> {
+    ) -> Result<(), UpError> {
         let mut token = None;
         for region in self.spec.regions_of_agents() {
-            let (started, known) = self
-                .start_region(cluster, network, planned, region, token)
-                .await?;
-            cluster = started;
+            let known = self.start_region(cluster, planned, region, token).await?;
             cluster.set_token(&known);
             token = Some(known);
         }
-        Ok(cluster)
+        Ok(())
     }
 
     /// Starts the agents of one region, and waits until it is ready. Additional regions use `token` to copy the access
     /// control.
     async fn start_region(
         &self,
-        mut cluster: DockerCluster,
-        network: &str,
+        cluster: &mut DockerCluster,
         planned: &Planned,
         region: Option<&str>,
         token: Option<Token>,
-    ) -> Result<(DockerCluster, Token), UpError> {
+    ) -> Result<Token, UpError> {
         let agents = planned.record.agents_of(region);
-        let starts = order::start_all(&cluster, agents, |agent| {
-            self.start_agent(&cluster, network, planned, agent, token.as_ref())
+        let starts = order::start_all(cluster, agents, |agent| {
+            self.start_agent(cluster, planned, agent, token.as_ref())
         });
         let began = Instant::now();
         let started = async {
@@ -95,8 +86,8 @@ impl Attempt<'_> {
             self.progress.report(Event::Met { condition, after });
             Ok(ports)
         };
-        match self.wait_beside(&cluster, region, started).await? {
-            Waited::Ready(token) => Ok((cluster, token)),
+        match self.wait_beside(cluster, region, started).await? {
+            Waited::Ready(token) => Ok(token),
             Waited::Moved(ports) => {
                 let agents = cluster.record.agents.iter_mut();
                 let agents = agents.filter(|agent| agent.plan.region.as_deref() == region);
@@ -104,9 +95,8 @@ impl Attempt<'_> {
                     agent.api_port = port;
                 }
                 self.folder.write(&cluster.record)?;
-                cluster = self.assemble(cluster.record)?;
-                let token = self.wait(&cluster, region).await?;
-                Ok((cluster, token))
+                *cluster = self.assemble(cluster.record.clone())?;
+                self.wait(cluster, region).await
             }
         }
     }
@@ -132,7 +122,6 @@ impl Attempt<'_> {
     async fn answer_for_aws(
         &self,
         cluster: &DockerCluster,
-        network: &str,
         planned: &Planned,
     ) -> Result<(), UpError> {
         let record = planned.all_machines.as_ref().unwrap_or(&planned.record);
@@ -140,14 +129,14 @@ impl Attempt<'_> {
             return Ok(());
         };
         let files = responder::files(record, cloud, &planned.authority)?;
-        let container = responder::container(self.common, record, tools, network);
+        let container = responder::container(self.common, record, tools, &planned.network);
         let id = self.create(&container).await?;
         self.docker.upload(&id, files).await?;
         cluster.start_responder().await.map_err(UpError::Responder)
     }
 
     /// Starts the machines that only run Consul. An idle container has the network of each.
-    async fn start_consul_servers(&self, network: &str, planned: &Planned) -> Result<(), UpError> {
+    async fn start_consul_servers(&self, planned: &Planned) -> Result<(), UpError> {
         let Some(record) = &planned.all_machines else {
             return Ok(());
         };
@@ -155,13 +144,12 @@ impl Attempt<'_> {
         for machine in &record.agents[planned.record.agents.len()..] {
             let (name, program) = (&machine.plan.name, &planned.programs[&machine.plan.arch]);
             let own = &planned.own[name];
-            let mut container = plan::container(self.common, program, machine, record, network);
+            let mut container =
+                plan::container(self.common, program, machine, record, &planned.network);
             plan::seal(&mut container, program, machine, record, Some(own));
             container.command = ["sleep", "infinity"].map(str::to_owned).to_vec();
             (container.volumes, container.ports) = Default::default();
-            container
-                .labels
-                .insert(labels::ROLE.to_owned(), "consul".to_owned());
+            labels::set(&mut container.labels, labels::ROLE, "consul");
             self.docker
                 .start_container(&self.create(&container).await?)
                 .await?;
@@ -197,7 +185,6 @@ impl Attempt<'_> {
     async fn start_agent(
         &self,
         cluster: &DockerCluster,
-        network: &str,
         planned: &Planned,
         agent: &AgentRecord,
         replication: Option<&Token>,
@@ -219,16 +206,16 @@ impl Attempt<'_> {
                 &Default::default(),
             )?,
         };
-        let program = &planned.programs[&agent.plan.arch];
+        let (program, record) = (&planned.programs[&agent.plan.arch], &planned.record);
         let mut agent = agent.clone();
         for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
             let mut container =
-                plan::container(self.common, program, &agent, &planned.record, network);
-            if (planned.record.spec.adoption.is_some() || self.snapshot.is_some())
+                plan::container(self.common, program, &agent, record, &planned.network);
+            if (record.spec.adoption.is_some() || self.snapshot.is_some())
                 && program.tools
                 && self.docker.processes().is_none()
             {
-                plan::seal(&mut container, program, &agent, &planned.record, own);
+                plan::seal(&mut container, program, &agent, record, own);
             }
             cluster.share_with_consul(&agent.plan.name, &mut container)?;
             let id = self.create(&container).await?;
@@ -275,11 +262,7 @@ impl Attempt<'_> {
     }
 
     fn assemble(&self, record: Record) -> Result<DockerCluster, UpError> {
-        let assembled =
-            DockerCluster::assemble(self.docker.clone(), record, self.folder.clone(), None);
-        assembled.map_err(|error| match error {
-            OpenOrFolder::Folder(error) => UpError::Folder(error),
-            OpenOrFolder::Api(error) => UpError::Api(error),
-        })
+        let (docker, folder) = (self.docker.clone(), self.folder.clone());
+        DockerCluster::assemble(docker, record, folder, None, UpError::Api)
     }
 }

@@ -41,10 +41,10 @@ impl Attempt<'_> {
             self.folder.write(&record)
         });
         if let Err(error) = marked {
-            self.progress.report(Event::Note(error.to_string()));
+            self.progress.note(error);
         }
         if let Err(error) = written {
-            self.progress.report(Event::Note(error.to_string()));
+            self.progress.note(error);
         }
     }
 
@@ -61,14 +61,14 @@ impl Attempt<'_> {
         if let Err(error) = lifecycle::remove_run(docker, &self.common.run).await {
             let error = with_causes(&error);
             let text = format!("could not remove everything: {error}; run `rehearse sweep`");
-            self.progress.report(Event::Note(text));
+            self.progress.note(text);
         }
         let ours = self
             .folder
             .read()
             .is_ok_and(|record| record.run == self.common.run);
         if ours && let Err(error) = self.folder.remove() {
-            self.progress.report(Event::Note(error.to_string()));
+            self.progress.note(error);
         }
     }
 }

@@ -1,18 +1,18 @@
 //! The last phase: waits until the cluster is ready, and otherwise finds out the reason.
 
+use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::{Attempt, UpError};
 use crate::backend::DockerCluster;
 use crate::backend::companions::CompanionError;
-use crate::backend::conditions::{self, Unready};
+use crate::backend::conditions::{self, Region, Unready};
 use crate::backend::folder::Record;
 use crate::backend::tool::{last_lines, log_end};
 use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
 use crate::nomad::Token;
 use crate::poll::{Look, eventually};
-use crate::progress::Event;
 use crate::spec::AgentName;
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
@@ -64,11 +64,7 @@ impl Attempt<'_> {
         cluster: &DockerCluster,
         region: Option<&str>,
     ) -> Result<Token, UpError> {
-        let known = self
-            .token
-            .lock()
-            .expect("no thread panics while it holds the lock")
-            .clone();
+        let known = self.token().clone();
         let secret = known.or_else(|| conditions::chosen_secret(&cluster.record.version));
         let keep = |token: &Token| self.keep_token(token);
         // Agents that find each other through Consul pause for half a minute between their attempts.
@@ -81,14 +77,11 @@ impl Attempt<'_> {
             .options
             .timeout
             .unwrap_or_else(|| cluster.record.engine.slowness.allowed(usual));
+        let conditions = Region::of(cluster, region, timeout, self.progress);
         let waited = match (region, secret) {
-            (Some(region), Some(token)) => {
-                conditions::first_time_further(cluster, region, &token, timeout, self.progress)
-                    .await
-                    .map(|()| token)
-            }
+            (Some(_), Some(token)) => conditions.first_time_further(&token).await.map(|()| token),
             (_, secret) => tokio::select! {
-                waited = conditions::first_time(cluster, secret, timeout, self.progress, &keep) => waited,
+                waited = conditions.first_time(secret, &keep) => waited,
                 () = cluster.is_up_by_logs(true) => {
                     cluster.note_judged_by_logs()?;
                     let token = self.folder.read_token().unwrap_or_else(|_| conditions::random_token());
@@ -119,25 +112,26 @@ impl Attempt<'_> {
                 "jobs with containers cannot run, because {}",
                 error.last_seen()
             );
-            self.progress.report(Event::Note(note));
+            self.progress.note(note);
         }
     }
 
+    fn token(&self) -> MutexGuard<'_, Option<Token>> {
+        self.token.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn keep_token(&self, token: &Token) {
-        *self
-            .token
-            .lock()
-            .expect("no thread panics while it holds the lock") = Some(token.clone());
+        *self.token() = Some(token.clone());
         // Write it immediately, because a cluster that does not come up may be kept.
         if let Err(error) = self.folder.write_token(token) {
-            self.progress.report(Event::Note(error.to_string()));
+            self.progress.note(error);
         }
     }
 
     pub(super) async fn died(&self, record: &Record, death: &Death) -> UpError {
         let agent = labels::get(&death.labels, labels::AGENT).unwrap_or_default();
         let agent = AgentName(agent.to_owned());
-        let known = record.agents.iter().find(|known| known.plan.name == agent);
+        let known = record.agent(&agent);
         let called = known.map_or_else(|| format!("`{agent}`"), |known| known.info().called());
         // The engine reports the end before it has saved the last lines of the log.
         drop(self.docker.wait_container(&death.container).await);
@@ -160,24 +154,18 @@ impl Attempt<'_> {
     }
 
     async fn not_ready(&self, cluster: &DockerCluster, unready: Unready) -> UpError {
-        let blamed = unready
-            .missing
-            .iter()
-            .find_map(|missing| missing.agent.clone());
+        let blamed = unready.blamed().cloned();
         let log = match &blamed {
             Some(agent) => log_end(self.docker.as_ref(), cluster.container(agent)).await,
             None => String::new(),
         };
-        let filtered = self
-            .spec
-            .adoption
-            .iter()
-            .filter(|adoption| !adoption.filters.is_empty());
+        let closed = match &self.spec.adoption {
+            Some(adoption) if !adoption.filters.is_empty() => adoption.closed_there.clone(),
+            _ => Vec::new(),
+        };
         UpError::NotReady {
             cluster: self.spec.name.clone(),
-            closed: filtered
-                .flat_map(|adoption| adoption.closed_there.clone())
-                .collect(),
+            closed,
             told: cluster.ec2_answers().await,
             unready,
             agent: blamed,

@@ -1,5 +1,6 @@
 //! Configures and starts Consul: a server beside each Nomad server, and an agent on each client.
 
+use rehearse_tools::docker::DNS;
 use semver::Version;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
@@ -9,8 +10,8 @@ use crate::backend::as_written::OwnConsul;
 use crate::backend::plan::Common;
 use crate::backend::{DockerCluster, FolderError, UpError};
 use crate::companion::{Product, ROLE};
-use crate::docker::{Attachment, ContainerPlan, PublishedPort, archive};
-use crate::engine::{AGENT_USER, BUILT_IN};
+use crate::docker::{Attachment, ContainerPlan, PublishedPort, labels};
+use crate::engine::BUILT_IN;
 use crate::nomad::Token;
 use crate::spec::AgentName;
 
@@ -54,10 +55,7 @@ impl DockerCluster {
             // Servers keep the name servers of this machine, and look up other names for the clients.
             if !member.is_server || self.record.spec.adoption.is_some() {
                 wait.push("-dns");
-                plan.labels.insert(
-                    rehearse_tools::docker::DNS.to_owned(),
-                    member.address.to_string(),
-                );
+                labels::set(&mut plan.labels, DNS, member.address);
                 plan.sysctls.insert(
                     "net.ipv4.ip_unprivileged_port_start".to_owned(),
                     "0".to_owned(),
@@ -83,34 +81,24 @@ impl DockerCluster {
             Some(own) => (member.plan(common, &own.arguments), own.files.clone()),
             None => {
                 let datacenter = self.record.spec.datacenter.to_lowercase().replace('.', "-");
-                let name = format!(
-                    "{}.{datacenter}.consul",
-                    if member.is_server { "server" } else { "client" }
-                );
-                let files = self.stored.files(
-                    member,
-                    &self.consul_configuration(member, &datacenter),
-                    &[&name],
-                )?;
-                (
-                    member.plan(common, ["agent", "-config-dir=/etc/consul.d"]),
-                    files,
-                )
+                let role = if member.is_server { "server" } else { "client" };
+                let name = format!("{role}.{datacenter}.consul");
+                let configuration = self.consul_configuration(member, &datacenter);
+                let files = self.stored.files(member, &configuration, &[&name])?;
+                let mut plan = member.plan(common, ["agent", "-config-dir=/etc/consul.d"]);
+                // Its data outlive the container, which an upgrade of Nomad replaces.
+                plan.volumes.push(crate::docker::VolumePlan {
+                    name: member.container.clone(),
+                    path: "/opt/consul".to_owned(),
+                    labels: plan.labels.clone(),
+                    size: None,
+                });
+                (plan, files)
             }
         };
         plan.network = Attachment::Shared {
             container: self.container(agent).to_owned(),
         };
-        if own.is_none() {
-            // Its data outlive the container, which an upgrade of Nomad replaces.
-            let (name, path) = (member.container.clone(), "/opt/consul".to_owned());
-            plan.volumes.push(crate::docker::VolumePlan {
-                name,
-                path,
-                labels: plan.labels.clone(),
-                size: None,
-            });
-        }
         let id = self.docker.create_container(&plan).await?;
         Ok(self.docker.upload(&id, files).await?)
     }
@@ -135,8 +123,7 @@ impl DockerCluster {
             self.docker.start_container(&member.container).await?;
             self.wait_for_consul(member).await?;
         }
-        let file = archive::upload(AGENT_USER, &[], &[(READY_FILE.to_owned(), "")]);
-        Ok(self.docker.upload(self.container(agent), file).await?)
+        Ok(self.write_file(agent, READY_FILE.to_owned(), "").await?)
     }
 
     /// Waits until Nomad's token works at this agent, and the catalog lists the agent as alive.
@@ -148,52 +135,41 @@ impl DockerCluster {
             member.machine.as_ref().map_or("", AgentName::as_str)
         );
         let what = format!("`{}` has joined", member.name);
-        self.stored
-            .until_done(&what, || async {
-                let checks = as_nomad
-                    .get(&path)
-                    .await
-                    .map_err(|error| error.to_string())?;
-                for check in checks.as_array().into_iter().flatten() {
-                    if check["CheckID"] == "serfHealth" && check["Status"] == "passing" {
-                        return Ok(());
-                    }
+        self.until_done(&what, || async {
+            let checks = as_nomad
+                .get(&path)
+                .await
+                .map_err(|error| error.to_string())?;
+            for check in checks.as_array().into_iter().flatten() {
+                if check["CheckID"] == "serfHealth" && check["Status"] == "passing" {
+                    return Ok(());
                 }
-                Err("the catalog does not list it as alive".to_owned())
-            })
-            .await
+            }
+            Err("the catalog does not list it as alive".to_owned())
+        })
+        .await
     }
 
     /// Anyone may read, as DNS and templates do without a token. Only agents may write.
     async fn create_consul_tokens(&self) -> Result<(), CompanionError> {
-        let writes = [
-            (
-                "acl/policy",
-                json!({ "Name": "read", "Rules": policy_rules("read") }),
-            ),
-            (
-                "acl/policy",
-                json!({ "Name": ROLE, "Rules": policy_rules("write") }),
-            ),
-            // Consul 1.15.0 to 1.15.3 need the ID in the body, too.
-            (
-                ANONYMOUS,
-                json!({ "AccessorID": ANONYMOUS.rsplit('/').next(), "Policies": [{ "Name": "read" }] }),
-            ),
-            (
-                "acl/token",
-                json!({ "SecretID": self.stored.agent_token, "Policies": [{ "Name": ROLE }] }),
-            ),
-        ];
-        self.set_up(Product::Consul, &writes).await
+        let consul = Product::Consul;
+        for (name, access) in [("read", "read"), (ROLE, "write")] {
+            let policy = json!({ "Name": name, "Rules": policy_rules(access) });
+            self.set_up(consul, "acl/policy", policy).await?;
+        }
+        // Consul 1.15.0 to 1.15.3 need the ID in the body, too.
+        let id = ANONYMOUS.rsplit('/').next();
+        let anonymous = json!({ "AccessorID": id, "Policies": [{ "Name": "read" }] });
+        self.set_up(consul, ANONYMOUS, anonymous).await?;
+        let token = json!({ "SecretID": self.stored.agent_token, "Policies": [{ "Name": ROLE }] });
+        self.set_up(consul, "acl/token", token).await
     }
 
     fn consul_configuration(&self, member: &Member, datacenter: &str) -> Value {
         let (stored, spec) = (&self.stored, &self.record.spec);
         let servers: Vec<_> = self
-            .members
-            .iter()
-            .filter(|member| member.product == Product::Consul && member.is_server)
+            .members_of(Product::Consul)
+            .filter(|member| member.is_server)
             .collect();
         let others: Vec<_> = servers
             .iter()

@@ -10,63 +10,41 @@ use super::CompanionError;
 use crate::backend::DockerCluster;
 use crate::companion::{AUTH_PATH, Product, ROLE};
 use crate::nomad::Exchange;
-use crate::target::Target as _;
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];
 
 impl DockerCluster {
     pub(super) async fn trust_identities(&self) -> Result<(), CompanionError> {
         let keys = self
-            .stored
             .until_done("Nomad has a root key", || self.public_keys())
             .await?;
-        let (method, configuration, policy) = (
-            format!("sys/auth/{AUTH_PATH}"),
-            format!("auth/{AUTH_PATH}/config"),
-            format!("sys/policies/acl/{ROLE}"),
-        );
-        let of_vault = [
-            (method.as_str(), json!({ "type": "jwt" })),
-            (
-                &configuration,
-                json!({ "jwt_validation_pubkeys": keys, "default_role": ROLE }),
-            ),
-            (
-                &policy,
-                json!({ "policy": r#"path "*" { capabilities = ["read", "list"] }"# }),
-            ),
-        ];
-        self.set_up(Product::Vault, &of_vault).await?;
+        let configuration = json!({ "jwt_validation_pubkeys": keys, "default_role": ROLE });
+        let policy = json!({ "policy": r#"path "*" { capabilities = ["read", "list"] }"# });
+        for (path, body) in [
+            (format!("sys/auth/{AUTH_PATH}"), json!({ "type": "jwt" })),
+            (format!("auth/{AUTH_PATH}/config"), configuration),
+            (format!("sys/policies/acl/{ROLE}"), policy),
+        ] {
+            self.set_up(Product::Vault, &path, body).await?;
+        }
         if let Some(vault) = self.first(Product::Vault) {
-            self.stored
-                .until_done("Vault has a role", || vault.add_role(ROLE))
+            self.until_done("Vault has a role", || vault.add_role(ROLE))
                 .await?;
         }
         let checks = json!({ "JWTValidationPubKeys": keys, "BoundAudiences": ["consul.io"] });
-        let of_consul = [
-            (
-                "acl/auth-method",
-                json!({ "Name": ROLE, "Type": "jwt", "Config": checks }),
-            ),
-            (
-                "acl/role",
-                json!({ "Name": ROLE, "Policies": [{ "Name": ROLE }] }),
-            ),
-            (
-                "acl/binding-rule",
-                json!({ "AuthMethod": ROLE, "BindType": "role", "BindName": ROLE }),
-            ),
-        ];
-        self.set_up(Product::Consul, &of_consul).await
+        let method = json!({ "Name": ROLE, "Type": "jwt", "Config": checks });
+        self.set_up(Product::Consul, "acl/auth-method", method)
+            .await?;
+        let role = json!({ "Name": ROLE, "Policies": [{ "Name": ROLE }] });
+        self.set_up(Product::Consul, "acl/role", role).await?;
+        let rule = json!({ "AuthMethod": ROLE, "BindType": "role", "BindName": ROLE });
+        self.set_up(Product::Consul, "acl/binding-rule", rule).await
     }
 
     async fn public_keys(&self) -> Result<Vec<String>, String> {
         let request = Exchange::at_root("GET", "/.well-known/jwks.json");
-        let answer = self
-            .api(&self.agents[0].name)
-            .exchange(&request)
-            .await
-            .map_err(|error| error.to_string())?;
+        let answer = self.first_api().exchange(&request).await;
+        let answer = answer.map_err(|error| error.to_string())?;
         let listed: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
         let keys: Vec<String> = listed["keys"]
             .as_array()

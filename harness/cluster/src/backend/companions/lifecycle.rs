@@ -8,7 +8,6 @@ use crate::backend::DockerCluster;
 use crate::backend::tool::ToolError;
 use crate::companion::Product;
 use crate::docker::{ContainerState, DockerError};
-use crate::nomad::ApiError;
 use crate::spec::AgentName;
 use crate::target::Target as _;
 
@@ -18,15 +17,15 @@ impl CompanionRequest {
 }
 
 impl DockerCluster {
-    /// Sends writes to Consul or Vault, if the cluster has it.
+    /// Sends a write to Consul or Vault, if the cluster has it.
     pub(super) async fn set_up(
         &self,
         product: Product,
-        writes: &[(&str, Value)],
+        path: &str,
+        body: Value,
     ) -> Result<(), CompanionError> {
-        for (member, (path, body)) in self.first(product).into_iter().cycle().zip(writes) {
-            self.stored
-                .until_done(&format!("{product} is set up"), || member.put(path, body))
+        if let Some(member) = self.first(product) {
+            self.until_done(&format!("{product} is set up"), || member.put(path, &body))
                 .await?;
         }
         Ok(())
@@ -50,13 +49,12 @@ impl DockerCluster {
             let service = json!({ "Service": "vault", "Port": vault::PORT, "Tags": ["active"] });
             let entry =
                 json!({ "Node": "vault-server", "Address": vault.address, "Service": service });
-            self.set_up(Product::Consul, &[("catalog/register", entry)])
+            self.set_up(Product::Consul, "catalog/register", entry)
                 .await?;
         }
         if let Some(consul) = self.first(Product::Consul) {
             for (key, value) in &request.keys {
-                self.stored
-                    .until_done("Consul has your keys", || consul.set_key(key, value))
+                self.until_done("Consul has your keys", || consul.set_key(key, value))
                     .await?;
             }
         }
@@ -70,41 +68,26 @@ impl DockerCluster {
         if self.companions().is_empty() {
             return Ok(());
         }
-        for member in self
-            .members
-            .iter()
-            .filter(|member| member.product == Product::Consul)
-        {
+        for member in self.members_of(Product::Consul) {
             self.wait_for_consul(member).await?;
         }
-        self.stored
-            .until_done("the clients work with Consul and Vault", || async {
-                match self.not_found().await {
-                    Ok(None) => Ok(()),
-                    Ok(Some(missing)) => Err(missing),
-                    Err(error) => Err(error.to_string()),
-                }
-            })
-            .await
+        let what = "the clients work with Consul and Vault";
+        self.until_done(what, || self.check_found()).await
     }
 
-    async fn not_found(&self) -> Result<Option<String>, ApiError> {
-        let api = self.api(&self.agents[0].name);
-        for stub in api
-            .nodes()
-            .await?
-            .into_iter()
-            .filter(|stub| stub.status == "ready")
-        {
+    async fn check_found(&self) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+        let api = self.first_api();
+        let nodes = api.nodes().await?;
+        for stub in nodes.into_iter().filter(|stub| stub.status == "ready") {
             let attributes = api.node(&stub.id).await?.attributes;
             for member in &self.members {
                 let product = member.product;
                 if !attributes.contains_key(&format!("{}.version", product.command())) {
-                    return Ok(Some(format!("`{}` has not found {product}", stub.name)));
+                    return Err(format!("`{}` has not found {product}", stub.name).into());
                 }
             }
         }
-        Ok(None)
+        Ok(())
     }
 
     /// Starts a companion, or lets a paused one continue. Vault is unsealed.

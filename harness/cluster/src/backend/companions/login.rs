@@ -9,7 +9,6 @@ use crate::companion::Product;
 use crate::engine::BUILT_IN;
 use crate::nomad::Api;
 use crate::poll::{Look, eventually};
-use crate::target::Target as _;
 
 const JOB: &str = "rehearse-login";
 
@@ -27,8 +26,7 @@ impl DockerCluster {
         if keys.is_empty() || self.first(product).is_none() {
             return Ok(());
         }
-        let api = self.api(&self.agents[0].name);
-        let ran = self.run_task(&api, product).await;
+        let ran = self.run_task(&self.first_api(), product).await;
         ran.map_err(|source| CompanionError::Login {
             product,
             keys,

@@ -13,7 +13,6 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use base64::Engine as _;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -27,7 +26,7 @@ use crate::engine::AGENT_USER;
 use crate::engine::companion::{Installed, Source, path_of};
 use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use crate::poll::{Look, eventually};
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::spec::{AgentName, AgentPlan};
 use crate::tls::{Authority, Pair, TlsError};
 
@@ -78,7 +77,7 @@ impl CompanionRequest {
         self.optional().retain(|other| *other != product);
         let why = rehearse_nomad::causes::with_causes(why);
         let why = why.lines().next().unwrap_or_default();
-        progress.report(Event::Note(format!("{product} is imitated: {why}")));
+        progress.note(format!("{product} is imitated: {why}"));
     }
 }
 
@@ -126,8 +125,7 @@ impl Stored {
             within,
             authority: certificate,
             authority_key: key,
-            gossip_key: base64::engine::general_purpose::STANDARD
-                .encode(rand::random::<[u8; 32]>()),
+            gossip_key: crate::pki::new_gossip_key(),
             consul_token: uuid::Uuid::new_v4().to_string(),
             agent_token: uuid::Uuid::new_v4().to_string(),
             ..Self::default()
@@ -211,21 +209,6 @@ impl Stored {
             &files,
         ))
     }
-
-    /// Repeats a request until it succeeds. Both programs answer with many kinds of errors while they start.
-    async fn until_done<T, E: ToString, F: Future<Output = Result<T, E>>>(
-        &self,
-        what: &str,
-        request: impl Fn() -> F,
-    ) -> Result<T, CompanionError> {
-        Ok(eventually(self.within, LOOK_AGAIN, what, || async {
-            match request().await {
-                Ok(answer) => Look::Done(answer),
-                Err(error) => Look::NotYet(error.to_string()),
-            }
-        })
-        .await?)
-    }
 }
 
 /// A companion with its container.
@@ -265,10 +248,8 @@ impl Member {
         plan.labels.retain(|key, _| {
             ![labels::AGENT, labels::SEALED, rehearse_tools::docker::DNS].contains(&key.as_str())
         });
-        plan.labels
-            .insert(labels::ROLE.to_owned(), self.product.command().to_owned());
-        plan.labels
-            .insert(labels::COMPANION.to_owned(), self.name.to_string());
+        labels::set(&mut plan.labels, labels::ROLE, self.product.command());
+        labels::set(&mut plan.labels, labels::COMPANION, &self.name);
         plan
     }
 }
@@ -282,8 +263,28 @@ impl DockerCluster {
     }
 
     /// Returns Vault, or the first server of Consul.
-    fn first(&self, product: Product) -> Option<&Member> {
-        self.members.iter().find(|member| member.product == product)
+    pub(super) fn first(&self, product: Product) -> Option<&Member> {
+        self.members_of(product).next()
+    }
+
+    fn members_of(&self, product: Product) -> impl Iterator<Item = &Member> {
+        let members = self.members.iter();
+        members.filter(move |member| member.product == product)
+    }
+
+    /// Repeats a request until it succeeds. Both programs answer with many kinds of errors while they start.
+    async fn until_done<T, E: ToString, F: Future<Output = Result<T, E>>>(
+        &self,
+        what: &str,
+        request: impl Fn() -> F,
+    ) -> Result<T, CompanionError> {
+        Ok(eventually(self.stored.within, LOOK_AGAIN, what, || async {
+            match request().await {
+                Ok(answer) => Look::Done(answer),
+                Err(error) => Look::NotYet(error.to_string()),
+            }
+        })
+        .await?)
     }
 
     /// Chooses the port of a companion's API, and stores it.

@@ -60,7 +60,6 @@ impl DockerCluster {
         }
         let one_key = json!({ "secret_shares": 1, "secret_threshold": 1 });
         let keys = self
-            .stored
             .until_done("Vault is initialised", || vault.put("sys/init", &one_key))
             .await?;
         self.stored = self.folder.read_companions()?;
@@ -73,10 +72,7 @@ impl DockerCluster {
 
     /// Does nothing to a Vault that is not sealed.
     pub(super) async fn unseal(&self) -> Result<(), CompanionError> {
-        self.set_up(
-            Product::Vault,
-            &[("sys/unseal", json!({ "key": self.stored.unseal_key }))],
-        )
-        .await
+        let key = json!({ "key": self.stored.unseal_key });
+        self.set_up(Product::Vault, "sys/unseal", key).await
     }
 }

@@ -4,10 +4,10 @@
 mod tracker;
 
 use std::fmt;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use futures::future::{BoxFuture, join_all, try_join_all};
+use futures::future::{BoxFuture, join_all, try_join, try_join_all};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
@@ -53,16 +53,38 @@ pub struct Unready {
     pub hopeless: bool,
 }
 
-/// The agents of a region.
-struct Agents<'a> {
-    servers: Vec<(&'a AgentInfo, Api)>,
-    clients: Vec<&'a AgentInfo>,
-    /// Whether their own files decide about drivers and eligibility.
-    are_as_written: bool,
+impl Unready {
+    /// Returns the first agent that does not meet a condition.
+    pub(super) fn blamed(&self) -> Option<&AgentName> {
+        self.missing.iter().find_map(|unmet| unmet.agent.as_ref())
+    }
+
+    /// Returns a line of a message for each condition.
+    pub(super) fn lines(&self) -> String {
+        let all = self.missing.iter();
+        all.map(|unmet| format!("\n  missing: {unmet}")).collect()
+    }
 }
 
-impl<'a> Agents<'a> {
-    fn of(cluster: &'a DockerCluster, region: Option<&str>) -> Self {
+/// The agents of a region, and the conditions that they must meet.
+pub(super) struct Region<'a> {
+    cluster: &'a DockerCluster,
+    tracker: Tracker<'a>,
+    servers: Vec<(&'a AgentInfo, Api)>,
+    clients: Vec<&'a AgentInfo>,
+}
+
+impl<'a> Region<'a> {
+    pub(super) fn of(
+        cluster: &'a DockerCluster,
+        region: Option<&'a str>,
+        deadline: Duration,
+        progress: &'a Progress,
+    ) -> Self {
+        let mut conditions = all_for(&cluster.record.version);
+        if cluster.as_written().is_some_and(|access| !access.has_acls) {
+            conditions.retain(|condition| *condition != Condition::Acl);
+        }
         let (mut servers, mut clients) = (Vec::new(), Vec::new());
         for agent in cluster.agents() {
             if agent.region.as_deref() != region {
@@ -76,9 +98,10 @@ impl<'a> Agents<'a> {
             }
         }
         Self {
+            cluster,
+            tracker: Tracker::new(region, deadline, progress, &conditions),
             servers,
             clients,
-            are_as_written: cluster.as_written().is_some(),
         }
     }
 
@@ -87,6 +110,110 @@ impl<'a> Agents<'a> {
             .iter()
             .map(|(agent, api)| (*agent, api.with_token(token.clone())))
             .collect()
+    }
+
+    /// Waits until the first region of a new cluster is ready, and returns its management token.
+    pub(super) async fn first_time(
+        &self,
+        secret: Option<Token>,
+        on_token: &(dyn Fn(&Token) + Sync),
+    ) -> Result<Token, Unready> {
+        let others = Box::pin(async {
+            let token = self.bootstrap(secret).await?;
+            on_token(&token);
+            self.wait_with_token(&token).await?;
+            Ok(token)
+        });
+        self.with_leader(others).await
+    }
+
+    /// Waits until another region of a new cluster is ready. It receives the token from the first region.
+    pub(super) async fn first_time_further(&self, token: &Token) -> Result<(), Unready> {
+        let others = Box::pin(async {
+            self.access_control(token).await?;
+            self.wait_with_token(token).await
+        });
+        self.with_leader(others).await
+    }
+
+    async fn again(self, token: &Token) -> Result<(), Unready> {
+        // The servers still have the old state of the nodes, so each client must register again first.
+        let after_registration = async {
+            try_join_all(self.clients.iter().map(|agent| self.registered(agent))).await?;
+            self.wait_with_token(token).await
+        };
+        let others = try_join(self.access_control(token), after_registration);
+        self.with_leader(Box::pin(others)).await.map(drop)
+    }
+
+    /// Waits for one leader and for the other conditions, at the same time.
+    async fn with_leader<T>(
+        &self,
+        others: BoxFuture<'_, Result<T, PollError>>,
+    ) -> Result<T, Unready> {
+        let tracker = &self.tracker;
+        let leader = tracker.wait_for(Condition::Leader, || check_leader(self));
+        match try_join(leader, others).await {
+            Ok(((), value)) => Ok(value),
+            Err(error) => Err(unready(tracker, &error)),
+        }
+    }
+
+    /// Waits for the conditions that need the management token.
+    async fn wait_with_token(&self, token: &Token) -> Result<(), PollError> {
+        let (tracker, servers) = (&self.tracker, self.with_token(token));
+        let index = AtomicU64::new(0);
+        let mut all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
+            Box::pin(tracker.wait_for(Condition::Voters, || check_voters(&servers))),
+            Box::pin(tracker.wait_for(Condition::Autopilot, || check_autopilot(&servers))),
+            Box::pin(tracker.wait_for(Condition::Nodes, || check_nodes(&servers, self, &index))),
+        ];
+        if tracker.lock().contains_key(&Condition::RootKey) {
+            let (agent, api) = &servers[0];
+            let root_key = tracker.wait_for(Condition::RootKey, || check_root_key(agent, api));
+            all.push(Box::pin(root_key));
+        }
+        try_join_all(all).await.map(drop)
+    }
+
+    /// Creates the first management token. Any server forwards the call to the leader, and waits for one if
+    /// necessary.
+    async fn bootstrap(&self, secret: Option<Token>) -> Result<Token, PollError> {
+        if !self.tracker.lock().contains_key(&Condition::Acl) {
+            // Without ACLs, Nomad ignores tokens.
+            return Ok(random_token());
+        }
+        let mut servers = self.servers.iter().cycle();
+        let waiting = self.tracker.wait_for_step(Condition::Acl, || {
+            let (agent, api) = servers.next().expect("a region has a server");
+            try_bootstrap(agent, api, secret.as_ref())
+        });
+        let token = waiting.await?;
+        self.access_control(&token).await?;
+        Ok(token)
+    }
+
+    /// Waits until every server accepts the token and refuses calls without one. Each server is asked for
+    /// its own state (a stale read), because one that forwards the question to the leader may still refuse
+    /// the token later.
+    async fn access_control(&self, token: &Token) -> Result<(), PollError> {
+        if !self.tracker.lock().contains_key(&Condition::Acl) {
+            return Ok(());
+        }
+        let servers = self.with_token(token);
+        let waiting = self.tracker.wait_for(Condition::Acl, || async {
+            let checks = servers.iter().map(|(agent, api)| check_access(agent, api));
+            try_join_all(checks).await.map(drop)
+        });
+        waiting.await
+    }
+
+    /// Waits until a client's process has registered: then a server has granted it a time to live.
+    async fn registered(&self, agent: &AgentInfo) -> Result<(), PollError> {
+        let api = self.cluster.api(&agent.name);
+        self.tracker
+            .wait_for_step(Condition::Nodes, || check_registered(agent, &api))
+            .await
     }
 }
 
@@ -99,55 +226,6 @@ pub(super) fn random_token() -> Token {
     Token::new(uuid::Uuid::new_v4().to_string())
 }
 
-/// Returns the conditions that a cluster must meet.
-fn conditions_of(cluster: &DockerCluster) -> Vec<Condition> {
-    let mut all = all_for(&cluster.record.version);
-    all.retain(|condition| {
-        *condition != Condition::Acl || cluster.as_written().is_none_or(|access| access.has_acls)
-    });
-    all
-}
-
-/// Waits until the first region of a new cluster is ready, and returns its management token.
-pub(super) async fn first_time(
-    cluster: &DockerCluster,
-    secret: Option<Token>,
-    deadline: Duration,
-    progress: &Progress,
-    on_token: &(dyn Fn(&Token) + Sync),
-) -> Result<Token, Unready> {
-    let tracker = Tracker::new(None, deadline, progress, &conditions_of(cluster));
-    let agents = Agents::of(cluster, None);
-    let after_token = async {
-        let token = bootstrap(&tracker, &agents, secret).await?;
-        on_token(&token);
-        wait_with_token(&tracker, &agents, &token).await?;
-        Ok(token)
-    };
-    let outcome = futures::future::try_join(one_leader(&tracker, &agents), after_token).await;
-    outcome
-        .map(|((), token)| token)
-        .map_err(|error| unready(&tracker, &error))
-}
-
-/// Waits until another region of a new cluster is ready. It receives the token from the first region.
-pub(super) async fn first_time_further(
-    cluster: &DockerCluster,
-    region: &str,
-    token: &Token,
-    deadline: Duration,
-    progress: &Progress,
-) -> Result<(), Unready> {
-    let tracker = Tracker::new(Some(region), deadline, progress, &conditions_of(cluster));
-    let agents = Agents::of(cluster, Some(region));
-    let after_token = async {
-        access_control(&tracker, agents.with_token(token)).await?;
-        wait_with_token(&tracker, &agents, token).await
-    };
-    let outcome = futures::future::try_join(one_leader(&tracker, &agents), after_token).await;
-    outcome.map(drop).map_err(|error| unready(&tracker, &error))
-}
-
 /// Waits until a restarted cluster is ready again, in all its regions.
 pub(super) async fn again(
     cluster: &DockerCluster,
@@ -156,33 +234,8 @@ pub(super) async fn again(
     progress: &Progress,
 ) -> Result<(), Unready> {
     let regions = cluster.record.spec.regions_of_agents();
-    let waits = regions.map(|region| again_in(cluster, region, token, deadline, progress));
+    let waits = regions.map(|region| Region::of(cluster, region, deadline, progress).again(token));
     try_join_all(waits).await.map(drop)
-}
-
-async fn again_in(
-    cluster: &DockerCluster,
-    region: Option<&str>,
-    token: &Token,
-    deadline: Duration,
-    progress: &Progress,
-) -> Result<(), Unready> {
-    let tracker = Tracker::new(region, deadline, progress, &conditions_of(cluster));
-    let agents = Agents::of(cluster, region);
-    let known = access_control(&tracker, agents.with_token(token));
-    // The servers still have the old state of the nodes, so each client must register again first.
-    let after_registration = async {
-        let clients = agents.clients.iter();
-        try_join_all(clients.map(|agent| registered(&tracker, agent, cluster.api(&agent.name))))
-            .await?;
-        wait_with_token(&tracker, &agents, token).await
-    };
-    let outcome =
-        futures::future::try_join3(one_leader(&tracker, &agents), known, after_registration);
-    outcome
-        .await
-        .map(drop)
-        .map_err(|error| unready(&tracker, &error))
 }
 
 fn unready(tracker: &Tracker<'_>, error: &PollError) -> Unready {
@@ -201,35 +254,8 @@ fn unready(tracker: &Tracker<'_>, error: &PollError) -> Unready {
     }
 }
 
-/// Waits for the conditions that need the management token.
-async fn wait_with_token(
-    tracker: &Tracker<'_>,
-    agents: &Agents<'_>,
-    token: &Token,
-) -> Result<(), PollError> {
-    let servers = agents.with_token(token);
-    let index = AtomicU64::new(0);
-    let mut all: Vec<BoxFuture<'_, Result<(), PollError>>> = vec![
-        Box::pin(tracker.wait_for(Condition::Voters, || check_voters(&servers))),
-        Box::pin(tracker.wait_for(Condition::Autopilot, || check_autopilot(&servers))),
-        Box::pin(tracker.wait_for(Condition::Nodes, || check_nodes(&servers, agents, &index))),
-    ];
-    if tracker.lock().contains_key(&Condition::RootKey) {
-        let (agent, api) = &servers[0];
-        let root_key = tracker.wait_for(Condition::RootKey, || check_root_key(agent, api));
-        all.push(Box::pin(root_key));
-    }
-    try_join_all(all).await.map(drop)
-}
-
-async fn one_leader(tracker: &Tracker<'_>, agents: &Agents<'_>) -> Result<(), PollError> {
-    tracker
-        .wait_for(Condition::Leader, || check_leader(agents))
-        .await
-}
-
-async fn check_leader(agents: &Agents<'_>) -> Result<(), Unmet> {
-    let answers = agents
+async fn check_leader(region: &Region<'_>) -> Result<(), Unmet> {
+    let answers = region
         .servers
         .iter()
         .map(|(agent, api)| async move { (*agent, api.stale().leader().await) });
@@ -250,29 +276,6 @@ async fn check_leader(agents: &Agents<'_>) -> Result<(), Unmet> {
         }
     }
     Ok(())
-}
-
-/// Creates the first management token. Any server forwards the call to the leader, and waits for one if
-/// necessary.
-async fn bootstrap(
-    tracker: &Tracker<'_>,
-    agents: &Agents<'_>,
-    secret: Option<Token>,
-) -> Result<Token, PollError> {
-    if !tracker.lock().contains_key(&Condition::Acl) {
-        // Without ACLs, Nomad ignores tokens.
-        return Ok(random_token());
-    }
-    let turn = AtomicUsize::new(0);
-    let token = tracker
-        .wait_for_step(Condition::Acl, || {
-            let number = turn.fetch_add(1, Ordering::Relaxed);
-            let (agent, api) = &agents.servers[number % agents.servers.len()];
-            try_bootstrap(agent, api, secret.as_ref())
-        })
-        .await?;
-    access_control(tracker, agents.with_token(&token)).await?;
-    Ok(token)
 }
 
 async fn try_bootstrap(
@@ -298,24 +301,6 @@ async fn try_bootstrap(
         unmet.hopeless = true;
     }
     Err(unmet)
-}
-
-/// Waits until every server accepts the token and refuses calls without one. Each server is asked for
-/// its own state (a stale read), because one that forwards the question to the leader may still refuse
-/// the token later.
-async fn access_control(
-    tracker: &Tracker<'_>,
-    servers: Vec<(&AgentInfo, Api)>,
-) -> Result<(), PollError> {
-    if !tracker.lock().contains_key(&Condition::Acl) {
-        return Ok(());
-    }
-    tracker
-        .wait_for(Condition::Acl, || async {
-            let checks = servers.iter().map(|(agent, api)| check_access(agent, api));
-            try_join_all(checks).await.map(drop)
-        })
-        .await
 }
 
 /// Checks the access control of one server.
@@ -416,7 +401,7 @@ async fn check_root_key(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
 /// Checks the nodes once their list has changed since `index`, and updates `index`.
 async fn check_nodes(
     servers: &[(&AgentInfo, Api)],
-    agents: &Agents<'_>,
+    region: &Region<'_>,
     index: &AtomicU64,
 ) -> Result<(), Unmet> {
     let (agent, api) = &servers[0];
@@ -429,24 +414,19 @@ async fn check_nodes(
         Unmet::from_error(agent, &error)
     })?;
     index.store(listed.index.unwrap_or(0), Ordering::Relaxed);
-    for client in &agents.clients {
+    // If agents run with their own files, these decide about drivers and eligibility.
+    let are_as_written = region.cluster.as_written().is_some();
+    for client in &region.clients {
         let node = listed
             .value
             .iter()
             .find(|node| node.name == client.name.as_str());
-        let is_enough = agents.are_as_written && node.is_some_and(|node| node.status == "ready");
+        let is_enough = are_as_written && node.is_some_and(|node| node.status == "ready");
         if !is_enough && let Some(seen) = unready_node(node) {
             return Err(Unmet::by(client, &seen));
         }
     }
     Ok(())
-}
-
-/// Waits until a client's process has registered: then a server has granted it a time to live.
-async fn registered(tracker: &Tracker<'_>, agent: &AgentInfo, api: Api) -> Result<(), PollError> {
-    tracker
-        .wait_for_step(Condition::Nodes, || check_registered(agent, &api))
-        .await
 }
 
 async fn check_registered(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {

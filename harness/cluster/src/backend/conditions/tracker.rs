@@ -117,39 +117,27 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    fn report_met(&self, condition: Condition) {
+    /// Checks the condition until it is met or the time for all of them is over.
+    pub(super) async fn wait_for<T, F: Future<Output = Result<T, Unmet>>>(
+        &self,
+        condition: Condition,
+        look: impl FnMut() -> F,
+    ) -> Result<T, PollError> {
+        let found = self.wait_for_step(condition, look).await?;
         drop(self.lock().remove(&condition));
         self.progress.report(Event::Met {
             condition: self.text_of(condition),
             after: self.start.elapsed(),
         });
-    }
-
-    /// Checks the condition until it is met or the time for all of them is over.
-    pub(super) async fn wait_for<T, F, Fut>(
-        &self,
-        condition: Condition,
-        look: F,
-    ) -> Result<T, PollError>
-    where
-        F: FnMut() -> Fut,
-        Fut: Future<Output = Result<T, Unmet>>,
-    {
-        let found = self.wait_for_step(condition, look).await?;
-        self.report_met(condition);
         Ok(found)
     }
 
     /// Like [`Tracker::wait_for`], but for a step that alone does not meet the condition.
-    pub(super) async fn wait_for_step<T, F, Fut>(
+    pub(super) async fn wait_for_step<T, F: Future<Output = Result<T, Unmet>>>(
         &self,
         condition: Condition,
-        mut look: F,
-    ) -> Result<T, PollError>
-    where
-        F: FnMut() -> Fut,
-        Fut: Future<Output = Result<T, Unmet>>,
-    {
+        mut look: impl FnMut() -> F,
+    ) -> Result<T, PollError> {
         let left = self.deadline.saturating_sub(self.start.elapsed());
         eventually(left, INTERVAL, &self.text_of(condition), || {
             let looking = look();

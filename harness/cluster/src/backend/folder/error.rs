@@ -72,7 +72,7 @@ fn pid_text(pid: Option<u32>) -> String {
     pid.map(|pid| format!(" ({pid})")).unwrap_or_default()
 }
 
-pub(super) fn disk<'a>(
+pub(in crate::backend) fn disk<'a>(
     action: &'static str,
     path: &'a Path,
 ) -> impl FnOnce(io::Error) -> FolderError + 'a {

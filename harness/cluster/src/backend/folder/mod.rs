@@ -24,17 +24,18 @@ mod secrets;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use self::error::disk;
 use self::record::SCHEMA;
 use super::as_written::Access;
 use super::companions::Stored;
 use crate::engine::Program;
+use crate::process;
 use crate::spec::{Adopted, AdoptedSetting, AgentName, Arch};
 
 pub use self::error::FolderError;
+pub(super) use self::error::disk;
 pub use self::lock::Lock;
 pub(super) use self::record::owner_lives;
 pub use self::record::{AgentRecord, Phase, Record, ToolImage};
@@ -113,6 +114,11 @@ impl Folder {
         &self.path
     }
 
+    /// Returns the folder of all clusters that it is in.
+    pub(super) fn root(&self) -> StateRoot {
+        StateRoot::new(self.path.parent().unwrap_or(&self.path))
+    }
+
     /// Returns whether it exists.
     #[must_use]
     pub fn exists(&self) -> bool {
@@ -165,12 +171,12 @@ impl Folder {
     }
 
     fn write_settings(&self, record: &Record) -> Result<(), FolderError> {
-        let agents = record
-            .spec
-            .adoption
+        let Some(adoption) = &record.spec.adoption else {
+            return Ok(());
+        };
+        let all: BTreeMap<&str, &Vec<AdoptedSetting>> = adoption
+            .agents
             .iter()
-            .flat_map(|adoption| &adoption.agents);
-        let all: BTreeMap<&str, &Vec<AdoptedSetting>> = agents
             .filter(|agent| !agent.settings.is_empty())
             .map(|agent: &Adopted| (agent.name.as_str(), &agent.settings))
             .collect();
@@ -315,12 +321,7 @@ impl Folder {
     /// # Errors
     /// If the disk refuses it.
     pub fn remove(&self) -> Result<(), FolderError> {
-        match fs::remove_dir_all(&self.path) {
-            Err(error) if error.kind() != io::ErrorKind::NotFound => {
-                Err(disk("remove", &self.path)(error))
-            }
-            _ => Ok(()),
-        }
+        process::remove_folder(&self.path).map_err(disk("remove", &self.path))
     }
 
     fn read_text(&self, path: &Path) -> Result<String, FolderError> {
@@ -332,11 +333,7 @@ impl Folder {
 
 /// Creates a folder that only its owner can enter.
 fn private_folder(path: &Path) -> Result<(), FolderError> {
-    fs::DirBuilder::new()
-        .recursive(true)
-        .mode(0o700)
-        .create(path)
-        .map_err(disk("create", path))
+    process::private_folder(path).map_err(disk("create", path))
 }
 
 /// Writes a file that only its owner can read.

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::docker::{ContainerPlan, Labels, labels};
 use crate::engine::{AGENT_USER, BUILT_IN, Next};
 use crate::owner::Owner;
-use crate::spec::{AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
+use crate::spec::{AgentName, AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
 use crate::target::{AgentInfo, EngineInfo};
 
 /// The version of the format of `cluster.json`. Files with another version are refused.
@@ -44,13 +44,18 @@ pub struct AgentRecord {
 }
 
 impl AgentRecord {
+    /// Returns where this machine reaches its API, if that is published at this port.
+    pub(in crate::backend) fn api_at(&self, port: u16) -> (Ipv4Addr, u16) {
+        match port {
+            0 => (self.plan.address, HTTP_PORT),
+            port => (Ipv4Addr::LOCALHOST, port),
+        }
+    }
+
     /// Returns the public information about it.
     #[must_use]
     pub fn info(&self) -> AgentInfo {
-        let (address, port) = match self.api_port {
-            0 => (self.plan.address, HTTP_PORT),
-            port => (Ipv4Addr::LOCALHOST, port),
-        };
+        let (address, port) = self.api_at(self.api_port);
         AgentInfo {
             name: self.plan.name.clone(),
             role: self.plan.role,
@@ -73,7 +78,7 @@ pub struct ToolImage {
 }
 
 impl ToolImage {
-    /// Returns the plan of a container that runs the built-in program as long as its cluster exists.
+    /// Returns the plan of a container that runs the built-in program for a cluster.
     pub(in crate::backend) fn helper(
         &self,
         name: String,
@@ -88,6 +93,7 @@ impl ToolImage {
         ContainerPlan {
             user: AGENT_USER.to_string(),
             labels: tags,
+            // As process 1, it would ignore SIGTERM.
             init: true,
             ..ContainerPlan::alone(name, self.image.clone(), self.arch.platform(), command)
         }
@@ -151,6 +157,10 @@ impl Record {
         let tools = self.tools.iter().map(|tools| tools.image.clone());
         let next = next.map(|program| program.image.clone());
         agents.chain(next).chain(tools).collect()
+    }
+
+    pub(in crate::backend) fn agent(&self, name: &AgentName) -> Option<&AgentRecord> {
+        self.agents.iter().find(|agent| agent.plan.name == *name)
     }
 
     /// Returns the agents of a region; `None` means the first region.

@@ -10,8 +10,7 @@ use semver::Version;
 pub use self::file::Snapshot;
 use super::{DockerCluster, UpError};
 use crate::agent_config::DATA_DIR;
-use crate::docker::archive;
-use crate::engine::{AGENT_USER, Program};
+use crate::engine::Program;
 use crate::nomad::{ApiError, Exchange, Query, segment};
 use crate::poll::{Look, PollError, eventually};
 use crate::spec::ClusterSpec;
@@ -92,7 +91,7 @@ impl Snapshot {
 impl DockerCluster {
     /// Returns a note if something could not be restored.
     pub(super) async fn restore(&self, snapshot: &Snapshot) -> Result<Option<String>, UpError> {
-        let api = self.api(&self.agents[0].name);
+        let api = self.first_api();
         self.load(&snapshot.bytes).await?;
         let public_keys = Exchange::at_root("GET", "/.well-known/jwks.json");
         if self.record.version >= KEYS_SINCE
@@ -128,12 +127,9 @@ impl DockerCluster {
     }
 
     async fn load(&self, snapshot: &[u8]) -> Result<(), SnapshotError> {
-        let restored = self
-            .api(&self.agents[0].name)
-            .timeout(RESTORES_WITHIN)
-            .restore(snapshot)
-            .await;
-        restored
+        let api = self.first_api().timeout(RESTORES_WITHIN);
+        api.restore(snapshot)
+            .await
             .map_err(|error| SnapshotError::Refused(self.record.version.clone(), error.into()))?;
         let what = "management access to the snapshot's state";
         Ok(eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
@@ -147,7 +143,7 @@ impl DockerCluster {
 
     /// The snapshot has replaced all tokens. This adds ours again, in Nomad's way for a token that was lost.
     async fn get_access(&self) -> Result<(), UpError> {
-        let (api, token) = (self.api(&self.agents[0].name), self.folder.read_token()?);
+        let (api, token) = (self.first_api(), self.folder.read_token()?);
         if api.token_self().await.is_err()
             && let Err(ApiError::Status { body, .. }) = api.without_token().acl_bootstrap(Some(token.secret())).await
             // Nomad gives this number only in its message.
@@ -157,15 +153,9 @@ impl DockerCluster {
                 .split(|character: char| !character.is_ascii_digit())
                 .next()
                 .unwrap_or_default();
-            let file = archive::upload(
-                AGENT_USER,
-                &[],
-                &[(format!("{DATA_DIR}/server/acl-bootstrap-reset"), index)],
-            );
             for server in &self.agents {
-                self.docker
-                    .upload(self.container(&server.name), file.clone())
-                    .await?;
+                let file = format!("{DATA_DIR}/server/acl-bootstrap-reset");
+                self.write_file(&server.name, file, index).await?;
             }
         }
         for server in &self.agents {

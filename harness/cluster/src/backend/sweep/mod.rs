@@ -15,6 +15,7 @@ use super::folder::{self, Folder, FolderError, Phase, StateRoot};
 use crate::docker::{ContainerFacts, DockerEngine, DockerError, labels};
 use crate::owner::Owner;
 use crate::poll;
+use crate::progress::Progress;
 
 pub use self::list::{ClusterSummary, Health, list};
 pub use self::removal::Swept;
@@ -241,7 +242,7 @@ pub(super) async fn clear_for(
     docker: &dyn DockerEngine,
     folder: &Folder,
     engine: &str,
-    report: &(dyn Fn(String) + Sync),
+    progress: &Progress,
 ) -> Result<InTheWay, SweepError> {
     let runs = collect(docker, &[(labels::RUN, None)]).await?;
     let (garbage, kept): (Vec<Run>, Vec<Run>) = runs.into_iter().partition(Run::is_garbage);
@@ -252,13 +253,13 @@ pub(super) async fn clear_for(
     });
     for (ours, outcome) in join_all(removals).await {
         match outcome {
-            Ok(swept) => report(swept.to_string()),
+            Ok(swept) => progress.note(swept),
             Err(error) if ours => return Err(error),
             Err(error) => {
                 let cause = std::error::Error::source(&error).map(|cause| format!(": {cause}"));
                 let hint = error.hint().map(|hint| format!("; {hint}"));
                 let (cause, hint) = (cause.unwrap_or_default(), hint.unwrap_or_default());
-                report(format!("{error}{cause}{hint}"));
+                progress.note(format!("{error}{cause}{hint}"));
             }
         }
     }
@@ -282,7 +283,7 @@ pub(super) async fn clear_for(
         let filter = [(labels::CLUSTER, Some(folder.name()))];
         for run in collect(docker, &filter).await? {
             if run.is_garbage() {
-                report(run.remove(docker).await?.to_string());
+                progress.note(run.remove(docker).await?);
             }
         }
     }

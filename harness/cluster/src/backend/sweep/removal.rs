@@ -34,10 +34,10 @@ impl Run {
             volumes: self.volumes.len(),
             folder: false,
         };
-        let (run, folder) = (self.run.clone(), self.folder.clone());
+        let folder = self.folder.clone();
         remove_objects(docker, self).await?;
         if let Some(path) = folder
-            && folder::read_record_of(&path, &run).is_some()
+            && folder::read_record_of(&path, &swept.run).is_some()
         {
             // If the folder cannot be removed, the next sweep tries it again and reports the cause.
             swept.folder = std::fs::remove_dir_all(path).is_ok();
@@ -49,10 +49,9 @@ impl Run {
 /// Removes objects until none is left. Containers are removed first, because they use the others.
 pub(in crate::backend) async fn remove_objects(
     docker: &dyn DockerEngine,
-    found: Run,
+    mut left: Run,
 ) -> Result<(), SweepError> {
-    let (run, cluster) = (found.run.clone(), found.cluster.clone());
-    let mut left = found;
+    let (run, cluster) = (left.run.clone(), left.cluster.clone());
     let mut tries = 0;
     let mut networks_alone = 0;
     let refusal = loop {

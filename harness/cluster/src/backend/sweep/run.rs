@@ -90,10 +90,6 @@ impl Run {
         }
     }
 
-    fn is_empty(&self) -> bool {
-        self.containers.is_empty() && self.networks.is_empty() && self.volumes.is_empty()
-    }
-
     pub(super) fn is_networks_only(&self) -> bool {
         self.containers.is_empty() && self.volumes.is_empty()
     }
@@ -163,7 +159,7 @@ pub(in crate::backend) async fn collect(
             run.volumes.push(volume);
         }
     }
-    Ok(runs.into_values().filter(|run| !run.is_empty()).collect())
+    Ok(runs.into_values().collect())
 }
 
 /// Returns the run to which an object belongs, updated from the object's labels; `None` if the object has no run or
@@ -174,11 +170,8 @@ fn run_of<'r>(
     filter: &[(&str, Option<&str>)],
 ) -> Option<&'r mut Run> {
     let id = labels::get(tags, labels::RUN)?;
-    for (key, wanted) in filter {
-        let value = labels::get(tags, key)?;
-        if wanted.is_some_and(|wanted| wanted != value) {
-            return None;
-        }
+    if !labels::matches(tags, filter) {
+        return None;
     }
     let run = runs.entry(id.to_owned()).or_default();
     run.run = id.to_owned();

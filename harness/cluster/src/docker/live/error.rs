@@ -2,7 +2,7 @@
 
 use bollard::errors::Error;
 
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid};
+use crate::docker::{DockerError, DockerErrorKind};
 
 /// Adds the action, the object and the kind of problem to an error.
 pub(in crate::docker) fn wrap(action: &'static str, object: &str, error: Error) -> DockerError {
@@ -12,12 +12,16 @@ pub(in crate::docker) fn wrap(action: &'static str, object: &str, error: Error) 
         Error::RequestTimeoutError => "no answer in time".to_owned(),
         other => innermost(other),
     };
-    DockerError {
-        action,
-        object: object.to_owned(),
-        trouble: classify(&error, &message),
-        source: EngineSaid(message),
-    }
+    classify(&error, &message).error(action, object, message)
+}
+
+/// Waits for the answer to a request, and [wraps](wrap) its error.
+pub(in crate::docker) async fn ask<T>(
+    action: &'static str,
+    object: &str,
+    request: impl Future<Output = Result<T, Error>>,
+) -> Result<T, DockerError> {
+    request.await.map_err(|error| wrap(action, object, error))
 }
 
 /// Returns the text of the last cause, e.g. `No such file or directory` instead of

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use bollard::errors::Error;
 use futures::stream::{self, BoxStream, StreamExt as _};
 
-use crate::docker::{DockerError, DockerErrorKind, EngineSaid, Output};
+use crate::docker::{DockerError, DockerErrorKind, Output};
 use crate::poll;
 
 /// How long an engine may send nothing while a log is read to its current end.
@@ -40,19 +40,15 @@ pub(super) fn with_silence_limit(
         let (mut log, id) = open?;
         match tokio::time::timeout(SILENCE_MAX, log.next()).await {
             Ok(piece) => Some((piece?, Some((log, id)))),
-            Err(_) => Some((Err(silence_error(id)), None)),
+            Err(_) => {
+                let why = format!("received nothing for {SILENCE_MAX:?}");
+                let error =
+                    DockerErrorKind::Unreachable.error("read the log of container", &id, why);
+                Some((Err(error), None))
+            }
         }
     });
     pieces.boxed()
-}
-
-fn silence_error(container: String) -> DockerError {
-    DockerError {
-        action: "read the log of container",
-        object: container,
-        trouble: DockerErrorKind::Unreachable,
-        source: EngineSaid(format!("received nothing for {SILENCE_MAX:?}")),
-    }
 }
 
 #[cfg(test)]

@@ -27,11 +27,11 @@ use self::late_answers::{retry_unknown_state, with_silence_limit};
 use super::login::{self, Login};
 use super::{
     ContainerFacts, ContainerPlan, Death, DockerEngine, DockerError, DockerErrorKind, EngineFacts,
-    EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output,
-    Running, VolumeFacts,
+    ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output, Running,
+    VolumeFacts,
 };
 
-pub(super) use self::error::wrap;
+pub(super) use self::error::{ask, wrap};
 
 /// How long pulling, loading and creating an image may take, and waiting for a container's end.
 const LONG_ANSWER_MAX: Duration = Duration::from_secs(600);
@@ -80,15 +80,17 @@ impl Docker {
         }
     }
 
-    /// Changes the limits of a container.
-    async fn update(
+    /// Creates a container from the body of a request, and returns its ID.
+    pub(super) async fn create_from(
         &self,
-        action: &'static str,
-        id: &str,
-        body: models::ContainerUpdateBody,
-    ) -> Result<(), DockerError> {
-        let outcome = self.client.update_container(id, body).await;
-        outcome.map(drop).map_err(|error| wrap(action, id, error))
+        plan: &ContainerPlan,
+        body: models::ContainerCreateBody,
+    ) -> Result<String, DockerError> {
+        let options = query::CreateContainerOptionsBuilder::new()
+            .name(&plan.name)
+            .platform(&plan.platform);
+        let request = self.client.create_container(Some(options.build()), body);
+        Ok(ask("create container", &plan.name, request).await?.id)
     }
 
     /// Creates a volume with options for its driver.
@@ -104,9 +106,8 @@ impl Docker {
             driver_opts: options,
             ..models::VolumeCreateRequest::default()
         };
-        let made = self.client.create_volume(request).await;
-        made.map(drop)
-            .map_err(|error| wrap("create volume", name, error))
+        ask("create volume", name, self.client.create_volume(request)).await?;
+        Ok(())
     }
 
     /// Copies files into a container that never ran, and creates an image from it.
@@ -119,10 +120,9 @@ impl Docker {
         let options = query::UploadToContainerOptionsBuilder::new()
             .path("/")
             .build();
-        self.patient
-            .upload_to_container(id, Some(options), bollard::body_try_stream(layer))
-            .await
-            .map_err(|error| wrap("make image", &plan.name, error))?;
+        let body = bollard::body_try_stream(layer);
+        let request = self.patient.upload_to_container(id, Some(options), body);
+        ask("make image", &plan.name, request).await?;
         self.commit(id, plan).await
     }
 }
@@ -144,10 +144,8 @@ impl DockerEngine for Docker {
             labels: Some(labels),
             ..models::ContainerConfig::default()
         };
-        let committed = self.patient.commit_container(options, config).await;
-        committed
-            .map(drop)
-            .map_err(|error| wrap("make image", &plan.name, error))
+        let request = self.patient.commit_container(options, config);
+        ask("make image", &plan.name, request).await.map(drop)
     }
 
     fn socket(&self) -> Option<String> {
@@ -165,11 +163,7 @@ impl DockerEngine for Docker {
     }
 
     async fn facts(&self) -> Result<EngineFacts, DockerError> {
-        let info = self
-            .client
-            .info()
-            .await
-            .map_err(|error| wrap("ask", "engine", error))?;
+        let info = ask("ask", "engine", self.client.info()).await?;
         let agreed = self.client.client_version();
         let system = info.operating_system.unwrap_or_default();
         let version = info.server_version.unwrap_or_default();
@@ -193,7 +187,8 @@ impl DockerEngine for Docker {
     }
 
     async fn image(&self, reference: &str) -> Result<Option<ImageFacts>, DockerError> {
-        match self.client.inspect_image(reference).await {
+        let request = self.client.inspect_image(reference);
+        match ask("inspect image", reference, request).await {
             Ok(image) => {
                 let config = image.config.unwrap_or_default();
                 Ok(Some(ImageFacts {
@@ -204,10 +199,8 @@ impl DockerEngine for Docker {
                     labels: labels(config.labels),
                 }))
             }
-            Err(error) => match wrap("inspect image", reference, error) {
-                error if error.trouble == DockerErrorKind::NotFound => Ok(None),
-                error => Err(error),
-            },
+            Err(error) if error.trouble == DockerErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
         }
     }
 
@@ -215,11 +208,7 @@ impl DockerEngine for Docker {
         let options = query::ListImagesOptionsBuilder::new()
             .filters(&filters(filter))
             .build();
-        let images = self
-            .client
-            .list_images(Some(options))
-            .await
-            .map_err(|error| wrap("list", "images", error))?;
+        let images = ask("list", "images", self.client.list_images(Some(options))).await?;
         Ok(images.into_iter().map(image_facts).collect())
     }
 
@@ -322,21 +311,13 @@ impl DockerEngine for Docker {
     }
 
     async fn remove_image(&self, reference: &str) -> Result<(), DockerError> {
-        let outcome = self
-            .client
-            .remove_image(reference, None::<query::RemoveImageOptions>, None)
-            .await
-            .map(drop)
-            .map_err(|error| wrap("remove image", reference, error));
-        ignore_not_found(outcome)
+        let options: Option<query::RemoveImageOptions> = None;
+        let request = self.client.remove_image(reference, options, None);
+        ignore_not_found(ask("remove image", reference, request).await.map(drop))
     }
 
     async fn networks(&self) -> Result<Vec<NetworkFacts>, DockerError> {
-        let networks = self
-            .client
-            .list_networks(None::<query::ListNetworksOptions>)
-            .await
-            .map_err(|error| wrap("list", "networks", error))?;
+        let networks = ask("list", "networks", self.client.list_networks(None)).await?;
         Ok(networks.into_iter().map(network_facts).collect())
     }
 
@@ -357,12 +338,8 @@ impl DockerEngine for Docker {
             labels: Some(plan.labels.clone().into_iter().collect()),
             ..models::NetworkCreateRequest::default()
         };
-        let made = self
-            .client
-            .create_network(request)
-            .await
-            .map_err(|error| wrap("create network", &plan.name, error))?;
-        Ok(made.id)
+        let request = self.client.create_network(request);
+        Ok(ask("create network", &plan.name, request).await?.id)
     }
 
     async fn remove_network(&self, id: &str) -> Result<(), DockerError> {
@@ -421,11 +398,7 @@ impl DockerEngine for Docker {
         let options = query::ListVolumesOptionsBuilder::new()
             .filters(&filters(filter))
             .build();
-        let volumes = self
-            .client
-            .list_volumes(Some(options))
-            .await
-            .map_err(|error| wrap("list", "volumes", error))?;
+        let volumes = ask("list", "volumes", self.client.list_volumes(Some(options))).await?;
         let volumes = volumes.volumes.unwrap_or_default();
         Ok(volumes.into_iter().map(volume_facts).collect())
     }
@@ -435,11 +408,9 @@ impl DockerEngine for Docker {
     }
 
     async fn remove_volume(&self, name: &str) -> Result<(), DockerError> {
-        let outcome = self
-            .client
-            .remove_volume(name, None::<query::RemoveVolumeOptions>)
-            .await;
-        ignore_not_found(outcome.map_err(|error| wrap("remove volume", name, error)))
+        let options: Option<query::RemoveVolumeOptions> = None;
+        let request = self.client.remove_volume(name, options);
+        ignore_not_found(ask("remove volume", name, request).await)
     }
 
     async fn containers(
@@ -450,19 +421,14 @@ impl DockerEngine for Docker {
             .all(true)
             .filters(&filters(filter))
             .build();
-        let containers = retry_unknown_state(|| self.client.list_containers(Some(options.clone())))
-            .await
-            .map_err(|error| wrap("list", "containers", error))?;
+        let request = retry_unknown_state(|| self.client.list_containers(Some(options.clone())));
+        let containers = ask("list", "containers", request).await?;
         Ok(containers.into_iter().map(summary).collect())
     }
 
     async fn container(&self, id: &str) -> Result<ContainerFacts, DockerError> {
-        let container = retry_unknown_state(|| {
-            self.client
-                .inspect_container(id, None::<query::InspectContainerOptions>)
-        })
-        .await
-        .map_err(|error| wrap("inspect container", id, error))?;
+        let request = retry_unknown_state(|| self.client.inspect_container(id, None));
+        let container = ask("inspect container", id, request).await?;
         let config = container.config.unwrap_or_default();
         Ok(ContainerFacts {
             id: container.id.unwrap_or_default(),
@@ -483,34 +449,21 @@ impl DockerEngine for Docker {
                     .await?;
             }
         }
-        let options = query::CreateContainerOptionsBuilder::new()
-            .name(&plan.name)
-            .platform(&plan.platform)
-            .build();
-        let made = self
-            .client
-            .create_container(Some(options), super::request::body(plan))
-            .await
-            .map_err(|error| wrap("create container", &plan.name, error))?;
-        Ok(made.id)
+        self.create_from(plan, super::request::body(plan)).await
     }
 
     async fn upload(&self, id: &str, tar: Bytes) -> Result<(), DockerError> {
         let options = query::UploadToContainerOptionsBuilder::new()
             .path("/")
             .build();
-        self.client
-            .upload_to_container(id, Some(options), bollard::body_full(tar))
-            .await
-            .map_err(|error| wrap("copy files into container", id, error))
+        let body = bollard::body_full(tar);
+        let request = self.client.upload_to_container(id, Some(options), body);
+        ask("copy files into container", id, request).await
     }
 
     async fn changes(&self, id: &str) -> Result<Vec<String>, DockerError> {
-        let found = self
-            .client
-            .container_changes(id)
-            .await
-            .map_err(|error| wrap("list changes of container", id, error))?;
+        let request = self.client.container_changes(id);
+        let found = ask("list changes of container", id, request).await?;
         let there = found
             .unwrap_or_default()
             .into_iter()
@@ -525,19 +478,16 @@ impl DockerEngine for Docker {
         let object = format!("{id}:{path}");
         let mut pieces = self.client.download_from_container(id, Some(options));
         let mut tar = Vec::new();
-        while let Some(piece) = pieces.next().await {
-            let piece =
-                piece.map_err(|error| wrap("copy files out of container", &object, error))?;
+        while let Some(piece) =
+            ask("copy files out of container", &object, pieces.try_next()).await?
+        {
             tar.extend_from_slice(&piece);
         }
         Ok(tar.into())
     }
 
     async fn start_container(&self, id: &str) -> Result<(), DockerError> {
-        self.client
-            .start_container(id, None::<query::StartContainerOptions>)
-            .await
-            .map_err(|error| wrap("start container", id, error))
+        ask("start container", id, self.client.start_container(id, None)).await
     }
 
     async fn stop_container(&self, id: &str, grace_secs: u32) -> Result<(), DockerError> {
@@ -546,24 +496,17 @@ impl DockerEngine for Docker {
             .build();
         // The engine answers when the container has ended.
         let within = self.client.timeout() + Duration::from_secs(grace_secs.into());
-        (self.client.clone().with_timeout(within))
-            .stop_container(id, Some(options))
-            .await
-            .map_err(|error| wrap("stop container", id, error))
-    }
-
-    async fn kill_container(&self, id: &str) -> Result<(), DockerError> {
-        self.signal_container(id, "KILL").await
+        let client = self.client.clone().with_timeout(within);
+        let request = client.stop_container(id, Some(options));
+        ask("stop container", id, request).await
     }
 
     async fn signal_container(&self, id: &str, signal: &str) -> Result<(), DockerError> {
         let options = query::KillContainerOptionsBuilder::new()
             .signal(signal)
             .build();
-        self.client
-            .kill_container(id, Some(options))
-            .await
-            .map_err(|error| wrap("signal container", id, error))
+        let request = self.client.kill_container(id, Some(options));
+        ask("signal container", id, request).await
     }
 
     async fn limit_cpus(&self, id: &str, cpus: Option<f64>) -> Result<(), DockerError> {
@@ -574,26 +517,21 @@ impl DockerEngine for Docker {
             cpu_quota: Some(quota),
             ..models::ContainerUpdateBody::default()
         };
-        self.update("limit the processors of container", id, body)
-            .await
+        let request = self.client.update_container(id, body);
+        ask("limit the processors of container", id, request).await
     }
 
     async fn memory_held(&self, id: &str) -> Result<u64, DockerError> {
+        const ACTION: &str = "read the memory of container";
         let options = query::StatsOptionsBuilder::new()
             .stream(false)
             .one_shot(true)
             .build();
         let mut stats = self.client.stats(id, Some(options)).boxed();
-        let stats = stats.next().await.transpose();
-        let stats = stats.map_err(|error| wrap("read the memory of container", id, error))?;
+        let stats = ask(ACTION, id, stats.try_next()).await?;
         let memory = stats.and_then(|stats| stats.memory_stats);
         let Some((memory, usage)) = memory.and_then(|m| m.usage.map(|usage| (m, usage))) else {
-            return Err(DockerError {
-                action: "read the memory of container",
-                object: id.to_owned(),
-                trouble: DockerErrorKind::Other,
-                source: EngineSaid("the engine does not report it".to_owned()),
-            });
+            return Err(DockerErrorKind::Other.error(ACTION, id, "the engine does not report it"));
         };
         // The same calculation as in `docker stats`. The first name is from cgroup v1, the second from
         // v2.
@@ -612,17 +550,16 @@ impl DockerEngine for Docker {
             memory_swap: Some(memory),
             ..models::ContainerUpdateBody::default()
         };
-        self.update("limit the memory of container", id, body).await
+        let request = self.client.update_container(id, body);
+        ask("limit the memory of container", id, request).await
     }
 
     async fn pause_container(&self, id: &str) -> Result<(), DockerError> {
-        let outcome = self.client.pause_container(id).await;
-        outcome.map_err(|error| wrap("pause container", id, error))
+        ask("pause container", id, self.client.pause_container(id)).await
     }
 
     async fn unpause_container(&self, id: &str) -> Result<(), DockerError> {
-        let outcome = self.client.unpause_container(id).await;
-        outcome.map_err(|error| wrap("unpause container", id, error))
+        ask("unpause container", id, self.client.unpause_container(id)).await
     }
 
     async fn remove_container(&self, id: &str) -> Result<(), DockerError> {
@@ -644,12 +581,10 @@ impl DockerEngine for Docker {
             // The library returns an error for every exit code other than 0.
             Some(Err(Error::DockerContainerWaitError { code, .. })) => Ok(code),
             Some(Err(error)) => Err(wrap("wait for container", id, error)),
-            None => Err(DockerError {
-                action: "wait for container",
-                object: id.to_owned(),
-                trouble: DockerErrorKind::Unreachable,
-                source: EngineSaid("the engine closed the connection".to_owned()),
-            }),
+            None => {
+                let why = "the engine closed the connection";
+                Err(DockerErrorKind::Unreachable.error("wait for container", id, why))
+            }
         }
     }
 
@@ -681,19 +616,15 @@ impl DockerEngine for Docker {
     }
 
     async fn exec(&self, id: &str, command: &[String]) -> Result<Running, DockerError> {
-        let failed = |error| wrap("run a command in container", id, error);
+        const ACTION: &str = "run a command in container";
         let config = models::ExecConfig {
             attach_stdout: Some(true),
             attach_stderr: Some(true),
             cmd: Some(command.to_vec()),
             ..models::ExecConfig::default()
         };
-        let made = self.client.create_exec(id, config).await.map_err(failed)?;
-        let started = self
-            .client
-            .start_exec(&made.id, None::<bollard::exec::StartExecOptions>)
-            .await
-            .map_err(failed)?;
+        let made = ask(ACTION, id, self.client.create_exec(id, config)).await?;
+        let started = ask(ACTION, id, self.client.start_exec(&made.id, None)).await?;
         let bollard::exec::StartExecResults::Attached { output: stream, .. } = started else {
             unreachable!("the command was not started detached");
         };
@@ -701,18 +632,14 @@ impl DockerEngine for Docker {
         Ok(Running {
             output: stream
                 .map_ok(output)
-                .map_err(move |error| wrap("run a command in container", &object, error))
+                .map_err(move |error| wrap(ACTION, &object, error))
                 .boxed(),
             id: made.id,
         })
     }
 
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError> {
-        let found = self
-            .client
-            .inspect_exec(exec)
-            .await
-            .map_err(|error| wrap("inspect command", exec, error))?;
+        let found = ask("inspect command", exec, self.client.inspect_exec(exec)).await?;
         Ok(found.exit_code.unwrap_or(-1))
     }
 
