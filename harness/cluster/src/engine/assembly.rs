@@ -144,33 +144,23 @@ pub(super) fn add_program(
     Ok(())
 }
 
-/// Releases are unpacked into a folder, and users often give that folder.
-fn is_folder(path: &Path, arch: Arch) -> EngineError {
-    let inside = path.join("nomad");
-    EngineError::IsFolder {
-        path: path.to_owned(),
-        holds: inside.is_file().then_some(inside),
-        arch,
-    }
-}
-
 /// Reads a program's header and checks that it is for the right architecture.
 pub(super) fn check_program(
     context: &EngineContext<'_>,
     program: &Path,
 ) -> Result<Elf, EngineError> {
+    let path = program.to_owned();
     if !program.exists() {
-        return Err(EngineError::NoSuchFile {
-            path: program.to_owned(),
-        });
+        return Err(EngineError::NoSuchFile { path });
     }
     if program.is_dir() {
-        return Err(is_folder(program, context.arch));
+        // Releases are unpacked into a folder, and users often give that folder.
+        let holds = Some(path.join("nomad")).filter(|inside| inside.is_file());
+        let arch = context.arch;
+        return Err(EngineError::IsFolder { path, holds, arch });
     }
     if !crate::environment::is_executable(program) {
-        return Err(EngineError::NotExecutable {
-            path: program.to_owned(),
-        });
+        return Err(EngineError::NotExecutable { path });
     }
     let elf = elf::read(program).map_err(|source| EngineError::Elf {
         path: program.to_owned(),
@@ -178,10 +168,10 @@ pub(super) fn check_program(
     })?;
     if elf.machine != Ok(context.arch) {
         return Err(EngineError::OtherArch {
-            path: program.to_owned(),
-            found: match &elf.machine {
+            path,
+            found: match elf.machine {
                 Ok(arch) => arch.to_string(),
-                Err(other) => other.clone(),
+                Err(other) => other,
             },
             expected: context.arch,
         });

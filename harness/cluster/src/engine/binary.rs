@@ -13,15 +13,12 @@ use super::{
     ElfError, EngineContext, EngineError, EngineRequest, Program, fallback, image, shim, simulator,
     userland,
 };
-use crate::agent_config::CONFIG_DIR;
 use crate::docker::archive::ImageRecipe;
-use crate::progress::Event;
 use crate::spec::Arch;
-use crate::target::EngineInfo;
 
-/// Returns the `nomad` on `PATH`, if programs of this machine can run in the containers.
-pub(super) fn on_path(context: &EngineContext<'_>) -> Option<PathBuf> {
-    is_native(context).then(|| context.environment.find_program("nomad"))?
+/// Returns a program on `PATH`, if programs of this machine can run in the containers.
+pub(super) fn on_path(context: &EngineContext<'_>, name: &str) -> Option<PathBuf> {
+    is_native(context).then(|| context.environment.find_program(name))?
 }
 
 /// Returns the file of the binary that was given, or of the one on `PATH`.
@@ -33,7 +30,7 @@ pub(super) async fn find(
         .binaries
         .get(&context.arch)
         .cloned()
-        .or_else(|| on_path(context))
+        .or_else(|| on_path(context, "nomad"))
         .ok_or(EngineError::NoBinary { arch: context.arch })?;
     let path = shim::resolve(context, path).await;
     Ok(path.canonicalize().unwrap_or(path))
@@ -48,16 +45,18 @@ pub(super) async fn provide(
     let path = find(context, request).await?;
     let from = Origin {
         kind: "binary",
+        reason,
         expected: request.version.as_ref(),
         base: request.base_image.as_deref(),
     };
-    provide_file(context, &path, &from, reason).await
+    provide_file(context, &path, &from).await
 }
 
 /// Where a Nomad binary comes from, and what is expected of it.
 pub(super) struct Origin<'a> {
     /// The engine.
     pub(super) kind: &'a str,
+    pub(super) reason: &'a str,
     /// The version that it should have.
     pub(super) expected: Option<&'a Version>,
     /// The base image; `None` for an image from scratch.
@@ -73,15 +72,10 @@ async fn recipe(
     let elf = assembly::check_program(context, path)?;
     // Jobs use the built-in program as their workload. If there is none for this architecture, servers
     // still work.
-    let built_in = match simulator::find(context).await {
-        Ok(program) => Some(program),
-        Err(error) => {
-            context
-                .progress
-                .report(Event::Note(missing_built_in_text(&error, from)));
-            None
-        }
-    };
+    let built_in = simulator::find(context)
+        .await
+        .inspect_err(|error| context.progress.note(missing_built_in_text(error, from)))
+        .ok();
     let mut parts = vec![path];
     parts.extend(built_in.as_deref());
     let mut recipe = if let Some(reference) = from.base {
@@ -153,10 +147,9 @@ pub(super) async fn provide_file(
     context: &EngineContext<'_>,
     path: &Path,
     from: &Origin<'_>,
-    reason: &str,
 ) -> Result<Program, EngineError> {
     if context.docker.processes().is_some() {
-        return as_process(context, path, from, reason).await;
+        return as_process(context, path, from).await;
     }
     let (recipe, mut tools) = recipe(context, path, from).await?;
     let has_base = recipe.base.is_some();
@@ -171,20 +164,18 @@ pub(super) async fn provide_file(
     let mut known = images::ensure_image(context, recipe).await?;
     let version = match version {
         Some(version) => version,
-        None => {
-            let command = [NOMAD.to_owned(), "version".to_owned()];
-            image::ask_version(context, &known.name, &command).await?
-        }
+        None => image::ask_version(context, &known.name, NOMAD).await?,
     };
     if known.version.as_ref() != Some(&version) {
         known.version = Some(version.clone());
         ImageCache::of(context).put(&fingerprint, &known);
     }
-    check_version(path, from, &version)?;
+    check_version(path.display(), from.expected, &version)?;
     if tools && has_base {
         tools = image::built_in_runs(context, &fingerprint, known.clone()).await?;
     }
-    Ok(program(from, version, known.name, tools, reason))
+    let program = Program::new(from.kind, version, known.name, NOMAD, from.reason);
+    Ok(Program { tools, ..program })
 }
 
 /// Provides a Nomad that runs as a process on this machine.
@@ -192,7 +183,6 @@ async fn as_process(
     context: &EngineContext<'_>,
     path: &Path,
     from: &Origin<'_>,
-    reason: &str,
 ) -> Result<Program, EngineError> {
     let elf = assembly::check_program(context, path)?;
     // Without its loader, starting it fails with "no such file".
@@ -204,44 +194,23 @@ async fn as_process(
         assembly::needs(NOMAD, path, &elf)?;
     }
     let version = native_version(path, context.time_limit()).await?;
-    check_version(path, from, &version)?;
+    check_version(path.display(), from.expected, &version)?;
     let file = path.display().to_string();
-    Ok(program(from, version, file, true, reason))
+    Ok(Program::new(from.kind, version, file, NOMAD, from.reason))
 }
 
-fn check_version(path: &Path, from: &Origin<'_>, found: &Version) -> Result<(), EngineError> {
-    match from.expected {
+pub(super) fn check_version(
+    subject: impl ToString,
+    expected: Option<&Version>,
+    found: &Version,
+) -> Result<(), EngineError> {
+    match expected {
         Some(expected) if expected != found => Err(EngineError::OtherVersion {
-            subject: path.display().to_string(),
+            subject: subject.to_string(),
             found: found.clone(),
             expected: expected.clone(),
         }),
         _ => Ok(()),
-    }
-}
-
-fn program(
-    from: &Origin<'_>,
-    version: Version,
-    image: String,
-    tools: bool,
-    reason: &str,
-) -> Program {
-    Program {
-        info: EngineInfo {
-            kind: from.kind.to_owned(),
-            version: version.to_string(),
-            simulated: false,
-            ..EngineInfo::default()
-        },
-        version,
-        image,
-        command: [NOMAD, "agent", "-config", CONFIG_DIR]
-            .map(str::to_owned)
-            .to_vec(),
-        env: Vec::new(),
-        tools,
-        reason: reason.to_owned(),
     }
 }
 

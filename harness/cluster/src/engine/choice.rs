@@ -10,7 +10,6 @@ use super::{
     license, release, report_version, simulator,
 };
 use crate::causes::with_causes;
-use crate::progress::Event;
 
 /// Returns why a download has failed in this process, by the server's address. So later clusters do not wait for that
 /// server again, and get the same Nomad.
@@ -31,14 +30,14 @@ pub(super) async fn choose(
     if request.binaries.contains_key(&context.arch) {
         return binary::provide(context, request, "a binary was given").await;
     }
-    if binary::on_path(context).is_some() {
+    if binary::on_path(context, "nomad").is_some() {
         match binary::provide(context, request, "`nomad` is on PATH").await {
             Ok(program) => return Ok(program),
             // These are problems of this machine, not of that program.
             Err(error @ (EngineError::Docker(_) | EngineError::Assembly(_))) => return Err(error),
             Err(error) => context
                 .progress
-                .report(Event::Note(format!("ignored the `nomad` on PATH: {error}"))),
+                .note(format!("ignored the `nomad` on PATH: {error}")),
         }
     }
     // Nothing else may replace a version that the user has named.
@@ -159,8 +158,9 @@ async fn from_release(
         })?;
     let from = binary::Origin {
         kind: "release",
+        reason,
         expected: Some(version),
         base: request.base_image.as_deref(),
     };
-    binary::provide_file(context, &path, &from, reason).await
+    binary::provide_file(context, &path, &from).await
 }

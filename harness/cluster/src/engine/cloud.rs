@@ -25,7 +25,7 @@ pub async fn asks_aws(
     };
     let silent = Progress::silent();
     let context = Supply::new(environment, docker, &silent).context(arch);
-    let command = [BUILT_IN, "cloud", "can", file].map(str::to_owned);
+    let command = [BUILT_IN, "cloud", "can", file];
     let output = image::run_once(&context, &program.image, &command).await?;
     Ok(match output.trim() {
         "yes" => Some(true),

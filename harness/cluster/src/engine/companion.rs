@@ -71,12 +71,8 @@ impl Supply<'_> {
         request: &EngineRequest,
         arch: Arch,
     ) -> Option<Source> {
-        let (context, name) = (self.context(arch), product.command());
-        let on_path = context
-            .environment
-            .find_program(name)
-            .filter(|_| binary::is_native(&context));
-        on_path
+        let name = product.command();
+        binary::on_path(&self.context(arch), name)
             .or_else(|| request.releases().newest_cached(name, arch))
             .map(Source::binary)
     }
@@ -88,20 +84,17 @@ impl Supply<'_> {
         arch: Arch,
     ) -> Result<Installed, CompanionError> {
         let context = self.context(arch);
-        let may_search = source.version.is_none() && binary::is_native(&context);
         let mut local = source.binary.clone();
-        if local.is_none() && may_search {
-            local = context.environment.find_program(product.command());
+        if local.is_none() && source.version.is_none() {
+            local = binary::on_path(&context, product.command());
         }
-        let path = match local {
+        let mut path = match local {
             Some(path) => shim::resolve(&context, path).await,
             None => download(&context, product, source, request).await?,
         };
-        let path = if path.is_dir() {
-            path.join(product.command())
-        } else {
-            path
-        };
+        if path.is_dir() {
+            path.push(product.command());
+        }
         let path = path.canonicalize().unwrap_or(path);
         let loaded = load(&context, product, &path).await;
         let (image, version) = loaded.map_err(|source| CompanionError::Program {
@@ -138,13 +131,9 @@ async fn download(
     source: &Source,
     request: &EngineRequest,
 ) -> Result<PathBuf, CompanionError> {
-    let (version, arch) = (
-        source.version.clone().unwrap_or(versions(product).1),
-        context.arch,
-    );
-    let (releases, report) = (request.releases(), |progress| {
-        context.report_download(progress)
-    });
+    let version = source.version.clone().unwrap_or(versions(product).1);
+    let (releases, arch) = (request.releases(), context.arch);
+    let report = |progress| context.report_download(progress);
     let fetched = releases
         .fetch_product(product.command(), &version, arch, &report)
         .await;
@@ -177,11 +166,8 @@ async fn load(
     if let Some(version) = known.version {
         return Ok((known.name, Ok(version)));
     }
-    let command = [path_of(product), "version".to_owned()];
-    let version = binary::version_in(
-        &product.to_string(),
-        &image::run_once(context, &known.name, &command).await?,
-    );
+    let output = image::run_once(context, &known.name, &[&path_of(product), "version"]).await?;
+    let version = binary::version_in(&product.to_string(), &output);
     known.version = version.clone().ok();
     ImageCache::of(context).put(&fingerprint, &known);
     Ok((known.name, version))

@@ -8,7 +8,6 @@ use super::gateway::Gateway;
 use super::{EngineContext, EngineError, Supply, image};
 use crate::docker::ImageFacts;
 use crate::docker::archive::ImageRecipe;
-use crate::progress::Event;
 use crate::spec::{Arch, Pull};
 
 /// About 30 MB. Debian does not change a tag with a date.
@@ -27,12 +26,12 @@ pub(super) async fn base(
         },
     };
     let found = found.filter(|image| image.arch == context.arch.to_string());
-    context.progress.report(Event::Note(match found {
+    context.progress.note(match found {
         Some(_) => format!("this machine has no {missing} for the containers, so they are based on `{IMAGE}`"),
         None => format!(
             "this machine has no {missing} for the containers, and `{IMAGE}` was not pulled: `--base-image` names another image"
         ),
-    }));
+    });
     // Under emulation, apt would take many minutes.
     if found.is_some() && context.pull != Pull::Never && Arch::host() == Some(context.arch) {
         return Ok(Box::pin(with_usual_programs(context)).await.or(found));
@@ -53,7 +52,7 @@ async fn with_usual_programs(context: &EngineContext<'_>) -> Option<ImageFacts> 
     {
         Ok(name) => context.docker.image(&name).await.ok()?,
         Err(error) => {
-            context.progress.report(Event::Note(error.to_string()));
+            context.progress.note(error);
             None
         }
     }

@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{EngineContext, EngineError, assembly};
 use crate::environment::is_executable;
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::spec::Arch;
 
 /// The script, in a source tree.
@@ -90,7 +90,7 @@ async fn build(arch: Arch, tree: &Path, progress: &Progress) -> Result<PathBuf, 
     let mut reason = String::new();
     while let Ok(Some(line)) = lines.next_line().await {
         if is_milestone(&line) {
-            progress.report(Event::Note(line.clone()));
+            progress.note(&line);
         }
         // The first line of an error is more useful than those after it.
         if !reason.starts_with("error") && !line.trim().is_empty() {
@@ -127,6 +127,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
+    use crate::progress::Event;
 
     fn tree(script: &str) -> tempfile::TempDir {
         let tree = tempfile::tempdir().expect("a folder");

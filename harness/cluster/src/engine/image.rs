@@ -2,17 +2,14 @@
 //! checked. If the built-in program runs in the image, it is added on top, because jobs use it as their
 //! workload.
 
-use futures::StreamExt as _;
 use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
 use super::images::{self, ImageCache, ImageRecord};
 use super::{EngineContext, EngineError, EngineRequest, Program, binary, simulator};
-use crate::agent_config::CONFIG_DIR;
 use crate::docker::archive::{Content, ImageRecipe, downloaded_text};
-use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels};
+use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels, run_and_remove};
 use crate::progress::Event;
-use crate::target::EngineInfo;
 
 /// Provides the image that was given.
 pub(super) async fn provide(
@@ -25,8 +22,7 @@ pub(super) async fn provide(
     let version = match memory.get(&image.id).and_then(|known| known.version) {
         Some(version) => version,
         None => {
-            let command = ["nomad".to_owned(), "version".to_owned()];
-            let version = ask_version(context, &image.id, &command).await?;
+            let version = ask_version(context, &image.id, "nomad").await?;
             let known = ImageRecord {
                 name: reference.to_owned(),
                 version: Some(version.clone()),
@@ -36,34 +32,17 @@ pub(super) async fn provide(
             version
         }
     };
-    if let Some(expected) = &request.version
-        && *expected != version
-    {
-        return Err(EngineError::OtherVersion {
-            subject: reference.to_owned(),
-            found: version,
-            expected: expected.clone(),
-        });
-    }
+    binary::check_version(reference, request.version.as_ref(), &version)?;
     let with_tools = add_tools(context, &image).await?;
+    let tools = with_tools.is_some();
+    // Use the ID: the same name may refer to another image for another architecture.
+    let image = with_tools.unwrap_or(image.id);
     Ok(Program {
-        info: EngineInfo {
-            kind: "image".to_owned(),
-            version: version.to_string(),
-            simulated: false,
-            ..EngineInfo::default()
-        },
-        version,
-        tools: with_tools.is_some(),
-        // Use the ID: the same name may refer to another image for another architecture.
-        image: with_tools.unwrap_or(image.id),
-        command: ["nomad", "agent", "-config", CONFIG_DIR]
-            .map(str::to_owned)
-            .to_vec(),
+        tools,
         // HashiCorp's entry point prints a warning and sleeps. Agents do not use it, but other tools
         // that wrap it may.
         env: vec!["NOMAD_SKIP_DOCKER_IMAGE_WARN=1".to_owned()],
-        reason: "an image was given".to_owned(),
+        ..Program::new("image", version, image, "nomad", "an image was given")
     })
 }
 
@@ -124,7 +103,8 @@ pub(super) async fn add_user(
         return Ok(());
     };
     // The container is never started.
-    let id = create_tool(context, base, &[BUILT_IN.to_owned()]).await?;
+    let plan = tool_plan(context, base, &[BUILT_IN]);
+    let id = context.docker.create_container(&plan).await?;
     let archive = context.docker.download(&id, ACCOUNTS).await;
     context.docker.remove_container(&id).await?;
     let others = match archive {
@@ -152,15 +132,13 @@ pub(super) async fn built_in_runs(
     if let Some(tools) = known.tools {
         return Ok(tools);
     }
-    let command = [BUILT_IN, "agent", "-help"].map(str::to_owned);
-    let output = run_once(context, &known.name, &command).await;
+    let output = run_once(context, &known.name, &[BUILT_IN, "agent", "-help"]).await;
     let runs = output.is_ok_and(|output| output.contains("Usage: nomad agent"));
     if !runs {
-        context.progress.report(Event::Note(
+        context.progress.note(
             "the built-in program does not run in this image, so jobs that use it as their workload \
-            (as in the scenarios) will fail; that of a release archive runs in any image"
-                .to_owned(),
-        ));
+            (as in the scenarios) will fail; that of a release archive runs in any image",
+        );
     }
     known.tools = Some(runs);
     ImageCache::of(context).put(fingerprint, &known);
@@ -187,54 +165,32 @@ async fn pull(context: &EngineContext<'_>, reference: &str) -> Result<ImageFacts
     })
 }
 
-/// Runs a command in its own container and parses the Nomad version in its output.
+/// Asks the Nomad at this path of an image for its version.
 pub(super) async fn ask_version(
     context: &EngineContext<'_>,
     image: &str,
-    command: &[String],
+    path: &str,
 ) -> Result<Version, EngineError> {
-    binary::read_version(image, &run_once(context, image, command).await?)
+    binary::read_version(image, &run_once(context, image, &[path, "version"]).await?)
 }
 
 /// Runs a command in its own container and returns its output.
 pub(super) async fn run_once(
     context: &EngineContext<'_>,
     image: &str,
-    command: &[String],
+    command: &[&str],
 ) -> Result<String, EngineError> {
-    let id = create_tool(context, image, command).await?;
-    let output = container_output(context, &id).await;
-    context.docker.remove_container(&id).await?;
-    output
+    let plan = tool_plan(context, image, command);
+    Ok(run_and_remove(context.docker, &plan, None).await?.text)
 }
 
-async fn create_tool(
-    context: &EngineContext<'_>,
-    image: &str,
-    command: &[String],
-) -> Result<String, EngineError> {
+fn tool_plan(context: &EngineContext<'_>, image: &str, command: &[&str]) -> ContainerPlan {
     let run = uuid::Uuid::new_v4().simple().to_string();
     let name = format!("rehearse-version-{}", &run[..12]);
-    let plan = ContainerPlan {
+    let command = command.iter().map(ToString::to_string).collect();
+    ContainerPlan {
         user: assembly::USER.to_string(),
         labels: labels::of_tool(&run),
-        ..ContainerPlan::alone(
-            name,
-            image.to_owned(),
-            context.arch.platform(),
-            command.to_vec(),
-        )
-    };
-    Ok(context.docker.create_container(&plan).await?)
-}
-
-async fn container_output(context: &EngineContext<'_>, id: &str) -> Result<String, EngineError> {
-    context.docker.start_container(id).await?;
-    context.docker.wait_container(id).await?;
-    let mut log = context.docker.logs(id, None, false);
-    let mut output = Vec::new();
-    while let Some(piece) = log.next().await {
-        output.extend_from_slice(piece?.bytes());
+        ..ContainerPlan::alone(name, image.to_owned(), context.arch.platform(), command)
     }
-    Ok(String::from_utf8_lossy(&output).into_owned())
 }

@@ -37,6 +37,7 @@ use std::time::Duration;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+use crate::agent_config::CONFIG_DIR;
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::progress::{Event, Progress};
@@ -225,6 +226,28 @@ pub struct Program {
     pub reason: String,
 }
 
+impl Program {
+    /// Returns a real Nomad at this path of an image that has the built-in program, too.
+    fn new(kind: &str, version: Version, image: String, path: &str, reason: &str) -> Self {
+        Self {
+            info: EngineInfo {
+                kind: kind.to_owned(),
+                version: version.to_string(),
+                simulated: false,
+                ..EngineInfo::default()
+            },
+            version,
+            image,
+            command: [path, "agent", "-config", CONFIG_DIR]
+                .map(str::to_owned)
+                .to_vec(),
+            env: Vec::new(),
+            tools: true,
+            reason: reason.to_owned(),
+        }
+    }
+}
+
 /// What all engines need for their work.
 pub(crate) struct EngineContext<'a> {
     pub(crate) arch: Arch,
@@ -300,7 +323,41 @@ impl<'a> Supply<'a> {
         request: &EngineRequest,
         arch: Arch,
     ) -> Result<Program, EngineError> {
-        provide_in(self.context(arch), request).await
+        let (context, progress) = (self.context(arch), self.progress);
+        if context.docker.processes().is_some()
+            && let Some(what) = needs_containers(request, arch)
+        {
+            return Err(EngineError::NeedsContainers { what });
+        }
+        // An option that real Nomad does not have selects the simulator, unless Nomad was requested.
+        let program = match (request.kind, request.simulator_only()) {
+            (EngineKind::Simulator, _) => simulator::provide(&context, request, "requested").await,
+            (EngineKind::Auto, Some(option)) if !request.names_nomad() => {
+                simulator::provide(&context, request, &format!("`{option}` was requested")).await
+            }
+            (_, Some(option)) => Err(EngineError::SimulatorOnly { option }),
+            (EngineKind::Binary, None) => binary::provide(&context, request, "requested").await,
+            (EngineKind::Release, None) => {
+                choice::wanted_release(&context, request, "requested").await
+            }
+            (EngineKind::Image, None) => image::provide(&context, request).await,
+            (EngineKind::Auto, None) => choice::choose(&context, request).await,
+        }?;
+        progress.report(Event::Engine {
+            label: program.info.label(),
+            arch,
+            reason: program.reason.clone(),
+        });
+        match &request.version {
+            Some(version) if program.info.simulated => {
+                report_in_one_line(&release::cautions(version), progress)
+            }
+            None if program.info.simulated => {}
+            // For a release that the user has named, this was reported before the download.
+            Some(_) if program.info.kind == EngineKind::Release.to_string() => {}
+            _ => report_version(&program.version, progress),
+        }
+        Ok(program)
     }
 
     /// See [`provide_each`].
@@ -342,45 +399,6 @@ pub async fn provide(
         .await
 }
 
-async fn provide_in(
-    context: EngineContext<'_>,
-    request: &EngineRequest,
-) -> Result<Program, EngineError> {
-    let (arch, progress) = (context.arch, context.progress);
-    if context.docker.processes().is_some()
-        && let Some(what) = needs_containers(request, arch)
-    {
-        return Err(EngineError::NeedsContainers { what });
-    }
-    // An option that real Nomad does not have selects the simulator, unless Nomad was requested.
-    let program = match (request.kind, request.simulator_only()) {
-        (EngineKind::Simulator, _) => simulator::provide(&context, request, "requested").await,
-        (EngineKind::Auto, Some(option)) if !request.names_nomad() => {
-            simulator::provide(&context, request, &format!("`{option}` was requested")).await
-        }
-        (_, Some(option)) => Err(EngineError::SimulatorOnly { option }),
-        (EngineKind::Binary, None) => binary::provide(&context, request, "requested").await,
-        (EngineKind::Release, None) => choice::wanted_release(&context, request, "requested").await,
-        (EngineKind::Image, None) => image::provide(&context, request).await,
-        (EngineKind::Auto, None) => choice::choose(&context, request).await,
-    }?;
-    progress.report(Event::Engine {
-        label: program.info.label(),
-        arch,
-        reason: program.reason.clone(),
-    });
-    match &request.version {
-        Some(version) if program.info.simulated => {
-            report_in_one_line(&release::cautions(version), progress)
-        }
-        None if program.info.simulated => {}
-        // For a release that the user has named, this was reported before the download.
-        Some(_) if program.info.kind == EngineKind::Release.to_string() => {}
-        _ => report_version(&program.version, progress),
-    }
-    Ok(program)
-}
-
 /// Returns the first part of a request that needs containers.
 fn needs_containers(request: &EngineRequest, arch: Arch) -> Option<String> {
     let image = request.image.as_ref().or(request.base_image.as_ref());
@@ -404,7 +422,7 @@ fn report_version(version: &Version, progress: &Progress) {
 
 fn report_in_one_line(notes: &[String], progress: &Progress) {
     if !notes.is_empty() {
-        progress.report(Event::Note(notes.join("; ")));
+        progress.note(notes.join("; "));
     }
 }
 

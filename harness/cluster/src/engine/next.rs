@@ -5,7 +5,6 @@
 //! version of Nomad.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
 use semver::Version;
 use serde::{Deserialize, Serialize};
@@ -13,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{EngineError, EngineKind, EngineRequest, Program, Supply, release};
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::spec::Arch;
 
 /// The program for an upgrade.
@@ -46,25 +45,11 @@ pub(crate) async fn next_of(
     request: &EngineRequest,
     now: &BTreeMap<Arch, Program>,
 ) -> Result<Option<Next>, EngineError> {
-    let next = find_next(supply, request, now).await?;
-    if let (Some(next), Some(first)) = (&next, now.values().next()) {
-        for warning in unsupported(&first.version, &next.version) {
-            supply.progress.report(Event::Note(warning));
-        }
-    }
-    Ok(next)
-}
-
-async fn find_next(
-    supply: &Supply<'_>,
-    request: &EngineRequest,
-    now: &BTreeMap<Arch, Program>,
-) -> Result<Option<Next>, EngineError> {
     let requested = request.upgrade_to.as_deref();
-    let Some(first) = now.values().next() else {
+    let Some((arch, first)) = now.first_key_value() else {
         return Ok(None);
     };
-    if first.info.simulated {
+    let next = if first.info.simulated {
         let version = match requested {
             Some(text) => text.parse().map_err(|_| EngineError::SimulatedUpgrade {
                 asked: text.to_owned(),
@@ -82,17 +67,20 @@ async fn find_next(
                 rehearse_jobspec::version::ANNOUNCED
             ));
         }
-        return Ok(Some(Next { version, programs }));
-    }
-    let Some(requested) = requested else {
+        Next { version, programs }
+    } else if let Some(requested) = requested {
+        let archs = now.keys().copied().collect();
+        let other = request_for(request, first, &archs, requested);
+        let programs = supply.provide_each(&other, &archs).await?;
+        let version = programs[arch].version.clone();
+        Next { version, programs }
+    } else {
         return Ok(None);
     };
-    let archs = now.keys().copied().collect();
-    let other = request_for(request, first, &archs, requested);
-    let programs = supply.provide_each(&other, &archs).await?;
-    let first = programs.values().next();
-    let version = first.map(|program| program.version.clone());
-    Ok(version.map(|version| Next { version, programs }))
+    for warning in unsupported(&first.version, &next.version) {
+        supply.progress.note(warning);
+    }
+    Ok(Some(next))
 }
 
 /// Returns the request for another version of the same kind of program.
@@ -102,7 +90,7 @@ fn request_for(
     archs: &BTreeSet<Arch>,
     requested: &str,
 ) -> EngineRequest {
-    let blank = EngineRequest {
+    let mut other = EngineRequest {
         version: None,
         binaries: BTreeMap::new(),
         image: None,
@@ -110,28 +98,17 @@ fn request_for(
         ..request.clone()
     };
     if now.info.kind == EngineKind::Image.to_string() {
-        return EngineRequest {
-            kind: EngineKind::Image,
-            image: Some(requested.to_owned()),
-            ..blank
-        };
-    }
-    match requested.parse() {
-        Ok(version) => EngineRequest {
-            kind: EngineKind::Release,
-            version: Some(version),
-            ..blank
-        },
+        other.kind = EngineKind::Image;
+        other.image = Some(requested.to_owned());
+    } else if let Ok(version) = requested.parse() {
+        other.kind = EngineKind::Release;
+        other.version = Some(version);
+    } else {
         // A file is for one architecture. For other ones, the error names its architecture.
-        Err(_) => EngineRequest {
-            kind: EngineKind::Binary,
-            binaries: archs
-                .iter()
-                .map(|arch| (*arch, PathBuf::from(requested)))
-                .collect(),
-            ..blank
-        },
+        other.kind = EngineKind::Binary;
+        other.binaries = archs.iter().map(|arch| (*arch, requested.into())).collect();
     }
+    other
 }
 
 /// How many minor versions can be skipped in one upgrade (Nomad's upgrade guide: 1.8 to 1.10, but not

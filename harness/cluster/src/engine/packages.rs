@@ -8,7 +8,6 @@ use sha2::{Digest as _, Sha256};
 use super::gateway::Gateway;
 use super::{EngineError, Supply, image, images};
 use crate::docker::{ContainerPlan, DockerError, LayerPlan, labels};
-use crate::progress::Event;
 use crate::spec::{Arch, Pull};
 
 const BEFORE: &str = r#"until [ -e /rehearse/door/ready ]; do sleep 0.1; done
@@ -62,9 +61,9 @@ impl Supply<'_> {
         if self.docker.image(&name).await?.is_some() {
             return Ok(name);
         }
-        self.progress.report(Event::Note(format!(
+        self.progress.note(format!(
             "installing packages in `{base}`, which takes a few minutes once"
-        )));
+        ));
         let origin = format!("machine {arch} {base}");
         let layer = LayerPlan {
             name,

@@ -11,12 +11,9 @@ use super::{
     EngineContext, EngineError, EngineRequest, Program, fallback, foreign, image, images, release,
     userland,
 };
-use crate::agent_config::CONFIG_DIR;
 use crate::docker::archive::ImageRecipe;
 use crate::environment::Environment;
-use crate::progress::Event;
 use crate::spec::Arch;
-use crate::target::EngineInfo;
 
 /// Provides the simulated agent.
 pub(super) async fn provide(
@@ -26,7 +23,7 @@ pub(super) async fn provide(
 ) -> Result<Program, EngineError> {
     let (version, notes) = simulated_version(request);
     for note in notes {
-        context.progress.report(Event::Note(note));
+        context.progress.note(note);
     }
     let env = environment(request, &version)?;
     let program = find(context).await?;
@@ -34,23 +31,11 @@ pub(super) async fn provide(
         Some(_) => program.display().to_string(),
         None => make_image(context, &program, request).await?,
     };
-    let command = [BUILT_IN, "agent", "-config", CONFIG_DIR];
-    Ok(Program {
-        info: EngineInfo {
-            kind: "simulator".to_owned(),
-            version: version.to_string(),
-            simulated: true,
-            time_scale: request.time_scale,
-            planted: request.plant.clone(),
-            ..EngineInfo::default()
-        },
-        version,
-        image,
-        command: command.map(str::to_owned).to_vec(),
-        env,
-        tools: true,
-        reason: reason.to_owned(),
-    })
+    let mut program = Program::new("simulator", version, image, BUILT_IN, reason);
+    program.info.simulated = true;
+    program.info.time_scale = request.time_scale;
+    program.info.planted = request.plant.clone();
+    Ok(Program { env, ..program })
 }
 
 /// Makes the agents' image and returns its name.
@@ -208,11 +193,8 @@ pub(crate) fn find_native(environment: &Environment) -> Result<PathBuf, EngineEr
     if let Some(copy) = super::embedded::program(&this) {
         return copy.map_err(EngineError::Assembly);
     }
-    let candidates = this.parent().into_iter().flat_map(|folder| {
-        let above = folder.parent().map(|above| above.join("rehearse"));
-        [Some(folder.join("rehearse")), above]
-    });
-    let mut candidates = candidates.flatten();
+    let folders = this.ancestors().skip(1).take(2);
+    let mut candidates = folders.map(|folder| folder.join("rehearse"));
     if let Some(beside) = candidates.find(|path| crate::environment::is_executable(path)) {
         return Ok(beside);
     }

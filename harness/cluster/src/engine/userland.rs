@@ -92,6 +92,9 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("gunzip", "#!/bin/sh\nexec gzip -d \"$@\"\n"),
     ("which", include_str!("which.sh")),
 ];
+/// The folder for programs in an image.
+pub(super) const BIN: &str = "/usr/bin";
+
 /// Additional programs for jobs.
 const FOR_JOBS: &[&str] = &["curl"];
 
@@ -101,7 +104,7 @@ const SYSTEM_FOLDERS: [&str; 2] = ["/usr/bin", "/bin"];
 /// Returns whether the containers have this machine's architecture, but this machine has no shell for them.
 pub(super) fn is_missing(context: &EngineContext<'_>) -> bool {
     Arch::host() == Some(context.arch)
-        && !add_program(&mut ImageRecipe::new(context.arch), context, "sh")
+        && !add_program(BIN, &mut ImageRecipe::new(context.arch), context, "sh")
 }
 
 /// Adds the programs to an image for agents, as far as this machine has them.
@@ -110,7 +113,7 @@ pub(super) fn add(recipe: &mut ImageRecipe, context: &EngineContext<'_>) {
         return;
     }
     for name in PROGRAMS.iter().chain(FOR_JOBS) {
-        add_program(recipe, context, name);
+        add_program(BIN, recipe, context, name);
     }
     add_scripts(recipe);
     recipe.link("/bin", "usr/bin");
@@ -120,21 +123,13 @@ pub(super) fn add(recipe: &mut ImageRecipe, context: &EngineContext<'_>) {
 pub(super) fn add_scripts(recipe: &mut ImageRecipe) {
     for (name, text) in SCRIPTS {
         let content = Content::Text((*text).to_owned());
-        recipe.file(&format!("/usr/bin/{name}"), 0o755, content);
+        recipe.file(&format!("{BIN}/{name}"), 0o755, content);
     }
 }
 
 /// Adds one program with its libraries to an image. Returns whether this machine has one that can run there. Scripts
 /// cannot, because they need the programs that they call.
 pub(super) fn add_program(
-    recipe: &mut ImageRecipe,
-    context: &EngineContext<'_>,
-    name: &str,
-) -> bool {
-    add_program_to("/usr/bin", recipe, context, name)
-}
-
-pub(super) fn add_program_to(
     destination: &str,
     recipe: &mut ImageRecipe,
     context: &EngineContext<'_>,

@@ -10,7 +10,7 @@ use super::{
 use crate::docker::DockerEngine;
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::environment::Environment;
-use crate::progress::{Event, Progress};
+use crate::progress::Progress;
 use crate::spec::Arch;
 
 /// Folders that every distribution has, and that scripts write to.
@@ -223,14 +223,14 @@ impl Supply<'_> {
         };
         let elf = assembly::check_program(&context, &path).ok()?;
         assembly::add_program(&mut recipe, "/rehearse/real/nomad", &path, &elf).ok()?;
-        userland::add_program_to("/rehearse/real", &mut recipe, &context, "curl");
+        userland::add_program("/rehearse/real", &mut recipe, &context, "curl");
         assembly::set_origin(&mut recipe, "workbench", &[&path]);
         match images::ensure_image(&context, recipe).await {
             Ok(image) => Some(image.name),
             Err(error) => {
-                self.progress.report(Event::Note(format!(
+                self.progress.note(format!(
                     "the scripts' requests to Nomad get made-up answers: {error}"
-                )));
+                ));
                 None
             }
         }
@@ -246,11 +246,13 @@ fn usual_files(arch: Arch) -> ImageRecipe {
     for folder in FOLDERS {
         recipe.folder(folder, 0o755, 0);
     }
-    let users = accounts("root:x:0:0:root:/root:/bin/sh", |name, id| {
-        format!("{name}:x:{id}:{id}::/home/{name}:/bin/bash")
-    });
+    let mut users = "root:x:0:0:root:/root:/bin/sh\n".to_owned();
+    let mut groups = "root:x:0:\n".to_owned();
+    for (name, id) in USERS {
+        users += &format!("{name}:x:{id}:{id}::/home/{name}:/bin/bash\n");
+        groups += &format!("{name}:x:{id}:\n");
+    }
     recipe.file("/etc/passwd", 0o644, Content::Text(users + SYSTEM_USERS));
-    let groups = accounts("root:x:0:", |name, id| format!("{name}:x:{id}:"));
     recipe.file("/etc/group", 0o644, Content::Text(groups + SYSTEM_GROUPS));
     for (name, id) in USERS {
         recipe.folder(&format!("/home/{name}"), 0o755, *id);
@@ -281,7 +283,7 @@ fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
     recipe.link("/lib/systemd", "/usr/lib/systemd");
     let mut missing = Vec::new();
     for name in userland::PROGRAMS.iter().chain(FOR_MACHINES) {
-        let added = userland::add_program(&mut recipe, context, name);
+        let added = userland::add_program(userland::BIN, &mut recipe, context, name);
         if !added && NEEDED.contains(name) {
             missing.push(*name);
         }
@@ -299,15 +301,6 @@ fn recipe(context: &EngineContext<'_>) -> Result<ImageRecipe, EngineError> {
     recipe.link("/sbin", "usr/sbin");
     recipe.link("/var/run", "/run");
     Ok(recipe)
-}
-
-/// Returns a file of accounts: the line for root, and one for each user.
-fn accounts(root: &str, line: impl Fn(&str, u32) -> String) -> String {
-    let users = USERS.iter().map(|(name, id)| line(name, *id));
-    std::iter::once(root.to_owned())
-        .chain(users)
-        .map(|line| line + "\n")
-        .collect()
 }
 
 #[cfg(test)]

@@ -323,13 +323,18 @@ impl Fetcher {
         url: &str,
         from: Option<u64>,
     ) -> Result<Response, DownloadError> {
-        self.check_roots(url)?;
+        if self.has_no_roots && url.starts_with("https:") {
+            return Err(DownloadError::NoRoots { url: shown(url) });
+        }
         let mut request = self.client(url).request(method, url);
         if let Some(from) = from {
             request = request.header(RANGE, format!("bytes={from}-"));
         }
         match tokio::time::timeout(self.stall, request.send()).await {
-            Ok(sent) => sent.map_err(|source| unreachable(url, source)),
+            Ok(sent) => sent.map_err(|source| DownloadError::Unreachable {
+                url: shown(url),
+                source: source.without_url(),
+            }),
             Err(_) => Err(self.stalled(url, from.unwrap_or(0), None)),
         }
     }
@@ -369,13 +374,6 @@ impl Fetcher {
         } else {
             &self.proxied
         }
-    }
-
-    fn check_roots(&self, url: &str) -> Result<(), DownloadError> {
-        if self.has_no_roots && url.starts_with("https:") {
-            return Err(DownloadError::NoRoots { url: shown(url) });
-        }
-        Ok(())
     }
 }
 
@@ -434,13 +432,6 @@ fn check_status(url: &str, response: &Response) -> Result<(), DownloadError> {
             url: shown(url),
             status,
         }),
-    }
-}
-
-fn unreachable(url: &str, source: reqwest::Error) -> DownloadError {
-    DownloadError::Unreachable {
-        url: shown(url),
-        source: source.without_url(),
     }
 }
 

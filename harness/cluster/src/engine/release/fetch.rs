@@ -1,9 +1,10 @@
 //! Downloads a release into the cache.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
 use semver::Version;
 
@@ -60,17 +61,8 @@ impl ReleaseSource {
     /// Returns the cached versions for an architecture, oldest first.
     #[must_use]
     pub fn cached_versions(&self, arch: Arch) -> Vec<Version> {
-        let folder = self.cache.as_ref().map(|cache| cache.join("releases"));
-        let mut versions: Vec<Version> = folder
-            .and_then(|folder| fs::read_dir(folder).ok())
-            .into_iter()
-            .flatten()
-            .flatten()
-            .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-            .filter(|version| self.cached(version, arch).is_some())
-            .collect();
-        versions.sort();
-        versions
+        let programs = self.cached_programs(NOMAD, arch).unwrap_or_default();
+        programs.into_keys().collect()
     }
 
     /// Returns whether a cluster of this release did not come up, although one of an older release did.
@@ -88,22 +80,23 @@ impl ReleaseSource {
     }
 
     fn failure_mark(&self, version: &Version) -> Option<PathBuf> {
-        Some(
-            self.cache
-                .as_ref()?
-                .join(format!("releases/{version}/did-not-come-up")),
-        )
+        let cache = self.cache.as_ref()?;
+        Some(cache.join(format!("releases/{version}/did-not-come-up")))
     }
 
     /// Returns the newest release of Consul or Vault in the cache.
     pub(crate) fn newest_cached(&self, name: &'static str, arch: Arch) -> Option<PathBuf> {
-        let entries = fs::read_dir(self.cache().ok()?.join("releases").join(name)).ok()?;
+        Some(self.cached_programs(name, arch)?.pop_last()?.1)
+    }
+
+    fn cached_programs(&self, name: &str, arch: Arch) -> Option<BTreeMap<Version, PathBuf>> {
+        let entries = fs::read_dir(self.releases_of(name).ok()?).ok()?;
         let programs = entries.flatten().filter_map(|entry| {
             let version: Version = entry.file_name().to_str()?.parse().ok()?;
             let program = unpack::cached(&self.folder(name, &version, arch).ok()?, name)?;
             Some((version, program))
         });
-        Some(programs.max()?.1)
+        Some(programs.collect())
     }
 
     /// Checks that a server answers at the base address, within the connect timeout.
@@ -157,25 +150,10 @@ impl ReleaseSource {
         if let Some(program) = unpack::cached(&folder, name) {
             return Ok(program);
         }
-        let lock = self.lock(&folder, progress).await?;
+        let _lock = self.lock(&folder, progress).await?;
         if let Some(program) = unpack::cached(&folder, name) {
             return Ok(program);
         }
-        let program = self
-            .fetch_locked(name, version, arch, &folder, progress)
-            .await;
-        drop(lock);
-        program
-    }
-
-    async fn fetch_locked(
-        &self,
-        name: &'static str,
-        version: &Version,
-        arch: Arch,
-        folder: &Path,
-        progress: OnProgress<'_>,
-    ) -> Result<PathBuf, ReleaseError> {
         at(progress, Stage::Verifying);
         let fetcher = Fetcher::new(self.connect_timeout, self.stall_timeout)?;
         let sums = self.verified_sums(&fetcher, name, version).await?;
@@ -191,7 +169,7 @@ impl ReleaseSource {
         let url = format!("{}/{name}/{version}/{file}", self.base());
         self.download_zip(&fetcher, &url, &part, &expected, progress)
             .await?;
-        let (zip, to, key) = (part.clone(), folder.to_owned(), self.fingerprint.clone());
+        let (zip, to, key) = (part.clone(), folder, self.fingerprint.clone());
         let program = blocking(move || unpack::unpack(&zip, name, &to, &expected, &key)).await;
         // The zip file is no longer needed, or cannot be used. After a disk error it is kept for the
         // next attempt.
@@ -285,7 +263,8 @@ impl ReleaseSource {
         sums: &[u8],
         signature: &[u8],
     ) -> Result<(), ReleaseError> {
-        let now = now();
+        // OpenPGP counts seconds in 32 bits.
+        let now = u32::try_from(crate::owner::now_secs()).unwrap_or(u32::MAX);
         let verify = |key: &[u8]| -> Result<(), Box<SignatureError>> {
             let key = ReleaseKey::read(key, &self.fingerprint, now)?;
             Ok(key.verify(sums, signature)?)
@@ -366,12 +345,16 @@ impl ReleaseSource {
         self.cache.as_deref().ok_or(ReleaseError::NoCache)
     }
 
-    fn folder(&self, name: &str, version: &Version, arch: Arch) -> Result<PathBuf, ReleaseError> {
+    fn releases_of(&self, name: &str) -> Result<PathBuf, ReleaseError> {
         let mut releases = self.cache()?.join("releases");
         if name != NOMAD {
             releases.push(name);
         }
-        Ok(releases.join(version.to_string()).join(arch.to_string()))
+        Ok(releases)
+    }
+
+    fn folder(&self, name: &str, version: &Version, arch: Arch) -> Result<PathBuf, ReleaseError> {
+        Ok(self.releases_of(name)?.join(format!("{version}/{arch}")))
     }
 
     fn base(&self) -> &str {
@@ -402,11 +385,10 @@ fn untrusted(origin: String, source: Box<SignatureError>) -> ReleaseError {
     ReleaseError::Untrusted { origin, source }
 }
 
-fn disk(action: &'static str, path: &Path) -> impl Fn(io::Error) -> ReleaseError + use<> {
-    let path = path.to_owned();
+fn disk(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> ReleaseError {
     move |source| ReleaseError::Disk {
         action,
-        path: path.clone(),
+        path: path.to_owned(),
         source,
     }
 }
@@ -415,14 +397,6 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) 
     tokio::task::spawn_blocking(work)
         .await
         .expect("reading and unpacking do not panic")
-}
-
-/// Seconds since 1970, as OpenPGP counts them.
-fn now() -> u32 {
-    let since = SystemTime::now()
-        .duration_since(UNIX_EPOCH)
-        .unwrap_or_default();
-    u32::try_from(since.as_secs()).unwrap_or(u32::MAX)
 }
 
 /// Finds a file's checksum in the output of `sha256sum`.

@@ -389,13 +389,8 @@ fn hex(key: &impl KeyDetails) -> String {
 }
 
 fn day(at: u32) -> String {
-    let date = time::OffsetDateTime::from_unix_timestamp(i64::from(at))
+    time::OffsetDateTime::from_unix_timestamp(i64::from(at))
         .expect("32 bits of seconds are within the calendar")
-        .date();
-    format!(
-        "{:04}-{:02}-{:02}",
-        date.year(),
-        u8::from(date.month()),
-        date.day()
-    )
+        .date()
+        .to_string()
 }

@@ -5,6 +5,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -128,7 +129,8 @@ fn write_program(zip: &Path, name: &str, to: &Path) -> Result<(String, u64), Unp
         hash.update(&buffer[..read]);
         out.write_all(&buffer[..read]).map_err(disk(to))?;
     }
-    make_executable(&out).map_err(disk(to))?;
+    out.set_permissions(fs::Permissions::from_mode(0o755))
+        .map_err(disk(to))?;
     out.sync_all().map_err(disk(to))?;
     Ok((format!("{:x}", hash.finalize()), length))
 }
@@ -138,17 +140,6 @@ fn disk(path: &Path) -> impl FnOnce(io::Error) -> UnpackError {
         path: path.to_owned(),
         source,
     }
-}
-
-#[cfg(unix)]
-fn make_executable(file: &File) -> io::Result<()> {
-    use std::os::unix::fs::PermissionsExt as _;
-    file.set_permissions(fs::Permissions::from_mode(0o755))
-}
-
-#[cfg(not(unix))]
-fn make_executable(_file: &File) -> io::Result<()> {
-    Ok(())
 }
 
 fn write_record(folder: &Path, record: &Record) -> io::Result<()> {
