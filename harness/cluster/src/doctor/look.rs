@@ -61,7 +61,7 @@ async fn look_at_engine(environment: &Environment, run: &str) -> Result<EngineEv
             hint: error.hint(),
         })?;
     let (facts, report) = tokio::try_join!(docker.facts(), docker.report()).map_err(no_engine)?;
-    let native = arch_named(&facts.arch);
+    let native = facts.arch.parse().ok();
     let (subnet, containers, emulation) = tokio::join!(
         free_subnet(&docker),
         look_at_containers(&docker, &facts.arch, environment, run),
@@ -87,7 +87,7 @@ async fn look_at_engine(environment: &Environment, run: &str) -> Result<EngineEv
 
 fn no_engine(error: DockerError) -> NoEngine {
     NoEngine {
-        reason: format!("{error}: {}", error.source),
+        reason: error.with_source(),
         hint: error.hint(),
     }
 }
@@ -115,7 +115,7 @@ async fn look_at_containers(
     environment: &Environment,
     run: &str,
 ) -> Result<Containers, NoEngine> {
-    let arch = arch_named(arch).ok_or_else(|| NoEngine {
+    let arch: Arch = arch.parse().map_err(|_| NoEngine {
         reason: format!("no program for containers of architecture `{arch}`"),
         hint: None,
     })?;
@@ -191,16 +191,6 @@ fn labels_of(run: &str) -> Labels {
     own
 }
 
-/// Parses an architecture's name, as Docker or the kernel write it. Engines use both.
-fn arch_named(name: &str) -> Option<Arch> {
-    match name {
-        "amd64" | "x86_64" => Some(Arch::Amd64),
-        "arm64" | "aarch64" => Some(Arch::Arm64),
-        "s390x" => Some(Arch::S390x),
-        _ => None,
-    }
-}
-
 fn read_trial(trial: probe::Trial) -> Trial {
     match trial {
         probe::Trial::Ran { code: 0, out, .. } => {
@@ -262,11 +252,7 @@ fn registrations(folder: &Path) -> Option<Vec<(Arch, Registration)>> {
         })
         .collect();
     let found = ARCHITECTURES.into_iter().filter_map(|arch| {
-        let word = match arch {
-            Arch::Amd64 => "x86_64",
-            Arch::Arm64 => "aarch64",
-            Arch::S390x => "s390x",
-        };
+        let word = emulation::qemu_name(arch);
         let of_arch =
             |entry: &&Registration| entry.name.contains(word) || entry.interpreter.contains(word);
         Some((arch, entries.iter().find(of_arch)?.clone()))

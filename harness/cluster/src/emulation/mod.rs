@@ -14,6 +14,7 @@ mod repair;
 pub use crate::former_names::mend;
 pub use probe::{ProbeError, probe};
 pub use rehearse_nomad::emulation::{End, Fault, NotWorking, Rates, Working, fault_in_log, judge};
+pub(crate) use repair::qemu_name;
 pub use repair::{EngineHost, repair_command};
 
 /// The former name of [`EngineHost`].

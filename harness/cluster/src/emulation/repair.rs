@@ -68,18 +68,18 @@ pub fn repair_command(fault: &Fault, arch: Arch, place: EngineHost) -> String {
             match fault {
                 Fault::NotRegistered => install,
                 // `--install` skips an architecture that already has an emulator, even a broken one.
-                _ => format!("{binfmt} --uninstall {} && {install}", emulator(arch)),
+                _ => format!("{binfmt} --uninstall qemu-{} && {install}", qemu_name(arch)),
             }
         }
     }
 }
 
-/// QEMU's name for the architecture's emulator.
-fn emulator(arch: Arch) -> &'static str {
+/// QEMU's name for the architecture.
+pub(crate) fn qemu_name(arch: Arch) -> &'static str {
     match arch {
-        Arch::Amd64 => "qemu-x86_64",
-        Arch::Arm64 => "qemu-aarch64",
-        Arch::S390x => "qemu-s390x",
+        Arch::Amd64 => "x86_64",
+        Arch::Arm64 => "aarch64",
+        Arch::S390x => "s390x",
     }
 }
 

@@ -42,16 +42,12 @@ pub fn judge(evidence: &Evidence) -> Vec<Finding> {
     findings.push(judge_state(&evidence.host));
     if let Ok(engine) = &evidence.engine {
         let registrations = evidence.host.registrations.as_deref().unwrap_or_default();
-        // The list of this machine's kernel does not apply to an engine on another one.
-        let registrations = if engine.facts.local {
-            registrations
-        } else {
-            &[]
-        };
-        findings.extend(engine.emulation.iter().map(|(arch, tried)| {
+        for (arch, tried) in &engine.emulation {
             let entry = registrations.iter().find(|(of, _)| of == arch);
-            judge_emulation(*arch, tried, entry.map(|(_, entry)| entry), engine.place)
-        }));
+            // The list of this machine's kernel does not apply to an engine on another one.
+            let entry = entry.filter(|_| engine.facts.local).map(|(_, entry)| entry);
+            findings.push(judge_emulation(*arch, tried, entry, engine.place));
+        }
     }
     findings.extend(judge_nomad(&evidence.nomad));
     findings
@@ -114,43 +110,9 @@ fn judge_storage(driver: &str) -> Finding {
 
 fn judge_containers(containers: &Containers) -> Vec<Finding> {
     let mut findings = vec![judge_usual(&containers.usual)];
-    findings.push(judge_privilege(
-        "privileged",
-        "a privileged container",
-        &containers.privileged,
-        None,
-        Level::Note,
-        "real Nomad clients cannot run as root with cgroups (by default they do not run as root)",
-    ));
+    findings.push(judge_privilege(None, &containers.privileged));
     for (name, trial) in &containers.capabilities {
-        let (level, cost) = match *name {
-            "NET_ADMIN" => (
-                Level::Warn,
-                "scenarios that isolate agents or disturb their network are skipped",
-            ),
-            "SYS_ADMIN" => (
-                Level::Note,
-                "real Nomad clients cannot run tasks as root (by default they do not run as root)",
-            ),
-            "SYS_RESOURCE" => (
-                Level::Note,
-                "limits of a container cannot be raised from inside, and --privileged fails",
-            ),
-            _ => (
-                Level::Note,
-                "debuggers and tracers do not work in containers",
-            ),
-        };
-        let subject = name.to_lowercase().replace('_', "-");
-        let what = format!("a container with {name}");
-        findings.push(judge_privilege(
-            &subject,
-            &what,
-            trial,
-            Some(name),
-            level,
-            cost,
-        ));
+        findings.push(judge_privilege(Some(name), trial));
     }
     // The container with the most privileges shows the most about the kernel.
     let able = ["NET_ADMIN", "SYS_ADMIN"].iter().find_map(|wanted| {
@@ -197,14 +159,31 @@ fn judge_usual(trial: &Trial) -> Finding {
     }
 }
 
-fn judge_privilege(
-    subject: &str,
-    what: &str,
-    trial: &Trial,
-    capability: Option<&str>,
-    level: Level,
-    cost: &str,
-) -> Finding {
+/// Judges a container with one more capability; `None` stands for a privileged one.
+fn judge_privilege(capability: Option<&str>, trial: &Trial) -> Finding {
+    let subject = capability.unwrap_or("privileged");
+    let subject = &subject.to_lowercase().replace('_', "-");
+    let what = match capability {
+        Some(name) => format!("a container with {name}"),
+        None => "a privileged container".to_owned(),
+    };
+    let level = match capability {
+        Some("NET_ADMIN") => Level::Warn,
+        _ => Level::Note,
+    };
+    let cost = match capability {
+        None => {
+            "real Nomad clients cannot run as root with cgroups (by default they do not run as root)"
+        }
+        Some("NET_ADMIN") => "scenarios that isolate agents or disturb their network are skipped",
+        Some("SYS_ADMIN") => {
+            "real Nomad clients cannot run tasks as root (by default they do not run as root)"
+        }
+        Some("SYS_RESOURCE") => {
+            "limits of a container cannot be raised from inside, and --privileged fails"
+        }
+        Some(_) => "debuggers and tracers do not work in containers",
+    };
     let lacking = |how: &str| Finding::new(subject, level, format!("{what} {how}")).cost(cost);
     let flag = engine_flag(capability);
     match trial {
@@ -265,23 +244,20 @@ fn judge_kernel(found: &Grants) -> Vec<Finding> {
                 .fix("sudo modprobe -a nf_tables ip_tables")
         }
     };
-    let [watches, instances] = judge_inotify(found);
-    vec![netem, filters, watches, instances]
-}
-
-/// Returns one finding for each limit, because each has its own command.
-fn judge_inotify(grants: &Grants) -> [Finding; 2] {
-    [
+    vec![
+        netem,
+        filters,
+        // Each limit has its own finding, because each has its own command.
         judge_inotify_limit(
             "inotify-watch",
             "max_user_watches",
-            grants.inotify_watches,
+            found.inotify_watches,
             INOTIFY_WATCHES,
         ),
         judge_inotify_limit(
             "inotify-inst",
             "max_user_instances",
-            grants.inotify_instances,
+            found.inotify_instances,
             INOTIFY_INSTANCES,
         ),
     ]
