@@ -9,26 +9,22 @@ use super::{About, FindingLog};
 
 const SLOW_ABOVE: usize = 5_000;
 
-/// The offset and the number of entries of each large map.
-struct LargeMaps(Vec<(usize, usize)>);
+struct LargeMaps<'l, 'a>(&'l mut FindingLog<'a>);
 
-impl Visit for LargeMaps {
+impl Visit for LargeMaps<'_, '_> {
     fn visit_object(&mut self, map: &Object) {
-        if map.len() > SLOW_ABOVE {
+        let entries = map.len();
+        if entries > SLOW_ABOVE {
             let at = map.span().map_or(0, |span| span.start);
-            self.0.push((at, map.len()));
+            let message = format!(
+                "this map has {entries} entries, which `rehearse` reads slowly: `jsondecode(file(...))` is faster"
+            );
+            self.0.warn(at, About::Rehearsal, message);
         }
         visit_object(self, map);
     }
 }
 
 pub(super) fn warn(body: &Body, log: &mut FindingLog<'_>) {
-    let mut maps = LargeMaps(Vec::new());
-    maps.visit_body(body);
-    for (at, entries) in maps.0 {
-        let message = format!(
-            "this map has {entries} entries, which `rehearse` reads slowly: `jsondecode(file(...))` is faster"
-        );
-        log.warn(at, About::Rehearsal, message);
-    }
+    LargeMaps(log).visit_body(body);
 }

@@ -9,7 +9,7 @@ use rehearse_jobspec::types::{Job, JobType};
 use rehearse_nomad::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
 use semver::Version;
 
-use super::{About, CheckOptions, FindingLog, REHEARSED_DRIVERS, Severity};
+use super::{About, FindingLog, REHEARSED_DRIVERS, Severity};
 use crate::spelling::suggest;
 
 /// Known drivers: Nomad's own, and plugins with similar names. They never count as misspelled.
@@ -38,19 +38,14 @@ pub(super) fn drivers(job: &Job) -> Vec<String> {
 }
 
 /// Checks a whole file.
-pub(super) fn check_values(
-    body: &Body,
-    job: &Job,
-    options: &CheckOptions<'_>,
-    log: &mut FindingLog<'_>,
-) {
+pub(super) fn check_values(body: &Body, job: &Job, log: &mut FindingLog<'_>) {
     for block in body.get_blocks("job") {
         check_job(block, job, log);
         for group in block.body.get_blocks("group") {
-            check_group(group, options, log);
+            check_group(group, log);
         }
         for task in block.body.get_blocks("task") {
-            check_task(task, options, log);
+            check_task(task, log);
         }
     }
 }
@@ -106,7 +101,7 @@ fn check_job(block: &Block, job: &Job, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_group(group: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
+fn check_group(group: &Block, log: &mut FindingLog<'_>) {
     let ignoring = Version::new(1, 10, 0);
     for name in IGNORED_FROM_1_10 {
         if group.body.has_attribute(name) && log.version.is_some_and(|v| *v >= ignoring) {
@@ -117,7 +112,7 @@ fn check_group(group: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'
     check_services(group, log);
     for task in group.body.get_blocks("task") {
         check_services(task, log);
-        check_task(task, options, log);
+        check_task(task, log);
     }
 }
 
@@ -137,9 +132,9 @@ fn check_services(block: &Block, log: &mut FindingLog<'_>) {
     }
 }
 
-fn check_task(task: &Block, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
+fn check_task(task: &Block, log: &mut FindingLog<'_>) {
     if let Some(driver) = text(task, "driver") {
-        check_driver(driver, value_position(task, "driver"), options, log);
+        check_driver(driver, value_position(task, "driver"), log);
         check_driver_options(task, driver, log);
     }
     for template in task.body.get_blocks("template") {
@@ -178,10 +173,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
         _ => return,
     };
     let config = task.body.get_blocks("config").next();
-    let options = config
-        .into_iter()
-        .flat_map(|config| config.body.attributes());
-    for option in options {
+    for option in config.iter().flat_map(|config| config.body.attributes()) {
         let name = option.key.as_str();
         let at = option.key.span().map_or(0, |span| span.start);
         if driver == "docker"
@@ -219,15 +211,12 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
 }
 
 /// Checks whether any node supports the driver.
-fn check_driver(driver: &str, at: usize, options: &CheckOptions<'_>, log: &mut FindingLog<'_>) {
-    match &options.drivers {
+fn check_driver(driver: &str, at: usize, log: &mut FindingLog<'_>) {
+    match &log.options.drivers {
         Some(offered) if !offered.iter().any(|name| name == driver) => {
             let known = offered.join("`, `");
-            log.error(
-                at,
-                About::Driver,
-                format!("no node offers driver `{driver}` (offered: `{known}`)"),
-            );
+            let message = format!("no node offers driver `{driver}` (offered: `{known}`)");
+            log.error(at, About::Driver, message);
         }
         None if !REHEARSED_DRIVERS.contains(&driver) => {
             let reason = match driver {

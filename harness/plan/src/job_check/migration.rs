@@ -40,11 +40,7 @@ pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<
 
 /// Returns a client, another one whose API it cannot reach, and the port of that API.
 fn closed_connection(aws: &AwsCluster) -> Option<(&Machine, &Machine, u16)> {
-    let clients: Vec<&Machine> = aws
-        .machines
-        .iter()
-        .filter(|machine| machine.runs_tasks())
-        .collect();
+    let clients = Vec::from_iter(aws.machines.iter().filter(|machine| machine.runs_tasks()));
     for to in &clients {
         let Some(port) = to.port("ports.http", HTTP_PORT) else {
             continue;

@@ -201,6 +201,7 @@ struct FindingLog<'a> {
     file: &'a str,
     text: &'a str,
     lines: LineIndex<'a>,
+    options: &'a CheckOptions<'a>,
     version: Option<&'a Version>,
     from: Version,
     until: Option<Version>,
@@ -213,6 +214,7 @@ impl<'a> FindingLog<'a> {
             file,
             text,
             lines: LineIndex::new(text),
+            options,
             version: options.version.as_ref(),
             from: OLDEST,
             until: None,
@@ -256,11 +258,8 @@ impl<'a> FindingLog<'a> {
             self.from = first.clone();
         }
         if let Some(version) = self.version.filter(|version| **version < *first) {
-            self.error(
-                offset,
-                About::Version,
-                format!("{what} needs Nomad {first} or later, but this is {version}"),
-            );
+            let message = format!("{what} needs Nomad {first} or later, but this is {version}");
+            self.error(offset, About::Version, message);
         }
     }
 
@@ -269,15 +268,12 @@ impl<'a> FindingLog<'a> {
         if self.until.as_ref().is_none_or(|until| last < until) {
             self.until = Some(last.clone());
         }
-        if let Some(version) = self
-            .version
-            .filter(|version| version.cmp_precedence(last).is_gt())
+        if let Some(version) = self.version
+            && version.cmp_precedence(last).is_gt()
         {
-            self.error(
-                offset,
-                About::Version,
-                format!("{what} is not supported after Nomad {last}, but this is {version}"),
-            );
+            let message =
+                format!("{what} is not supported after Nomad {last}, but this is {version}");
+            self.error(offset, About::Version, message);
         }
     }
 }
@@ -313,12 +309,12 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
                 "Nomad refuses JSON with a byte order mark: save the file as UTF-8 without one";
             log.error(0, About::Names, message);
         }
-        json::check(options, &values, &mut log)
+        json::check(&values, &mut log)
     } else {
         parse(&mut log).and_then(|body| {
             versions::record_versions(&body, &mut log);
             large_maps::warn(&body, &mut log);
-            check_body(&body, options, &values, &mut log)
+            check_body(&body, &values, &mut log)
         })
     };
     if let Some((at, message)) = unrendered::find(file, log.text) {
@@ -334,9 +330,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     let mut findings = log.findings;
     findings.sort();
     findings.dedup();
-    if findings
-        .iter()
-        .any(|finding| finding.about == About::Variable)
+    if lacks_value(&findings)
         && let Ok(body) = hcl_text::parse_job(log.text)
     {
         let made_up = jobspec::placeholder_values(&body, &values);
@@ -361,6 +355,12 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     }
 }
 
+/// Returns whether a variable has no value.
+pub(crate) fn lacks_value(findings: &[Finding]) -> bool {
+    let mut findings = findings.iter();
+    findings.any(|finding| finding.about == About::Variable)
+}
+
 /// Parses the log's text, or reports its first syntax error.
 fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
     match hcl_text::parse_job(log.text) {
@@ -375,12 +375,7 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
 }
 
 /// Checks the parsed text of the log. Returns the job, as far as it was understood.
-fn check_body(
-    body: &Body,
-    options: &CheckOptions<'_>,
-    values: &Values,
-    log: &mut FindingLog<'_>,
-) -> Option<Job> {
+fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
     let (mut job, mut problems) = jobspec::parse_with_errors(log.text, body, values);
     let values = &values.clone().beside(log.file);
     if problems
@@ -410,8 +405,8 @@ fn check_body(
         port_labels::check(&written, log);
     }
     if let Some(job) = &job {
-        meaning::check_values(body, job, options, log);
-        if let Some(aws) = options.aws {
+        meaning::check_values(body, job, log);
+        if let Some(aws) = log.options.aws {
             reach::check_against_clients(body, job, aws, log);
             migration::check(&written, aws, log);
         }

@@ -2,19 +2,13 @@
 //! client.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
 use rehearse_jobspec::jobspec::JobFileBlock;
 
+use super::refused::below;
 use super::{About, FindingLog};
 use crate::spelling::suggest;
-
-/// A variable that the client sets for each port.
-static PORT_VARIABLE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\$\{(?<name>NOMAD_(?:HOST_|ALLOC_)?(?:PORT|ADDR|IP)_(?<label>[\w-]+))\}")
-        .expect("a valid pattern")
-});
 
 /// Checks a file in which all blocks are known.
 pub(super) fn check(file: &JobFileBlock, log: &mut FindingLog<'_>) {
@@ -30,12 +24,8 @@ pub(super) fn check(file: &JobFileBlock, log: &mut FindingLog<'_>) {
 }
 
 fn labels(owner: &JobFileBlock) -> impl Iterator<Item = &str> {
-    let ports = owner.blocks("network").flat_map(|network| {
-        network
-            .blocks("port")
-            .chain(network.blocks("reserved_ports"))
-    });
-    ports.map(JobFileBlock::label)
+    let ports = ["port", "reserved_ports"].map(|kind| below(owner, &["network", kind]));
+    ports.into_iter().flatten().map(JobFileBlock::label)
 }
 
 fn check_tasks(group: &JobFileBlock, tasks: &[&JobFileBlock], log: &mut FindingLog<'_>) {
@@ -100,28 +90,24 @@ fn check_variables(task: &JobFileBlock, known: &BTreeSet<&str>, log: &mut Findin
         .flat_map(JobFileBlock::attribute_places)
         .collect();
     for (name, value) in &environment {
-        let at = places
-            .get(name.as_str())
-            .copied()
-            .unwrap_or_else(|| task.place("env"));
-        texts.push((at, value.clone()));
+        let at = places.get(name.as_str()).copied();
+        texts.push((at.unwrap_or_else(|| task.place("env")), value.clone()));
     }
     if let Some(config) = task.block("config") {
-        texts.extend(
-            config
-                .text("command")
-                .map(|text| (config.place("command"), text)),
-        );
-        texts.extend(
-            config
-                .texts("args")
-                .map(|all| (config.place("args"), all.join(" "))),
-        );
+        if let Some(command) = config.text("command") {
+            texts.push((config.place("command"), command));
+        }
+        if let Some(arguments) = config.texts("args") {
+            texts.push((config.place("args"), arguments.join(" ")));
+        }
     }
     // In the names of variables, `_` replaces other signs.
     let cleaned = |label: &str| label.replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+    // A variable that the client sets for each port.
+    let port_variable =
+        regex!(r"\$\{(?<name>NOMAD_(?:HOST_|ALLOC_)?(?:PORT|ADDR|IP)_(?<label>[\w-]+))\}");
     for (at, text) in texts {
-        for found in PORT_VARIABLE.captures_iter(&text) {
+        for found in port_variable.captures_iter(&text) {
             let (name, label) = (&found["name"], &found["label"]);
             let exists = known.iter().any(|other| cleaned(other) == cleaned(label));
             if !exists && !is_added(label) && !environment.contains_key(name) {

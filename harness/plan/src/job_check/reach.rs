@@ -68,11 +68,7 @@ fn check_datacenters(body: &Body, job: &Job, aws: &AwsCluster, log: &mut Finding
             .any(|name| Wildcards::Star.matches(pattern, name))
     });
     // The datacenters may depend on a variable without a value.
-    let lacks_value = log
-        .findings
-        .iter()
-        .any(|finding| finding.about == About::Variable);
-    if wanted.is_empty() || is_available || lacks_value {
+    if wanted.is_empty() || is_available || super::lacks_value(&log.findings) {
         return;
     }
     let block = body.get_blocks("job").next();

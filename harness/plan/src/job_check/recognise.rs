@@ -1,20 +1,13 @@
 //! Decides which files of a folder are jobs. A job with a mistake is one, too, so that it is refused.
 
 use std::path::Path;
-use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::regex;
 use rehearse_nomad::listing::Reason;
 use serde::de::IgnoredAny;
 
 use super::file::read_in_any_encoding;
 use super::json;
-
-/// The first line of a block `job`, or the beginning of a job as `nomad job run -output` writes it.
-static BEGINNING: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"(?mR)^\s*job(\s*"|\s+[\w-]+\s*\{)|\A\s*\{\s*"Job"\s*:\s*\{[^{}]*"ID""#)
-        .expect("a valid pattern")
-});
 
 /// Returns whether a file is a job.
 ///
@@ -37,7 +30,10 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
     let is_broken = ends_with(&[".json"])
         && text.contains("\"TaskGroups\"")
         && serde_json::from_str::<IgnoredAny>(text).is_err();
-    if is_broken || json::is_job(text) || BEGINNING.is_match(text) {
+    // The first line of a block `job`, or the beginning of a job as `nomad job run -output` writes it.
+    let beginning =
+        regex!(r#"(?mR)^\s*job(\s*"|\s+[\w-]+\s*\{)|\A\s*\{\s*"Job"\s*:\s*\{[^{}]*"ID""#);
+    if is_broken || json::is_job(text) || beginning.is_match(text) {
         Ok(true)
     } else if name == "rehearse.hcl" || ends_with(&[".scenario.hcl", ".tf.json"]) {
         Ok(false)

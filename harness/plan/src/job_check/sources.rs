@@ -140,22 +140,17 @@ impl JobText {
                 format!("the job of `{}` is not known: {why}", resource.address),
             ));
         };
-        let variables = resource
-            .field("hcl2[0].vars")
-            .and_then(Value::attributes)
-            .into_iter()
-            .flatten();
-        let arguments =
-            variables.filter_map(|(name, value)| Some((name.clone(), value.to_text()?)));
+        let mut values = Values::default();
+        if let Some(variables) = resource.field("hcl2[0].vars").and_then(Value::attributes) {
+            for (name, value) in variables {
+                let argument = value.to_text().map(|text| (name.clone(), text));
+                values.arguments.extend(argument);
+            }
+        }
         Ok(Self {
-            name: resource.address.clone(),
-            text: text.to_owned(),
-            values: Some(Values {
-                arguments: arguments.collect(),
-                ..Values::default()
-            }),
+            values: Some(values),
             written: Some((site, configuration.provenance().of(text))),
-            listed: None,
+            ..Self::of_file(&resource.address, text.to_owned())
         })
     }
 
@@ -250,13 +245,10 @@ fn of_terraform_folder(
     };
     let mut configuration = terraform::read(folder, &inputs)?;
     // The other values may be meant for other jobs.
-    let declared = values
-        .arguments
-        .iter()
-        .filter(|(name, _)| configuration.variables.contains_key(*name));
-    inputs.vars = declared
-        .map(|(name, value)| (name.clone(), value.clone()))
-        .collect();
+    inputs.vars.extend(values.arguments.clone());
+    inputs
+        .vars
+        .retain(|(name, _)| configuration.variables.contains_key(name));
     if !inputs.vars.is_empty() {
         configuration = terraform::read(folder, &inputs)?;
     }
@@ -293,21 +285,17 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
             crate::escape::words(&text).chars().take(500).collect(),
         ));
     }
-    let files = JobFile::find(rendered.path())?.into_iter();
-    // A template whose condition is false gives an empty file.
-    let jobs = files
-        .filter(|file| !file.text.trim().is_empty())
-        .map(|file| {
-            let name = file
-                .path
-                .strip_prefix(rendered.path())
-                .unwrap_or(&file.path);
-            JobText {
+    let mut jobs = Vec::new();
+    for JobFile { path, text } in JobFile::find(rendered.path())? {
+        // A template whose condition is false gives an empty file.
+        if !text.trim().is_empty() {
+            let name = path.strip_prefix(rendered.path()).unwrap_or(&path);
+            jobs.push(JobText {
                 values: Some(Values::default()),
-                ..JobText::of_file(&format!("rendered {}", name.display()), file.text)
-            }
-        });
-    let jobs: Vec<JobText> = jobs.collect();
+                ..JobText::of_file(&format!("rendered {}", name.display()), text)
+            });
+        }
+    }
     if jobs.is_empty() {
         Err(failed(
             "it has no template that ends in `.nomad.tpl`".to_owned(),

@@ -1,22 +1,17 @@
 //! Recognises templates of Levant, Nomad Pack, Jinja and Terraform, which are not job files yet.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
+use regex::regex;
 
 use super::{About, Finding, Severity};
-
-/// The beginning of an action. Tests of the shell and tables of TOML begin with `[[`, too.
-static ACTION: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\[\[-?\s*(\.[A-Za-z_]|(var|meta|template|if|range|with|or|env|consulKey)\s)")
-        .expect("it is valid")
-});
 
 /// If a file is a template, returns the offset of its first action, and a message that says how to render it.
 #[must_use]
 pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
+    // The beginning of an action. Tests of the shell and tables of TOML begin with `[[`, too.
+    let action =
+        regex!(r"\[\[-?\s*(\.[A-Za-z_]|(var|meta|template|if|range|with|or|env|consulKey)\s)");
     // Nomad's own templates may use these marks.
-    let at = ACTION
+    let at = action
         .find(text)
         .filter(|_| !text.contains("left_delimiter"))?
         .start();
@@ -35,12 +30,6 @@ pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
     Some((at, message))
 }
 
-static JINJA: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#"\{%|^\s*\{[#{]|= *"?\{\{ *\w[\w.]* *(\}\}|\|)"#).expect("it is valid")
-});
-static PLACEHOLDER: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^\s*%\{|\$\{ *[a-z_]+ *\}").expect("it is valid"));
-
 /// Names the language in which the line of the first error is written. Valid jobs have the same marks in their texts.
 pub(super) fn explain_error(findings: &mut Vec<Finding>, text: &str) {
     let is_invalid = |finding: &&mut Finding| {
@@ -53,10 +42,12 @@ pub(super) fn explain_error(findings: &mut Vec<Finding>, text: &str) {
         .place
         .and_then(|place| text.lines().nth(place.line.saturating_sub(1)))
         .unwrap_or_default();
-    if JINJA.is_match(line) {
+    let jinja = regex!(r#"\{%|^\s*\{[#{]|= *"?\{\{ *\w[\w.]* *(\}\}|\|)"#);
+    let placeholder = regex!(r"^\s*%\{|\$\{ *[a-z_]+ *\}");
+    if jinja.is_match(line) {
         error.message = "this is a Jinja template, not a job yet: render it first".to_owned();
         *findings = vec![error.clone()];
-    } else if PLACEHOLDER.is_match(line) {
+    } else if placeholder.is_match(line) {
         error.message +=
             ". If Terraform renders this file, name the folder that has its `nomad_job`";
     }

@@ -106,15 +106,11 @@ fn record_functions(start: usize, template: &str, log: &mut FindingLog<'_>) {
         .filter_map(|part| part.split("}}").next())
         .filter(|action| !action.contains("/*"));
     for word in actions.flat_map(|action| action.split([' ', '(', ')', '|'])) {
-        if word
-            .strip_prefix("sprig_")
-            .is_some_and(|name| REMOVED_FUNCTIONS.contains(&name))
+        if let Some(name) = word.strip_prefix("sprig_")
+            && REMOVED_FUNCTIONS.contains(&name)
         {
-            log.accepted_until(
-                start,
-                &format!("the template function `{word}`"),
-                &Version::new(1, 10, 1),
-            );
+            let what = format!("the template function `{word}`");
+            log.accepted_until(start, &what, &Version::new(1, 10, 1));
         }
     }
 }

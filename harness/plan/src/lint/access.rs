@@ -78,8 +78,12 @@ fn is_unknown(subject: &Subject<'_>, machine: &Machine, name: &str) -> bool {
 
 /// Returns the hits that a default of the account or the image decides, and then the certain ones.
 fn with_defaults(by_default: Vec<Fault<'_>>, certain: Vec<Fault<'_>>) -> Vec<Hit> {
-    let by_default = per_place(by_default).into_iter().map(Hit::by_default);
-    by_default.chain(per_place(certain)).collect()
+    let mut hits = per_place(by_default);
+    for hit in &mut hits {
+        hit.is_by_default = true;
+    }
+    hits.extend(per_place(certain));
+    hits
 }
 
 fn metadata(subject: &Subject<'_>) -> Vec<Hit> {

@@ -1,9 +1,8 @@
 //! Rules about how the agent is started: its configuration files, its user, and the programs that it needs.
 
-use std::sync::LazyLock;
-
-use regex::{Regex, regex};
+use regex::regex;
 use rehearse_shell::{Command, Pipeline, Script};
+use semver::Version;
 
 use super::subject::{Subject, agent_site, is_filled_in, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
@@ -38,27 +37,25 @@ pub(super) const RULES: &[Rule] = &[
     },
 ];
 
-/// The installation of a Nomad package. HashiCorp's packages contain a configuration file.
-static PACKAGE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s-]|$)")
-        .expect("a valid pattern")
-});
+/// Returns whether a command installs a Nomad package. HashiCorp's packages contain a configuration file.
+fn is_install(line: &str) -> bool {
+    regex!(r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s-]|$)")
+        .is_match(line)
+}
 
 const PACKAGE_FOLDER: &str = "/etc/nomad.d";
 /// The configuration file of the package.
 pub(super) const PACKAGE_FILE: &str = "/etc/nomad.d/nomad.hcl";
 
 pub(super) fn installs_package(machine: &Machine) -> bool {
-    commands::all_commands(machine)
-        .lines()
-        .any(|line| PACKAGE.is_match(line))
+    commands::all_commands(machine).lines().any(is_install)
 }
 
 /// Returns whether a machine installs Nomad's package and leaves its configuration file as it is. With it, the agent is
 /// server and client, and `bootstrap_expect` is 1.
 pub(super) fn keeps_package_file(machine: &Machine) -> bool {
     let all = commands::all_commands(machine);
-    let Some(install) = all.lines().find(|line| PACKAGE.is_match(line)) else {
+    let Some(install) = all.lines().find(|line| is_install(line)) else {
         return false;
     };
     let data = &machine.user_data;
@@ -159,7 +156,9 @@ fn cpu_not_detected(subject: &Subject<'_>) -> Vec<Hit> {
             || !may_be_arm64(machine)
             || machine.agent.is_empty()
             || sets_cpu(machine)
-            || subject.version_before(machine, (1, 7, 0)).is_some()
+            || subject
+                .version_before(machine, Version::new(1, 7, 0))
+                .is_some()
         {
             return None;
         }
@@ -199,9 +198,8 @@ fn installs_dmidecode(machine: &Machine) -> bool {
     scripts.extend(provisioned.map(|text| Script::read(text).expanded()));
     for line in scripts.iter().flat_map(|script| script.lines()) {
         // HashiCorp's package for apt recommends it.
-        let is_recommended = PACKAGE.is_match(line)
-            && line.contains("apt")
-            && !line.contains("--no-install-recommends");
+        let is_recommended =
+            is_install(line) && line.contains("apt") && !line.contains("--no-install-recommends");
         if is_recommended || dmidecode.is_match(line) {
             return true;
         }

@@ -93,27 +93,21 @@ fn open_to_world(
     covers: impl Fn(&FirewallRule) -> bool,
     what: &str,
 ) -> Vec<Hit> {
-    let used_groups: BTreeSet<&String> = subject
-        .machines()
-        .iter()
-        .flat_map(|machine| &machine.groups)
-        .collect();
+    let machines = subject.machines().iter();
+    let used_groups = BTreeSet::from_iter(machines.flat_map(|machine| &machine.groups));
+    let mut hits = Vec::new();
+    for rule in certain_ingress(subject) {
+        if rule.is_world() && used_groups.contains(&rule.group) && covers(rule) {
+            let message = format!("`{}` opens {what} to the whole internet", rule.group);
+            hits.push(Hit::new(&rule.site, message));
+        }
+    }
+    hits
+}
+
+fn certain_ingress<'a>(subject: &Subject<'a>) -> impl Iterator<Item = &'a FirewallRule> {
     let rules = subject.cluster.rules.iter();
-    rules
-        .filter(|rule| {
-            rule.direction == Direction::Ingress
-                && rule.is_world()
-                && used_groups.contains(&rule.group)
-                && !rule.is_unclear
-                && covers(rule)
-        })
-        .map(|rule| {
-            Hit::new(
-                &rule.site,
-                format!("`{}` opens {what} to the whole internet", rule.group),
-            )
-        })
-        .collect()
+    rules.filter(|rule| rule.direction == Direction::Ingress && !rule.is_unclear)
 }
 
 /// Returns the ports of the servers that an agent needs.
@@ -221,10 +215,7 @@ fn gossip_to_clients(subject: &Subject<'_>) -> Vec<Hit> {
     let clients = subject.of_role(Role::Client);
     let servers = subject.of_role(Role::Server);
     let mut hits = Vec::new();
-    for rule in &subject.cluster.rules {
-        if rule.direction != Direction::Ingress || rule.is_unclear {
-            continue;
-        }
+    for rule in certain_ingress(subject) {
         // In this order, because there are few servers, and there may be many clients.
         if let Some(port) = opened_gossip_port(rule, &servers)
             && clients.iter().any(|client| allows_client(rule, client))

@@ -14,26 +14,23 @@ use crate::terraform::source::Site;
 /// the first finding of each rule.
 #[must_use]
 pub fn text(findings: &[Finding]) -> String {
+    let mut text = Lines::default();
+    write(findings, &mut text).expect("writing to memory does not fail");
+    text.into_text()
+}
+
+fn write(findings: &[Finding], text: &mut Lines) -> std::fmt::Result {
     let findings = &fold(findings, |finding| {
         (finding.rule == super::OUTDATED).then_some(&finding.message)
     });
-    let mut text = Lines::default();
     let mut explained_rules = BTreeSet::new();
     for finding in findings {
         let name = severity_name(finding.severity);
-        let Finding {
-            site,
-            message,
-            rule,
-            why,
-            mend,
-            ..
-        } = finding;
-        writeln!(text, "{name}: {site}: {message} [{rule}]")
-            .expect("writing to memory does not fail");
-        if explained_rules.insert(*rule) {
-            writeln!(text, "  why: {why}").expect("writing to memory does not fail");
-            writeln!(text, "  fix: {mend}").expect("writing to memory does not fail");
+        let (site, rule) = (&finding.site, finding.rule);
+        writeln!(text, "{name}: {site}: {} [{rule}]", finding.message)?;
+        if explained_rules.insert(rule) {
+            writeln!(text, "  why: {}", finding.why)?;
+            writeln!(text, "  fix: {}", finding.mend)?;
         }
     }
     // A missing module may contain everything that matters.
@@ -61,8 +58,6 @@ pub fn text(findings: &[Finding]) -> String {
         count(Severity::Note),
         rules().count()
     )
-    .expect("writing to memory does not fail");
-    text.into_text()
 }
 
 /// Returns what would not work, and then one finding for each rule with advice.

@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 
-use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, Depth};
 
 use super::subject::{FoundVersion, Subject};
@@ -154,8 +153,7 @@ pub(super) fn findings(
     for resource in &resources {
         match resource {
             Ok(job) => {
-                let values = job.values.clone().unwrap_or_default();
-                for mut finding in check_job(&job.name, &job.text, &options, &values) {
+                for mut finding in check_job(job, &options) {
                     job.relocate(&mut finding);
                     findings.push(finding);
                 }
@@ -175,25 +173,18 @@ pub(super) fn findings(
             let message = "it is a template, not a complete job file".to_owned();
             findings.push(not_checked(&Site::start_of(&job.path), message));
         } else {
-            let name = job.path.display().to_string();
-            findings.extend(check_job(&name, &job.text, &options, &Values::default()));
+            let job = JobText::of_file(&job.path.display().to_string(), job.text.clone());
+            findings.extend(check_job(&job, &options));
         }
     }
     findings
 }
 
-fn check_job(
-    name: &str,
-    text: &str,
-    options: &CheckOptions<'_>,
-    values: &Values,
-) -> Vec<job_check::Finding> {
-    let mut findings = job_check::check_with(name, text, options, values).findings;
+fn check_job(job: &JobText, options: &CheckOptions<'_>) -> Vec<job_check::Finding> {
+    let values = job.values.clone().unwrap_or_default();
+    let mut findings = job_check::check_with(&job.name, &job.text, options, &values).findings;
     // Other findings may be caused by the missing value.
-    if findings
-        .iter()
-        .any(|finding| finding.about == About::Variable)
-    {
+    if job_check::lacks_value(&findings) {
         findings.retain(|finding| finding.about != About::Values);
     }
     findings

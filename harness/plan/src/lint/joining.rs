@@ -67,8 +67,7 @@ pub(super) const RULES: &[Rule] = &[
         why: "the agents search in a region without any of these machines, and find no server",
         mend: "set `region=...` to the provider's region, with the same variable",
         check: |subject| {
-            let joins = cloud_joins(subject);
-            per_place(joins.iter().filter_map(|join| wrong_region(subject, join)))
+            per_place(cloud_joins(subject).filter_map(|join| wrong_region(subject, &join)))
         },
     },
     Rule {
@@ -79,7 +78,7 @@ pub(super) const RULES: &[Rule] = &[
         mend: "use Nomad 1.9.4 or later, or start the agent only after a search has succeeded",
         check: |subject| {
             in_searches(subject, |(machine, ..)| {
-                let version = subject.version_before(machine, (1, 9, 4))?;
+                let version = subject.version_before(machine, semver::Version::new(1, 9, 4))?;
                 Some(format!(
                     "Nomad {version} stops searching for servers after the first error"
                 ))
@@ -92,10 +91,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "to find the servers, agents need `ec2:DescribeInstances`. Without a role, EC2 refuses every search",
         mend: "attach an instance profile whose role may call `ec2:DescribeInstances`",
-        check: |subject| {
-            let joins = cloud_joins(subject);
-            per_place(joins.iter().filter_map(|join| refusal(subject, join)))
-        },
+        check: |subject| per_place(cloud_joins(subject).filter_map(|join| refusal(subject, &join))),
     },
     Rule {
         id: "join-address-wrong",
@@ -158,13 +154,13 @@ type Join<'a> = (&'a Machine, BTreeMap<String, String>, Site);
 pub(super) type Fault<'a> = (&'a Machine, Site, String);
 
 /// Returns each `provider=aws` text, with its machine, arguments and place.
-fn cloud_joins<'a>(subject: &Subject<'a>) -> Vec<Join<'a>> {
-    subject.partly_configured().flat_map(searches_of).collect()
+fn cloud_joins<'a>(subject: &Subject<'a>) -> impl Iterator<Item = Join<'a>> {
+    subject.partly_configured().flat_map(searches_of)
 }
 
 /// Reports the problem of each search at its setting.
 fn in_searches(subject: &Subject<'_>, problem: impl Fn(&Join<'_>) -> Option<String>) -> Vec<Hit> {
-    let joins = cloud_joins(subject).into_iter();
+    let joins = cloud_joins(subject);
     per_place(joins.filter_map(|join| Some((join.0, join.2.clone(), problem(&join)?))))
 }
 
@@ -388,7 +384,7 @@ fn tag_of_no_server<'a>(subject: &Subject<'a>, tag: Tag<'_>) -> Option<Vec<Fault
 }
 
 fn servers_without_tag(subject: &Subject<'_>) -> Vec<Hit> {
-    let joins = cloud_joins(subject);
+    let joins = Vec::from_iter(cloud_joins(subject));
     let mut faults = Vec::new();
     if let Some(tag) = joins.first().and_then(searched_tag) {
         for server in subject.of_role(Role::Server) {
@@ -405,7 +401,7 @@ fn servers_without_tag(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 fn clients_with_tag(subject: &Subject<'_>) -> Vec<Hit> {
-    let joins = cloud_joins(subject);
+    let joins = Vec::from_iter(cloud_joins(subject));
     let Some(tag) = joins.first().and_then(searched_tag) else {
         return Vec::new();
     };

@@ -199,11 +199,8 @@ impl ScriptReader {
 
     /// Records folders that others cannot enter. They also protect their content.
     fn folders(&mut self, command: &Command) {
-        let closed = command
-            .option('m', "--mode")
-            .and_then(octal)
-            .is_some_and(|mode| mode & ENTER_BIT == 0);
-        if closed {
+        let mode = command.option('m', "--mode").and_then(octal);
+        if mode.is_some_and(|mode| mode & ENTER_BIT == 0) {
             for folder in command.operands().filter(|word| word.contains('/')) {
                 self.closed_folders
                     .push(format!("{}/", folder.trim_end_matches('/')));
@@ -260,10 +257,8 @@ fn matches(pattern: &str, path: &str) -> bool {
 }
 
 fn octal(text: &str) -> Option<u32> {
-    let octal_pattern = regex!(r"^[0-7]{3,4}$");
-    let text = text.trim();
-    let mode = u32::from_str_radix(text, 8).ok();
-    mode.filter(|_| octal_pattern.is_match(text))
+    let digits = regex!(r"^[0-7]{3,4}$").find(text.trim())?;
+    u32::from_str_radix(digits.as_str(), 8).ok()
 }
 
 fn access_of_mode(mode: u32) -> Access {

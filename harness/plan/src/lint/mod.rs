@@ -118,13 +118,6 @@ impl Hit {
             machines: Vec::new(),
         }
     }
-
-    fn by_default(self) -> Self {
-        Self {
-            is_by_default: true,
-            ..self
-        }
-    }
 }
 
 /// A finding with its place.

@@ -95,12 +95,10 @@ fn obstacle(subject: &Subject<'_>, kind: ObstacleKind, problem: JoinProblem) -> 
 }
 
 fn site_of(subject: &Subject<'_>, problem: &JoinProblem) -> Option<Site> {
-    let settings = subject
-        .machines()
-        .iter()
-        .flat_map(|machine| machine.agent.settings());
-    let mut sites = settings.map(|setting| setting.site);
-    sites.find(|site| Some(site.to_string()) == problem.place)
+    let machines = subject.machines().iter();
+    let mut settings = machines.flat_map(|machine| machine.agent.iter());
+    let setting = settings.find(|setting| Some(setting.site.to_string()) == problem.place)?;
+    Some(setting.site.clone())
 }
 
 pub(super) fn wrong_addresses(subject: &Subject<'_>) -> Vec<Hit> {

@@ -6,7 +6,7 @@ use std::path::Path;
 use regex::regex;
 use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script, Syntax};
 
-use super::subject::{Subject, per_place};
+use super::subject::{Subject, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::{Places, jinja};
 use crate::terraform::aws::{Machine, parts};
@@ -30,15 +30,14 @@ pub(super) const RULES: &[Rule] = &[
         why: "Terraform reads the file during the plan. Without it, Terraform creates nothing",
         mend: "create the file, or correct its path",
         check: |subject| {
-            let machines = subject.machines().iter();
-            per_place(machines.flat_map(|machine| {
+            per_machine(subject.machines(), |machine| {
                 let causes = machine.user_data.unknown.iter();
                 let missing = causes.filter(|cause| cause.missing_file().is_some());
-                missing.map(move |cause| {
+                missing.map(|cause| {
                     let message = format!("the user data is unknown: {}", cause.what);
-                    (machine, cause.site.clone(), message)
+                    (cause.site.clone(), message)
                 })
-            }))
+            })
         },
     },
     Rule {

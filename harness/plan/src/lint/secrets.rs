@@ -1,7 +1,6 @@
 //! Rules about secrets that others can read.
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -150,11 +149,6 @@ fn contains_value(text: &str, variable: &str, value: &str) -> bool {
     names.any(|name| names_a_secret(&name) || name.eq_ignore_ascii_case(variable))
 }
 
-/// An ARN, a path (`/nomad/acl`) or a duration (`30m`).
-static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"^(?:arn:.*|(?:/[a-z0-9_.-]+)+/?|[0-9]+(?:ms|s|m|h|d))$").expect("a valid pattern")
-});
-
 /// Returns whether a variable contains a gossip key, based on its name and the format of its value.
 fn is_gossip_key(name: &str, value: &str) -> bool {
     let named = ["gossip", "encrypt"].iter().any(|word| name.contains(word));
@@ -188,8 +182,10 @@ fn is_reference_type(kind: &Type) -> bool {
 }
 
 fn is_reference_value(value: &Value) -> bool {
+    // An ARN, a path (`/nomad/acl`) or a duration (`30m`).
+    let reference = regex!(r"^(?:arn:.*|(?:/[a-z0-9_.-]+)+/?|[0-9]+(?:ms|s|m|h|d))$");
     match value {
-        Value::String(text) => value.as_bool().is_some() || REFERENCE.is_match(text),
+        Value::String(text) => value.as_bool().is_some() || reference.is_match(text),
         Value::Object(members) => {
             !members.is_empty()
                 && members

@@ -173,12 +173,7 @@ impl<'a> Subject<'a> {
     }
 
     /// Returns the version of a machine's agent if it is known and older than this one.
-    pub(super) fn version_before(
-        &self,
-        machine: &Machine,
-        limit: (u64, u64, u64),
-    ) -> Option<Version> {
-        let limit = Version::new(limit.0, limit.1, limit.2);
+    pub(super) fn version_before(&self, machine: &Machine, limit: Version) -> Option<Version> {
         let version = self.version_of(machine)?.version;
         (version < limit).then_some(version)
     }

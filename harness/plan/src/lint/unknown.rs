@@ -152,15 +152,10 @@ fn addresses_by_cause<'a>(
     subject: &Subject<'a>,
     is_relevant: impl Fn(&Cause) -> bool,
 ) -> BTreeMap<&'a Cause, Vec<String>> {
-    let configuration = subject.configuration;
     let mut causes: BTreeMap<&Cause, Vec<String>> = BTreeMap::new();
-    for part in &configuration.unevaluated {
-        if is_relevant(&part.cause)
-            && !configuration
-                .variables
-                .keys()
-                .any(|name| is_missing(&part.cause, name))
-        {
+    for part in &subject.configuration.unevaluated {
+        let mut variables = subject.configuration.variables.keys();
+        if is_relevant(&part.cause) && !variables.any(|name| is_missing(&part.cause, name)) {
             let addresses = causes.entry(&part.cause).or_default();
             if !addresses.contains(&part.address) {
                 addresses.push(part.address.clone());

@@ -21,7 +21,7 @@ pub(super) const RULES: &[Rule] = &[
         check: |subject| {
             subject.in_settings(&[], |machine| {
                 let is_unset = machine.agent.get("server.raft_protocol").is_none();
-                let version = subject.version_before(machine, (1, 3, 0))?;
+                let version = subject.version_before(machine, semver::Version::new(1, 3, 0))?;
                 let message = format!(
                     "`server.raft_protocol` is not set, and the default of Nomad {version} is 2"
                 );

@@ -19,7 +19,7 @@ use semver::Version;
 use self::names::{Meaning, Name};
 use self::node::{Node, quoted};
 use super::versions::version;
-use super::{About, CheckOptions, FindingLog, Severity, check_body, parse};
+use super::{About, FindingLog, Severity, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
@@ -41,11 +41,7 @@ fn is_hcl(whole: Node<'_>) -> bool {
 }
 
 /// Checks the log's text. Returns the job, as far as it was understood.
-pub(super) fn check(
-    options: &CheckOptions<'_>,
-    values: &Values,
-    log: &mut FindingLog<'_>,
-) -> Option<Job> {
+pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
     let Some(whole) = Node::first(log.text) else {
         // This reports the error in the JSON.
         parse(log);
@@ -69,18 +65,13 @@ pub(super) fn check(
         is_complete: true,
     };
     translation.block(("Job", "job"), Label::Inside, unwrapped(whole));
-    let Translation {
-        text,
-        sources,
-        is_complete,
-        ..
-    } = translation;
-    if !is_complete {
+    if !translation.is_complete {
         return None;
     }
-    let mut inner = FindingLog::new(log.file, &text, options);
+    let Translation { text, sources, .. } = translation;
+    let mut inner = FindingLog::new(log.file, &text, log.options);
     inner.from = log.from.clone();
-    let job = parse(&mut inner).and_then(|body| check_body(&body, options, values, &mut inner));
+    let job = parse(&mut inner).and_then(|body| check_body(&body, values, &mut inner));
     log.from = inner.from;
     for finding in inner.findings {
         match finding.place.and_then(|place| sources.get(place.line - 1)) {
@@ -134,30 +125,20 @@ impl<'a> Translation<'_, 'a> {
 
     fn wrong_type(&mut self, name: &str, node: Node<'a>, why: &str) {
         self.is_complete = false;
-        self.report(
-            node,
-            Severity::Error,
-            About::Values,
-            format!("`{name}`: {why}"),
-        );
+        let message = format!("`{name}`: {why}");
+        self.report(node, Severity::Error, About::Values, message);
     }
 
-    /// Returns the parts of a list or an object. Reports a value of another type.
-    fn parts<T>(
-        &mut self,
-        name: &str,
-        node: Node<'a>,
-        parts: Option<Vec<T>>,
-        expected: &str,
-    ) -> Vec<T> {
-        parts.unwrap_or_else(|| {
-            self.wrong_type(name, node, &node.mismatch(expected));
+    /// Returns the members of an object. Reports a value of another type.
+    fn members(&mut self, name: &str, node: Node<'a>) -> Vec<(String, Node<'a>)> {
+        node.members().unwrap_or_else(|| {
+            self.wrong_type(name, node, &node.mismatch("an object"));
             Vec::new()
         })
     }
 
     fn block(&mut self, (json, hcl): Names<'_>, label: Label, node: Node<'a>) {
-        let members = self.parts(json, node, node.members(), "an object");
+        let mut members = self.members(json, node);
         let label_field = (!matches!(label, Label::None)).then(|| names::label(hcl));
         let label = match (label, node.member(names::label(hcl))) {
             (Label::None, _) => String::new(),
@@ -172,13 +153,9 @@ impl<'a> Translation<'_, 'a> {
         let known = names::of(&self.path);
         // Names may differ only in their case, and then the last one counts.
         let mut seen = BTreeSet::new();
-        let mut members: Vec<_> = members
-            .iter()
-            .rev()
-            .filter(|(key, _)| seen.insert(key.to_lowercase()))
-            .collect();
         members.reverse();
-        for (key, value) in members {
+        members.retain(|(key, _)| seen.insert(key.to_lowercase()));
+        for (key, value) in members.iter().rev() {
             let is_label = label_field.is_some_and(|name| name.eq_ignore_ascii_case(key));
             // The client chooses a dynamic port, whatever its `Value` is.
             let is_ignored = json == "DynamicPorts" && key.eq_ignore_ascii_case("Value");
@@ -268,7 +245,7 @@ impl<'a> Translation<'_, 'a> {
             }
             Form::Keys { value, .. } => self.keys(names, value, node),
             Form::Block { .. } if names::is_map(hcl) => {
-                for (key, member) in self.parts(json, node, node.members(), "an object") {
+                for (key, member) in self.members(json, node) {
                     self.block(names, Label::Key(key), member);
                 }
             }
@@ -276,12 +253,12 @@ impl<'a> Translation<'_, 'a> {
                 label,
                 repeats: true,
             } if json != "Identity" => {
-                for element in self.parts(json, node, node.elements(), "a list") {
-                    self.block(
-                        names,
-                        if label { Label::Inside } else { Label::None },
-                        element,
-                    );
+                let Some(elements) = node.elements() else {
+                    return self.wrong_type(json, node, &node.mismatch("a list"));
+                };
+                for element in elements {
+                    let label = if label { Label::Inside } else { Label::None };
+                    self.block(names, label, element);
                 }
             }
             Form::Block { .. }
@@ -293,7 +270,7 @@ impl<'a> Translation<'_, 'a> {
     /// Translates an object with any keys.
     fn keys(&mut self, (json, hcl): Names<'_>, kind: Type, node: Node<'a>) {
         self.line(node, &format!("{hcl} {{"));
-        for (key, member) in self.parts(json, node, node.members(), "an object") {
+        for (key, member) in self.members(json, node) {
             // No check reads the keys that a block cannot have, e.g. those with a dot.
             let is_name = key.is_ascii() && hcl_edit::Ident::try_new(&key).is_ok();
             if let Some(value) = self.value(&key, member, kind).filter(|_| is_name) {

@@ -116,11 +116,8 @@ pub(super) fn of(path: &[&str]) -> Vec<Name> {
             all.push(regular(name, field));
         }
         let meaning = Meaning::Hcl(name, field);
-        names.extend(
-            all.into_iter()
-                .filter(|json| !json.is_empty())
-                .map(|json| Name { json, meaning }),
-        );
+        all.retain(|json| !json.is_empty());
+        names.extend(all.into_iter().map(|json| Name { json, meaning }));
     }
     names
 }

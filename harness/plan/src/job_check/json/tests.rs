@@ -2,6 +2,7 @@
 
 use super::super::{Checked, check};
 use super::*;
+use crate::job_check::CheckOptions;
 
 const JOB: &str = r#"{
   "ID": "web",

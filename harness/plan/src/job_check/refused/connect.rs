@@ -1,6 +1,6 @@
 //! Checks Consul Connect: sidecars, native services, gateways, and checks that go through a sidecar.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::types::Job;
@@ -35,7 +35,7 @@ pub(super) fn add_ports(written: &JobFileBlock, job: &mut Job) {
 }
 
 pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
-    let mut upstreams = BTreeMap::new();
+    let mut upstreams = BTreeSet::new();
     for service in group.block.blocks("service") {
         validate_exposed_checks(service, group, verdict);
         let Some(connect) = service.block("connect") else {
@@ -65,13 +65,15 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
             validate_native_service(service, connect, group, verdict);
         }
         if let Some(sidecar) = sidecar {
-            validate_sidecar(service, sidecar, group, verdict);
+            validate_network_mode(sidecar.at, "a Connect sidecar", false, group, verdict);
+            validate_sidecar_names(service, group, verdict);
             validate_upstreams(sidecar, &mut upstreams, verdict);
             validate_transparent_proxy(sidecar, group, verdict);
         }
         if let Some(gateway) = gateway {
             validate_network_mode(gateway.at, "a Connect gateway", true, group, verdict);
-            validate_gateway(service, gateway, group, verdict);
+            let lacks_port = service.str("port") == Some("") && !group.networks().is_empty();
+            validate_gateway(gateway, lacks_port, verdict);
         }
     }
 }
@@ -139,13 +141,7 @@ fn validate_native_service(
     }
 }
 
-fn validate_sidecar(
-    service: &JobFileBlock,
-    sidecar: &JobFileBlock,
-    group: &Group<'_>,
-    verdict: &mut Verdict,
-) {
-    validate_network_mode(sidecar.at, "a Connect sidecar", false, group, verdict);
+fn validate_sidecar_names(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
     let name = service.text("name").unwrap_or_default();
     for (what, name, at) in [
         ("service", name.as_str(), service.place("name")),
@@ -176,11 +172,7 @@ fn validate_sidecar_task(task: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Checks that each upstream has its own address.
-fn validate_upstreams(
-    sidecar: &JobFileBlock,
-    seen: &mut BTreeMap<String, usize>,
-    verdict: &mut Verdict,
-) {
+fn validate_upstreams(sidecar: &JobFileBlock, seen: &mut BTreeSet<String>, verdict: &mut Verdict) {
     for upstream in below(sidecar, &["proxy", "upstreams"]) {
         let (Some(socket), Some(address), Some(port)) = (
             upstream.text("local_bind_socket_path"),
@@ -194,7 +186,7 @@ fn validate_upstreams(
             socket => socket.to_owned(),
         };
         let message = format!("another upstream of the group listens on `{listener}`");
-        if seen.insert(listener, upstream.at).is_some() {
+        if !seen.insert(listener) {
             verdict.refuse_if(verdict.since(&[(1, 1, 2)]), upstream.at, message);
         }
     }
@@ -220,17 +212,11 @@ fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict
     }
     for range in block.texts("exclude_outbound_cidrs").unwrap_or_default() {
         let message = format!("`{range}` is not an address range, expected one like `10.0.0.0/8`");
-        verdict.refuse_if(
-            crate::spec::parse_network(&range).is_none(),
-            block.at,
-            message,
-        );
+        let wrong = crate::spec::parse_network(&range).is_none();
+        verdict.refuse_if(wrong, block.at, message);
     }
-    let ports = below(group.block, &["network", "port"]).into_iter();
-    let fixed = ports.filter(|port| port.int("static", 0) != Some(0));
-    let fixed: Vec<&str> = fixed.map(JobFileBlock::label).collect();
     for port in block.texts("exclude_inbound_ports").unwrap_or_default() {
-        let is_known = port.parse::<u16>().is_ok() || fixed.contains(&port.as_str());
+        let is_known = port.parse::<u16>().is_ok() || is_static(&port, group);
         let message = format!(
             "`{port}` in `exclude_inbound_ports` is neither a number nor a port with `static`"
         );
@@ -238,12 +224,7 @@ fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict
     }
 }
 
-fn validate_gateway(
-    service: &JobFileBlock,
-    gateway: &JobFileBlock,
-    group: &Group<'_>,
-    verdict: &mut Verdict,
-) {
+fn validate_gateway(gateway: &JobFileBlock, lacks_port: bool, verdict: &mut Verdict) {
     let kinds = ["ingress", "terminating", "mesh"];
     let count = kinds.iter().filter(|kind| gateway.block(kind).is_some());
     if count.count() != 1 {
@@ -266,9 +247,8 @@ fn validate_gateway(
         validate_linked_service(linked, verdict);
     }
     if let Some(mesh) = gateway.block("mesh") {
-        let wrong = service.str("port") == Some("") && !group.networks().is_empty();
         let message = "the service of a mesh gateway needs a `port`";
-        verdict.refuse_if(wrong, mesh.at, message);
+        verdict.refuse_if(lacks_port, mesh.at, message);
     }
 }
 
@@ -292,13 +272,12 @@ fn validate_listener(listener: &JobFileBlock, verdict: &mut Verdict) {
         let message = "`listener` needs a `port` above 0";
         verdict.refuse(listener.place("port"), message);
     }
-    let Some(mut protocol) = listener.text("protocol") else {
-        return;
+    let protocol = match listener.str("protocol") {
+        None => return,
+        Some("") => "tcp",
+        Some(protocol) => protocol,
     };
-    if protocol.is_empty() {
-        "tcp".clone_into(&mut protocol);
-    }
-    let is_known = match protocol.as_str() {
+    let is_known = match protocol {
         "tcp" | "http" => true,
         "http2" | "grpc" => verdict.since(&[(1, 2, 0)]),
         _ => false,
@@ -363,7 +342,8 @@ fn validate_exposed_checks(service: &JobFileBlock, group: &Group<'_>, verdict: &
         let path = check.text("path").unwrap_or_default();
         let port = service.text("port");
         if let Some(port) = port.filter(|_| path.starts_with('/'))
-            && !is_fixed(&port, group)
+            && !is_static(&port, group)
+            && !port.parse::<i64>().is_ok_and(|number| number > 0)
         {
             let message = format!(
                 "`expose` needs the port number of the service in `port`, but it is `{port}`"
@@ -373,9 +353,8 @@ fn validate_exposed_checks(service: &JobFileBlock, group: &Group<'_>, verdict: &
     }
 }
 
-/// Returns whether the port number is fixed: a number, or a label with `static`.
-fn is_fixed(port: &str, group: &Group<'_>) -> bool {
+/// Returns whether the port with this label has `static`.
+fn is_static(port: &str, group: &Group<'_>) -> bool {
     let mut ports = below(group.block, &["network", "port"]).into_iter();
-    let labelled = ports.any(|block| block.label() == port && block.int("static", 0) != Some(0));
-    labelled || port.parse::<i64>().is_ok_and(|number| number > 0)
+    ports.any(|block| block.label() == port && block.int("static", 0) != Some(0))
 }

@@ -196,7 +196,7 @@ fn filled<'b>(block: &'b JobFileBlock, name: &str) -> Option<&'b str> {
 }
 
 /// Returns the blocks at a path below a block.
-fn below<'b>(block: &'b JobFileBlock, path: &[&'static str]) -> Vec<&'b JobFileBlock> {
+pub(super) fn below<'b>(block: &'b JobFileBlock, path: &[&'static str]) -> Vec<&'b JobFileBlock> {
     path.iter().fold(vec![block], |outer, name| {
         outer.iter().flat_map(|block| block.blocks(name)).collect()
     })

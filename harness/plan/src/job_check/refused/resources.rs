@@ -67,20 +67,16 @@ pub(super) fn validate(resources: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 fn validate_numa(numa: &JobFileBlock, devices: &[&JobFileBlock], verdict: &mut Verdict) {
-    let Some(affinity) = numa.text("affinity") else {
+    let Some(affinity) = numa.str("affinity") else {
         return;
     };
-    match affinity.as_str() {
-        "none" | "" => {}
-        "prefer" | "require" => {
-            let what = format!("`affinity = \"{affinity}\"` in `numa`");
-            verdict.refuse_without_enterprise(numa.place("affinity"), &what);
-        }
-        _ => {
-            let message =
-                format!("invalid affinity `{affinity}` of `numa`: use none, prefer or require");
-            verdict.refuse(numa.place("affinity"), message);
-        }
+    let known = ["", "none", "prefer", "require"];
+    verdict.one_of(numa, "affinity", &known, |affinity| {
+        format!("invalid affinity `{affinity}` of `numa`: use none, prefer or require")
+    });
+    if matches!(affinity, "prefer" | "require") {
+        let what = format!("`affinity = \"{affinity}\"` in `numa`");
+        verdict.refuse_without_enterprise(numa.place("affinity"), &what);
     }
     for name in numa.texts("devices").unwrap_or_default() {
         let is_known = devices.iter().any(|device| device.label() == name);

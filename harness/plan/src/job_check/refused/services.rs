@@ -18,12 +18,6 @@ const CONSUL_COUNTERS: &[&str] = &[
     "failures_before_warning",
 ];
 
-/// Returns whether a service is registered in Consul, which is the default; `None` if that is unknown.
-fn is_consul_service(service: &JobFileBlock) -> Option<bool> {
-    let provider = service.text("provider")?;
-    Some(matches!(provider.as_str(), "" | "consul"))
-}
-
 /// Returns the values of `address_mode`. The first one is only for services, not for checks.
 fn address_modes(verdict: &Verdict) -> &'static [&'static str] {
     let modes = &["auto", "", "host", "driver", "alloc", "alloc_ipv6"];
@@ -63,7 +57,9 @@ fn validate_service(service: &JobFileBlock, verdict: &mut Verdict) {
         let message = "`identity` of a service needs an `aud`";
         verdict.refuse_if(has_none, identity.at, message);
     }
-    let is_in_consul = is_consul_service(service);
+    // Consul is the default.
+    let provider = service.str("provider");
+    let is_in_consul = provider.map(|name| matches!(name, "" | "consul"));
     if is_in_consul == Some(true) {
         validate_cluster(service, "Consul", verdict);
         let kinds = [
@@ -175,11 +171,10 @@ fn validate_consul_check(check: &JobFileBlock, service: &JobFileBlock, verdict: 
     };
     let exposes = check.bool("expose") == Some(true);
     let lower = kind.to_lowercase();
-    verdict.refuse_if(
-        exposes && !matches!(lower.as_str(), "http" | "grpc"),
-        check.place("expose"),
-        "`expose` is for checks of type http or grpc",
-    );
+    if exposes && !matches!(lower.as_str(), "http" | "grpc") {
+        let message = "`expose` is for checks of type http or grpc";
+        verdict.refuse(check.place("expose"), message);
+    }
     for name in CONSUL_COUNTERS {
         let is_set = check.int(name, 0).is_some_and(|count| count > 0);
         let message = format!("`{name}` is for checks of type tcp, http or grpc, not `{kind}`");
@@ -191,11 +186,8 @@ fn validate_consul_check(check: &JobFileBlock, service: &JobFileBlock, verdict: 
     verdict.refuse_if(notes > NOTES_MAX, check.place("notes"), message);
     let connect = service.block("connect");
     let has_sidecar = connect.is_some_and(|connect| connect.block("sidecar_service").is_some());
-    verdict.refuse_if(
-        kind == "tcp" && has_sidecar,
-        check.at,
-        "a service with a Connect sidecar cannot have a check of type tcp",
-    );
+    let message = "a service with a Connect sidecar cannot have a check of type tcp";
+    verdict.refuse_if(kind == "tcp" && has_sidecar, check.at, message);
 }
 
 /// Reports options that health checks of Nomad's own services do not support.

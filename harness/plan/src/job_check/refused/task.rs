@@ -86,10 +86,8 @@ fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
         let message = "destination escapes allocation directory";
         verdict.refuse(artifact.place("destination"), message);
     }
-    let options = artifact.map("options");
-    if let Some(wrong) = options
-        .get("checksum")
-        .and_then(|text| checksum_error(text, verdict))
+    if let Some(checksum) = artifact.map("options").get("checksum")
+        && let Some(wrong) = checksum_error(checksum, verdict)
     {
         let at = artifact
             .block("options")
@@ -133,12 +131,8 @@ fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
         let script = template.block("change_script");
         let has_command = script.is_some_and(|script| script.str("command") != Some(""));
         let message = "`change_mode = \"script\"` needs a `change_script` with a `command`";
-        let is_applicable = verdict.since(&[(1, 3, 5)]);
-        verdict.refuse_if(
-            is_applicable && !has_command,
-            template.place("change_mode"),
-            message,
-        );
+        let wrong = !has_command && verdict.since(&[(1, 3, 5)]);
+        verdict.refuse_if(wrong, template.place("change_mode"), message);
     }
     if let Some(wait) = template.block("wait")
         && wait.has("min")
@@ -154,15 +148,8 @@ fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
 
 /// Checks `vault` of a task, or of a group or job, from which tasks inherit it.
 pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
-    let known = ["", "noop", "restart", "signal"];
-    verdict.one_of(vault, "change_mode", &known, |mode| {
-        format!("invalid `change_mode` `{mode}` of `vault`: use noop, restart or signal")
-    });
     let no_signal = vault.has("change_signal") && vault.str("change_signal") == Some("");
-    if no_signal && vault.str("change_mode") == Some("signal") {
-        let message = "`change_mode = \"signal\"` needs a `change_signal`";
-        verdict.refuse(vault.place("change_mode"), message);
-    }
+    validate_change_mode(vault, "vault", no_signal, verdict);
     if !verdict.since(&[(1, 7, 0)]) {
         let policies = vault.texts("policies");
         let message = "`vault` needs `policies` before Nomad 1.7.0";
@@ -257,31 +244,24 @@ fn validate_identities(task: &JobFileBlock, verdict: &mut Verdict) {
         let message = "`filepath` needs `file = true`";
         let wrong = has_path && identity.bool("file") == Some(false);
         verdict.refuse_if(wrong, identity.place("filepath"), message);
-        validate_identity_change(identity, verdict);
+        if let Some(signal) = identity.str("change_signal") {
+            validate_change_mode(identity, "identity", signal.is_empty(), verdict);
+            if let Some("" | "noop" | "restart") = identity.str("change_mode") {
+                let message = "`change_signal` needs `change_mode = \"signal\"`";
+                verdict.refuse_if(!signal.is_empty(), identity.place("change_signal"), message);
+            }
+        }
     }
 }
 
-fn validate_identity_change(identity: &JobFileBlock, verdict: &mut Verdict) {
-    let (Some(mode), Some(signal)) = (identity.text("change_mode"), identity.text("change_signal"))
-    else {
-        return;
-    };
-    let at = identity.place("change_mode");
-    match mode.as_str() {
-        "" | "noop" | "restart" => {
-            let message = "`change_signal` needs `change_mode = \"signal\"`";
-            verdict.refuse_if(!signal.is_empty(), identity.place("change_signal"), message);
-        }
-        "signal" => {
-            let message = "`change_mode = \"signal\"` needs a `change_signal`";
-            verdict.refuse_if(signal.is_empty(), at, message);
-        }
-        _ => {
-            let message = format!(
-                "invalid `change_mode` `{mode}` of `identity`: use noop, restart or signal"
-            );
-            verdict.refuse(at, message);
-        }
+fn validate_change_mode(block: &JobFileBlock, kind: &str, no_signal: bool, verdict: &mut Verdict) {
+    let known = ["", "noop", "restart", "signal"];
+    verdict.one_of(block, "change_mode", &known, |mode| {
+        format!("invalid `change_mode` `{mode}` of `{kind}`: use noop, restart or signal")
+    });
+    if no_signal && block.str("change_mode") == Some("signal") {
+        let message = "`change_mode = \"signal\"` needs a `change_signal`";
+        verdict.refuse(block.place("change_mode"), message);
     }
 }
 
@@ -309,9 +289,8 @@ fn validate_secrets(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdic
         let message = "a task cannot have a `secret` if its group also has one";
         verdict.refuse(first.at, message);
     }
-    let outer = [group.block, group.job];
-    let has_vault = outer.iter().any(|owner| owner.block("vault").is_some());
-    let has_vault = has_vault || task.block("vault").is_some();
+    let owners = [task, group.block, group.job];
+    let has_vault = owners.iter().any(|owner| owner.block("vault").is_some());
     let mut seen = BTreeSet::new();
     let of_job = group.job.blocks("secret");
     for secret in own.into_iter().chain(of_group).chain(of_job) {

@@ -20,8 +20,7 @@ const HOST_VOLUME_MODES: &[&str] = &[
 pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
     let mut known = Vec::new();
     for volume in group.block.blocks("volume") {
-        let kind = volume.text("type");
-        if let Some(kind) = kind.as_deref()
+        if let Some(kind) = volume.str("type")
             && !matches!(kind, "host" | "csi")
         {
             let message =
@@ -30,7 +29,7 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
             continue;
         }
         known.push(volume.label());
-        validate_volume(volume, kind.as_deref(), group, verdict);
+        validate_volume(volume, group, verdict);
     }
     for task in &group.tasks {
         for mount in task.blocks("volume_mount") {
@@ -39,48 +38,29 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
     }
 }
 
-fn validate_volume(
-    volume: &JobFileBlock,
-    kind: Option<&str>,
-    group: &Group<'_>,
-    verdict: &mut Verdict,
-) {
+fn validate_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
     if volume.str("source") == Some("") {
         verdict.refuse(volume.place("source"), "volume has an empty source");
     }
     if volume.bool("per_alloc") == Some(true) {
-        validate_per_alloc(volume, kind, group, verdict);
+        validate_per_alloc(volume, group, verdict);
     }
-    let options = volume.block("mount_options");
-    match kind {
-        Some("host") => {
-            if let Some(options) = options {
-                let message = "host volumes cannot have `mount_options`";
-                verdict.refuse_if(verdict.since(&[(1, 1, 1)]), options.at, message);
-            }
-            validate_host_volume(volume, verdict);
-        }
+    match volume.str("type") {
+        Some("host") => validate_host_volume(volume, verdict),
         Some("csi") => validate_csi_volume(volume, group, verdict),
         _ => {}
     }
 }
 
 /// Checks `per_alloc`, which creates a volume for each allocation.
-fn validate_per_alloc(
-    volume: &JobFileBlock,
-    kind: Option<&str>,
-    group: &Group<'_>,
-    verdict: &mut Verdict,
-) {
-    let at = volume.place("per_alloc");
+fn validate_per_alloc(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+    let (at, kind) = (volume.place("per_alloc"), volume.str("type"));
     // At first, host volumes did not support it. Later, the rules became the same for both types.
     let same = verdict.since(&[(1, 3, 10), (1, 4, 5)]);
     let never_of_host = verdict.since(&[(1, 1, 13), (1, 2, 7)]) && !verdict.since(&[(1, 5, 0)]);
-    verdict.refuse_if(
-        never_of_host && kind == Some("host"),
-        at,
-        "host volumes cannot have `per_alloc`",
-    );
+    if never_of_host && kind == Some("host") {
+        verdict.refuse(at, "host volumes cannot have `per_alloc`");
+    }
     if group.canaries().is_some_and(|canaries| canaries > 0) {
         let message =
             "`per_alloc` cannot be used with canaries: remove it, or `canary` in `update`";
@@ -97,6 +77,10 @@ fn validate_per_alloc(
 }
 
 fn validate_host_volume(volume: &JobFileBlock, verdict: &mut Verdict) {
+    if let Some(options) = volume.block("mount_options") {
+        let message = "host volumes cannot have `mount_options`";
+        verdict.refuse_if(verdict.since(&[(1, 1, 1)]), options.at, message);
+    }
     let Some(mode) = volume.text("access_mode") else {
         return;
     };
@@ -117,15 +101,13 @@ fn validate_host_volume(volume: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 fn validate_csi_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
-    match volume.str("attachment_mode") {
-        Some("") => {
+    match (volume.str("attachment_mode"), volume.block("mount_options")) {
+        (Some(""), _) => {
             let message = "CSI volumes must have an attachment mode";
             verdict.refuse(volume.place("attachment_mode"), message);
         }
-        Some("block-device") => {
-            if let Some(options) = volume.block("mount_options") {
-                verdict.refuse(options.at, "block devices cannot have `mount_options`");
-            }
+        (Some("block-device"), Some(options)) => {
+            verdict.refuse(options.at, "block devices cannot have `mount_options`");
         }
         _ => {}
     }
@@ -172,11 +154,9 @@ fn validate_mount(mount: &JobFileBlock, known: &[&str], verdict: &mut Verdict) {
         }
         _ => {}
     }
-    verdict.refuse_if(
-        !mount.has("destination"),
-        mount.at,
-        "`volume_mount` needs a `destination`",
-    );
+    if !mount.has("destination") {
+        verdict.refuse(mount.at, "`volume_mount` needs a `destination`");
+    }
     let known = ["", "private", "host-to-task", "bidirectional"];
     verdict.one_of(mount, "propagation_mode", &known, |mode| {
         format!("invalid propagation mode `{mode}`: use private, host-to-task or bidirectional")
