@@ -38,6 +38,14 @@ impl<T> Fact<T> {
         Self::Unknown { expression, site }
     }
 
+    /// Returns the other fact if this one is not set.
+    pub(super) fn or_else(self, other: impl FnOnce() -> Self) -> Self {
+        match self {
+            Self::Absent => other(),
+            own => own,
+        }
+    }
+
     /// Converts a field of a resource.
     pub(super) fn of(
         resource: &Resource,

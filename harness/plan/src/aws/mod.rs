@@ -148,7 +148,8 @@ impl AwsCluster {
             )
         });
         let mut available_downloads = user_data::downloads::configured_content(configuration, dir);
-        user_data::downloads::add_repository_files(&mut available_downloads, &machines, dir);
+        let scripts = machines.iter().filter_map(|own| own.user_data.text.clone());
+        user_data::downloads::add_downloads(&mut available_downloads, scripts.collect(), dir);
         let mut unevaluated = configuration.unevaluated.clone();
         unevaluated.extend(machines::unsupported_resources(configuration));
         Self {
@@ -331,22 +332,25 @@ pub(super) fn gunzip(bytes: &[u8]) -> Option<String> {
 /// Returns the addresses of the resources to which a value refers, e.g. that of
 /// `[aws_security_group.x.id]`.
 pub(crate) fn addresses(value: Option<&Value>) -> Vec<String> {
-    match value {
-        Some(Value::Unknown(unknown)) => {
+    let values = value.into_iter().flat_map(flattened);
+    Vec::from_iter(values.filter_map(|value| match value {
+        Value::Unknown(unknown) => {
             let expression = unknown.expression.as_str();
             let address = [".id", ".name", ".arn"]
                 .iter()
                 .find_map(|attribute| expression.strip_suffix(attribute));
-            vec![address.unwrap_or(expression).to_owned()]
+            Some(address.unwrap_or(expression).to_owned())
         }
-        Some(Value::String(text)) => vec![text.clone()],
-        Some(value) => value
-            .elements()
-            .unwrap_or_default()
-            .iter()
-            .flat_map(|element| addresses(Some(element)))
-            .collect(),
-        None => Vec::new(),
+        Value::String(text) => Some(text.clone()),
+        _ => None,
+    }))
+}
+
+/// Returns the elements of a list and of its nested lists, or a single value itself.
+fn flattened(value: &Value) -> Vec<&Value> {
+    match value.elements() {
+        Some(elements) => elements.iter().flat_map(flattened).collect(),
+        None => vec![value],
     }
 }
 

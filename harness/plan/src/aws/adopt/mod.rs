@@ -11,9 +11,6 @@ pub(super) mod separate;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use super::machines::is_module_or_machine;
 use super::network::cloud::cloud_join;
@@ -47,9 +44,10 @@ pub struct Agents {
     pub datacenter: String,
 }
 
-/// Text that only the machine's shell can replace: `$NAME`, `${NAME}`, `$(command)`.
-pub(super) static SHELL_EXPANSION: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"\$[A-Za-z_({]|`").expect("a valid pattern"));
+/// Returns whether a text has a part that only the machine's shell can replace: `$NAME`, `${NAME}`, `$(command)`.
+pub(super) fn needs_shell(text: &str) -> bool {
+    regex::regex!(r"\$[A-Za-z_({]|`").is_match(text)
+}
 
 /// Keys whose values are always replaced.
 const REPLACED: &[&str] = &[
@@ -269,8 +267,7 @@ fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
     for Setting { key, value, site } in agent.settings() {
         let text = value.to_json().to_string();
         // Secrets, names from AWS and downloads have placeholders, which count as known.
-        let is_unknown =
-            value.unknown("").is_some() || !agent.executed && SHELL_EXPANSION.is_match(&text);
+        let is_unknown = value.unknown("").is_some() || !agent.executed && needs_shell(&text);
         if is_unknown && !REPLACED.contains(&key.as_str()) && !key.ends_with("_join") {
             let what = format!("`{key}` is unknown before the machine starts: {text}");
             problems.push((site, what));
@@ -310,10 +307,7 @@ pub(crate) fn adopted(cluster: &AwsCluster, machine: &Machine, role: Role) -> Ad
 /// Returns whether an agent finds the servers with Consul. This is Nomad's default.
 pub(crate) fn joins_by_consul(machine: &Machine, role: Role) -> bool {
     let files = &machine.agent;
-    let settings = files.settings();
-    let names_consul = settings
-        .iter()
-        .any(|setting| setting.key.starts_with("consul."));
+    let names_consul = files.iter().any(|own| own.key.starts_with("consul."));
     let allowed = files.flag(&format!("consul.{role}_auto_join")) != Some(false);
     allowed && (files.has_consul || names_consul)
 }

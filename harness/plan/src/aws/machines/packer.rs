@@ -189,20 +189,16 @@ pub(crate) fn repository_root(dir: &Path) -> &Path {
     if let Some(repository) = dir.ancestors().find(|folder| folder.join(".git").exists()) {
         return repository;
     }
-    let parents: Vec<&Path> = dir
+    let mut parents = dir
         .ancestors()
         .take_while(|folder| folder.components().count() > HOME_DEPTH)
-        .take(PARENT_FOLDERS_MAX)
-        .collect();
-    parents
-        .iter()
-        .rfind(|folder| contains_any(folder, REPOSITORY_FILES))
-        .or_else(|| {
-            parents
-                .iter()
-                .find(|folder| contains_any(folder, IMAGE_FOLDERS))
-        })
-        .copied()
+        .take(PARENT_FOLDERS_MAX);
+    let roots = parents
+        .clone()
+        .filter(|folder| contains_any(folder, REPOSITORY_FILES));
+    roots
+        .last()
+        .or_else(|| parents.find(|folder| contains_any(folder, IMAGE_FOLDERS)))
         .unwrap_or(dir)
 }
 

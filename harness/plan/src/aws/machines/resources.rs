@@ -8,7 +8,7 @@ use super::disks::all_disks;
 use super::stock_images::is_stock;
 use super::tags::Tags;
 use super::{Machine, Metadata, Rollout};
-use crate::aws::adopt::SHELL_EXPANSION;
+use crate::aws::adopt::needs_shell;
 use crate::aws::fact::Fact;
 use crate::aws::network::subnets::Location;
 use crate::aws::roles::{self, determine_role};
@@ -175,10 +175,8 @@ pub(super) fn scaling_group(resource: &Resource) -> Option<String> {
 
 /// Returns the region of a resource, which version 6 of the provider supports, or that of its provider.
 pub(crate) fn region(configuration: &Configuration, resource: &Resource) -> Fact<String> {
-    match Fact::of(resource, "region", Value::to_text) {
-        Fact::Absent => region_of_provider(configuration, &resource.provider),
-        own => own,
-    }
+    Fact::of(resource, "region", Value::to_text)
+        .or_else(|| region_of_provider(configuration, &resource.provider))
 }
 
 pub(crate) fn region_of_provider(configuration: &Configuration, address: &str) -> Fact<String> {
@@ -208,13 +206,8 @@ fn instance_types(
 
 fn override_type(resource: &Resource, block: &str) -> Fact<String> {
     // Without a type, AWS chooses one that meets the requirements.
-    for name in ["instance_type", "instance_requirements"] {
-        let fact = Fact::of(resource, &format!("{block}.{name}"), Value::to_text);
-        if fact != Fact::Absent {
-            return fact;
-        }
-    }
-    Fact::Absent
+    let field = |name| Fact::of(resource, &format!("{block}.{name}"), Value::to_text);
+    field("instance_type").or_else(|| field("instance_requirements"))
 }
 
 pub(super) fn arch(first: &Fact<String>, others: &[String]) -> Option<Arch> {
@@ -260,10 +253,7 @@ pub(super) fn count(group: &Resource, grouped: bool) -> Fact<usize> {
     if !grouped {
         return Fact::new(1, &group.site);
     }
-    match whole_number(group, "desired_capacity") {
-        Fact::Absent => whole_number(group, "min_size"),
-        desired => desired,
-    }
+    whole_number(group, "desired_capacity").or_else(|| whole_number(group, "min_size"))
 }
 
 /// Returns the agent's own name, or the tag `Name`. A name that contains a secret is unknown.
@@ -274,7 +264,7 @@ pub(super) fn name(
     secrets: &Secrets,
 ) -> Fact<String> {
     let (name, site) = match (agent.text_at("name"), tags.get("Name")) {
-        (Some(own), _) if !SHELL_EXPANSION.is_match(&own.0) => own,
+        (Some(own), _) if !needs_shell(&own.0) => own,
         (_, Some(tag)) => (tag.clone(), site.clone()),
         // The machine's shell inserts the name.
         (Some((expression, site)), None) => return Fact::Unknown { expression, site },
@@ -286,11 +276,7 @@ pub(super) fn name(
     Fact::new(name, &site)
 }
 
-pub(super) fn rollout(
-    resource: &Resource,
-    definition: &MachineDefinition<'_>,
-    grouped: bool,
-) -> Rollout {
+fn rollout(resource: &Resource, definition: &MachineDefinition<'_>, grouped: bool) -> Rollout {
     if grouped {
         return if resource.field("instance_refresh").is_some() {
             Rollout::Refreshed

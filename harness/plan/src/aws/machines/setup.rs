@@ -144,11 +144,9 @@ pub(crate) fn causes_in(resource: &Resource) -> impl Iterator<Item = Cause> {
 /// Returns whether a resource's provisioners connect to the address of a machine.
 fn connects_to(resource: &Resource, machine: &Resource) -> bool {
     let addresses = ["private_ip", "public_ip"].map(|name| machine.text(name));
-    let mut hosts = resource
-        .provisioned
-        .iter()
-        .filter_map(|arguments| arguments.get(CONNECTION_HOST)?.to_text());
-    hosts.any(|host| addresses.iter().flatten().any(|address| *address == host))
+    let blocks = resource.provisioned.iter();
+    let mut hosts = blocks.filter_map(|arguments| arguments.get(CONNECTION_HOST)?.to_text());
+    hosts.any(|host| addresses.contains(&Some(host)))
 }
 
 /// Converts a provisioner, if it is supported and complete.

@@ -8,6 +8,7 @@ use crate::terraform::resource::Resource;
 use crate::terraform::value::Value;
 
 /// The tags of a machine.
+#[derive(Default)]
 pub(crate) struct Tags {
     /// Tags that the machine itself gets. Unknown values are written as `<expression>`.
     pub own: BTreeMap<String, String>,
@@ -54,10 +55,9 @@ impl Tags {
                 all.extend(tag_values(resource.field("tags")));
                 if kind == "aws_spot_instance_request" {
                     return Self {
-                        own: BTreeMap::new(),
-                        unknown: BTreeSet::new(),
                         is_complete: true,
                         role_hints: texts(&all),
+                        ..Self::default()
                     };
                 }
             }
@@ -108,13 +108,11 @@ fn is_unknown(value: Option<&Value>) -> bool {
 /// version 4 of the provider, `tags` is a list of such elements, and the flag may be a text. Also returns
 /// whether the key and the flag of each tag are known.
 fn tags_of_group(group: &Resource) -> (BTreeMap<String, Value>, bool) {
-    let mut listed = Vec::new();
-    for name in ["tag", "tags"] {
-        flatten(group.field(name), &mut listed);
-    }
+    // Terraform 0.11 used nested lists: `["${concat(...)}"]`.
+    let listed = group.list("tag").iter().chain(group.list("tags"));
     let mut tags = BTreeMap::new();
     let mut are_keys_known = true;
-    for tag in listed {
+    for tag in listed.flat_map(crate::aws::flattened) {
         let key = tag.attribute("key");
         let propagates = tag.attribute("propagate_at_launch");
         are_keys_known &= !is_unknown(Some(tag)) && !is_unknown(key) && !is_unknown(propagates);
@@ -126,15 +124,4 @@ fn tags_of_group(group: &Resource) -> (BTreeMap<String, Value>, bool) {
         }
     }
     (tags, are_keys_known)
-}
-
-/// Returns the elements of a list, including those of nested lists. Terraform 0.11 used
-/// `["${concat(...)}"]`.
-fn flatten<'v>(value: Option<&'v Value>, into: &mut Vec<&'v Value>) {
-    for element in value.and_then(Value::elements).unwrap_or_default() {
-        match element.elements() {
-            Some(_) => flatten(Some(element), into),
-            None => into.push(element),
-        }
-    }
 }

@@ -5,25 +5,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::joining::is_join;
-use super::permissions::{self, Permission};
+use super::permissions::{self, Permission, RolePermissions};
 use super::policy::one_or_more;
 use crate::aws::{AwsCluster, Fact, Machine, MadeUp};
 use crate::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
 use crate::terraform::Configuration;
-
-/// Arguments of go-discover's `aws` that are not supported here, and why.
-const UNSUPPORTED_ARGUMENTS: &[(&str, &str)] = &[
-    (
-        "access_key_id",
-        "they contain AWS keys, which are not copied",
-    ),
-    (
-        "secret_access_key",
-        "they contain AWS keys, which are not copied",
-    ),
-    ("endpoint", "they set an endpoint"),
-    ("service", "they ask ECS, which is not simulated here"),
-];
 
 /// Returns how the agents find their servers here; `None` if no agent asks a cloud.
 pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
@@ -134,12 +120,15 @@ fn simulate_cloud(
                 "the tag `{key}` of `{address}` is unknown before `terraform apply`"
             ));
         }
-        machines.push(describe_machine(
-            configuration,
-            machine,
-            &region,
-            &mut unsure,
-        ));
+        let granted = permissions::role_permissions(configuration, machine);
+        if let Some(granted) = &granted
+            && let Permission::Unknown(why) = &granted.may_describe
+        {
+            unsure.insert(format!(
+                "cannot check whether roles may call ec2:DescribeInstances: {why}"
+            ));
+        }
+        machines.push(describe(machine, &region, granted));
     }
     Ok(Cloud {
         region,
@@ -171,35 +160,28 @@ fn parse_join_text(text: &str) -> Result<BTreeMap<String, String>, String> {
             argument("provider")
         ));
     }
-    if let Some((_, why)) = UNSUPPORTED_ARGUMENTS
-        .iter()
-        .find(|(name, _)| arguments.contains_key(*name))
-    {
-        return Err((*why).to_owned());
-    }
-    if !["", "private_v4"].contains(&argument("addr_type")) {
-        return Err("they ask for public addresses, which do not exist here".to_owned());
-    }
-    Ok(arguments)
+    // These arguments of go-discover's `aws` are not supported here.
+    let has = |name: &str| arguments.contains_key(name);
+    let why = if has("access_key_id") || has("secret_access_key") {
+        "they contain AWS keys, which are not copied"
+    } else if has("endpoint") {
+        "they set an endpoint"
+    } else if has("service") {
+        "they ask ECS, which is not simulated here"
+    } else if !["", "private_v4"].contains(&argument("addr_type")) {
+        "they ask for public addresses, which do not exist here"
+    } else {
+        return Ok(arguments);
+    };
+    Err(why.to_owned())
 }
 
-fn describe_machine(
-    configuration: &Configuration,
-    machine: &Machine,
-    region: &str,
-    unsure: &mut BTreeSet<String>,
-) -> CloudMachine {
-    let granted = permissions::role_permissions(configuration, machine);
-    let may_describe = match granted.as_ref().map(|granted| &granted.may_describe) {
-        Some(Permission::Allowed) => true,
-        Some(Permission::Unknown(why)) => {
-            unsure.insert(format!(
-                "cannot check whether roles may call ec2:DescribeInstances: {why}"
-            ));
-            true
-        }
-        Some(Permission::Refused | Permission::Denied) | None => false,
-    };
+fn describe(machine: &Machine, region: &str, granted: Option<RolePermissions>) -> CloudMachine {
+    let permission = granted.as_ref().map(|granted| &granted.may_describe);
+    let may_describe = matches!(
+        permission,
+        Some(Permission::Allowed | Permission::Unknown(_))
+    );
     CloudMachine {
         agent: AgentName(machine.name.known_or("")),
         instance_type: machine.instance_type.known_or("t3.small"),

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use serde::Serialize;
 
-use crate::aws::{AwsCluster, Machine, PublicAddress, addresses, reference};
+use crate::aws::{AwsCluster, Machine, PublicAddress, addresses, flattened, reference};
 use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line};
 use crate::terraform::resource::Resource;
 use crate::terraform::source::Site;
@@ -237,25 +237,18 @@ impl AwsCluster {
             (Transport::Udp, SERF_PORT),
         ];
         let roles = [Role::Server, Role::Client];
-        let pairs = roles
-            .iter()
-            .flat_map(|from| roles.iter().map(move |to| (*from, *to)));
+        let firsts = roles.map(|role| Some((role, self.of_role(role).next()?)));
         let mut closed = Vec::new();
-        for (from, to) in pairs {
-            let (Some(sender), Some(receiver)) =
-                (self.of_role(from).next(), self.of_role(to).next())
-            else {
-                continue;
-            };
-            let Some(ranges) = self.closed_ports(sender, receiver) else {
-                continue;
-            };
-            let mut ports = ports.to_vec();
-            ports.retain(|(transport, port)| {
-                ranges.iter().any(|range| range.has(*transport, *port))
-            });
-            if !ports.is_empty() {
-                closed.push(closed_line(from, to, &ports));
+        for &(from, sender) in firsts.iter().flatten() {
+            for &(to, receiver) in firsts.iter().flatten() {
+                let ranges = self.closed_ports(sender, receiver).unwrap_or_default();
+                let mut ports = ports.to_vec();
+                ports.retain(|(transport, port)| {
+                    ranges.iter().any(|range| range.has(*transport, *port))
+                });
+                if !ports.is_empty() {
+                    closed.push(closed_line(from, to, &ports));
+                }
             }
         }
         closed
@@ -402,7 +395,8 @@ fn add_rules(
         .any(|name| matches!(attributes.get(*name), Some(Value::Unknown(_))));
     let mut peers = Vec::new();
     for name in ["cidr_blocks", "ipv6_cidr_blocks", "cidr_ipv4", "cidr_ipv6"] {
-        peers.extend(cidrs(attributes.get(name)));
+        let values = attributes.get(name).into_iter().flat_map(flattened);
+        peers.extend(values.filter_map(network));
     }
     for name in [
         "security_groups",
@@ -437,22 +431,14 @@ fn add_rules(
     }));
 }
 
-fn cidrs(value: Option<&Value>) -> Vec<Peer> {
+fn network(value: &Value) -> Option<Peer> {
     match value {
-        None | Some(Value::Null) => Vec::new(),
-        Some(Value::String(cidr)) => vec![Peer::Cidr(cidr.clone())],
-        Some(Value::Unknown(unknown)) => vec![Peer::Unknown(
-            unknown
-                .partial
-                .clone()
-                .unwrap_or_else(|| unknown.expression.clone()),
-        )],
-        Some(value) => value
-            .elements()
-            .unwrap_or_default()
-            .iter()
-            .flat_map(|element| cidrs(Some(element)))
-            .collect(),
+        Value::String(cidr) => Some(Peer::Cidr(cidr.clone())),
+        Value::Unknown(unknown) => {
+            let text = unknown.partial.as_ref().unwrap_or(&unknown.expression);
+            Some(Peer::Unknown(text.clone()))
+        }
+        _ => None,
     }
 }
 

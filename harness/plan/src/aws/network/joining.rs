@@ -271,17 +271,14 @@ fn resolve_join_text(
     if text.contains("provider=") {
         let arguments = rehearse_tools::cloud::arguments(text);
         let arguments = arguments.map_err(|error| format!("Nomad cannot read {error}"))?;
-        let machines = adoption.answered().map(|cloud| cloud.machines.iter());
-        let mut own = machines
-            .into_iter()
-            .flatten()
-            .filter(|machine| machine.agent == agent.name);
-        return match own.next().filter(|machine| machine.role.is_none()) {
-            Some(_) if !arguments.contains_key("access_key_id") => {
-                Err(super::permissions::NO_PROFILE.to_owned())
-            }
-            _ => Ok(None),
-        };
+        if let Some(cloud) = adoption.answered()
+            && let Some(own) = cloud.machines.iter().find(|own| own.agent == agent.name)
+            && own.role.is_none()
+            && !arguments.contains_key("access_key_id")
+        {
+            return Err(super::permissions::NO_PROFILE.to_owned());
+        }
+        return Ok(None);
     }
     let host = match text.split(':').next().unwrap_or_default() {
         "localhost" => "127.0.0.1",

@@ -365,16 +365,13 @@ impl<'a> Policies<'a> {
 /// Combines permissions: one that denies overrides all others, and one that allows is enough. Otherwise an unknown one
 /// makes the result unknown.
 fn combine(all: Vec<Permission>) -> Permission {
-    if all.contains(&Permission::Denied) {
-        return Permission::Denied;
-    }
-    if all.contains(&Permission::Allowed) {
-        return Permission::Allowed;
-    }
-    let mut unknown = all
-        .into_iter()
-        .filter(|permission| *permission != Permission::Refused);
-    unknown.next().unwrap_or(Permission::Refused)
+    let decisive = all.into_iter().min_by_key(|permission| match permission {
+        Permission::Denied => 0,
+        Permission::Allowed => 1,
+        Permission::Unknown(_) => 2,
+        Permission::Refused => 3,
+    });
+    decisive.unwrap_or(Permission::Refused)
 }
 
 /// Returns the effect of a statement; `None` if it does not apply to the action.
@@ -409,14 +406,13 @@ fn denies(statement: &Json) -> bool {
 
 fn evaluate_statements(statements: &Json, action: &str) -> Permission {
     let effects = |of_denials| {
-        let chosen = one_or_more(statements)
-            .iter()
-            .filter(|statement| denies(statement) == of_denials);
-        combine(
-            chosen
-                .filter_map(|statement| evaluate_statement(statement, action))
-                .collect(),
-        )
+        let mut all = Vec::new();
+        for statement in one_or_more(statements) {
+            if denies(statement) == of_denials {
+                all.extend(evaluate_statement(statement, action));
+            }
+        }
+        combine(all)
     };
     // A denial overrides all other statements.
     match effects(true) {

@@ -6,9 +6,6 @@
 pub(super) mod packed;
 
 use std::collections::BTreeMap;
-use std::sync::LazyLock;
-
-use regex::Regex;
 
 use self::packed::decoded_base64;
 use crate::terraform::Configuration;
@@ -36,11 +33,6 @@ const SECRET_ATTRIBUTES: &[(&str, &[&str])] = &[
     ("aws_secretsmanager_secret_version", &["secret_string"]),
     ("aws_iam_access_key", &["secret"]),
 ];
-
-/// `encrypt = "<base64 of 16, 24 or 32 bytes>"`, and credentials in user data.
-static SECRET_IN_USER_DATA: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r#""?\bencrypt"?\s*[=:]\s*"(?<key>[A-Za-z0-9+/]{22,43}={0,2})"|(?:TOKEN|LICENSE|SECRET_ACCESS_KEY|PASSWORD)=["']?(?<value>[A-Za-z0-9+/=_.-]{16,})"#).expect("a valid pattern")
-});
 
 /// Returns whether a name, e.g. of a variable, suggests a secret.
 #[must_use]
@@ -98,12 +90,11 @@ impl Secrets {
             }
         }
         for resource in &configuration.resources {
-            let kind = SECRET_ATTRIBUTES
-                .iter()
-                .find(|(kind, _)| *kind == resource.id.kind);
-            let names = kind.map_or(&[][..], |(_, names)| names);
-            let values = names.iter().filter_map(|name| resource.field(name));
-            secrets.extend(values.filter_map(Value::to_text));
+            for (kind, names) in SECRET_ATTRIBUTES {
+                if *kind == resource.id.kind {
+                    secrets.extend(names.iter().filter_map(|name| resource.text(name)));
+                }
+            }
         }
         Self::default().with_values(secrets)
     }
@@ -111,7 +102,11 @@ impl Secrets {
     /// Returns these secrets, and those found in a machine's user data.
     #[must_use]
     pub fn and_of(&self, user_data: &str) -> Self {
-        let written = SECRET_IN_USER_DATA.captures_iter(user_data);
+        // `encrypt = "<base64 of 16, 24 or 32 bytes>"`, and credentials in user data.
+        let secret = regex::regex!(
+            r#""?\bencrypt"?\s*[=:]\s*"(?<key>[A-Za-z0-9+/]{22,43}={0,2})"|(?:TOKEN|LICENSE|SECRET_ACCESS_KEY|PASSWORD)=["']?(?<value>[A-Za-z0-9+/=_.-]{16,})"#
+        );
+        let written = secret.captures_iter(user_data);
         let values = written.filter_map(|found| found.name("key").or(found.name("value")));
         self.clone()
             .with_values(values.map(|value| value.as_str().to_owned()))

@@ -1,19 +1,12 @@
 //! Finds text in base64, compressed or not, because it may contain secrets.
 
 use std::ops::Range;
-use std::sync::LazyLock;
-
-use regex::Regex;
-
-/// Text in base64: a single line, or several long ones, as `base64` writes them.
-static BASE64: LazyLock<Regex> = LazyLock::new(|| {
-    Regex::new(r"(?:[A-Za-z0-9+/]{60,}\r?\n[ \t]*)*[A-Za-z0-9+/]{10,}={0,2}")
-        .expect("a valid pattern")
-});
 
 /// Returns the decoded parts of a text, each with its place. Only one level is decoded.
 pub(crate) fn decoded_base64(text: &str) -> impl Iterator<Item = (Range<usize>, String)> {
-    BASE64.find_iter(text).filter_map(|found| {
+    // Text in base64: a single line, or several long ones, as `base64` writes them.
+    let base64 = regex::regex!(r"(?:[A-Za-z0-9+/]{60,}\r?\n[ \t]*)*[A-Za-z0-9+/]{10,}={0,2}");
+    base64.find_iter(text).filter_map(|found| {
         let bytes = crate::aws::cloud_config::decode_base64(found.as_str())?;
         let inside = crate::aws::gunzip(&bytes).or_else(|| String::from_utf8(bytes).ok())?;
         Some((found.range(), inside))

@@ -262,11 +262,10 @@ fn commands(value: &Node) -> Result<(Vec<String>, Vec<usize>), (usize, String)> 
             Value::Text(line) => line.clone(),
             Value::List(words) => {
                 // Python writes null as `None`.
-                let words: Vec<String> = words
+                let words = words
                     .iter()
-                    .map(|word| shell_quote(word.scalar_text().as_deref().unwrap_or("None")))
-                    .collect();
-                words.join(" ")
+                    .map(|word| shell_quote(word.scalar_text().as_deref().unwrap_or("None")));
+                joined(words, " ")
             }
             Value::Null => continue,
             _ => {

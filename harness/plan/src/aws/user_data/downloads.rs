@@ -10,7 +10,7 @@ use regex::regex;
 
 use super::made_up::attribute;
 use crate::aws::machines::setup::read_small_file;
-use crate::aws::{Image, Machine, Secrets, Setup};
+use crate::aws::{Image, Secrets, Setup};
 use crate::spec::PLACEHOLDER;
 use crate::terraform::{Configuration, Resource};
 
@@ -109,20 +109,7 @@ fn encryption(configuration: &Configuration, secret: &Resource) -> String {
 /// How many parent folders of the configuration may be the root of its repository.
 const PARENT_FOLDERS_MAX: usize = 4;
 
-/// Adds the files that the user data downloads from GitHub and that exist at the same path in the
-/// configuration's folder or above it. Also adds files that those files download.
-pub(crate) fn add_repository_files(
-    given: &mut Vec<(String, String)>,
-    machines: &[Machine],
-    dir: &Path,
-) {
-    let texts = machines
-        .iter()
-        .filter_map(|machine| machine.user_data.text.clone());
-    add_downloads(given, texts.collect(), dir);
-}
-
-/// Returns the files that the scripts of images download in the same way.
+/// Returns the files that the scripts of images download from their own repository.
 #[must_use]
 pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String)> {
     let steps = images.iter().flat_map(|image| &image.setup);
@@ -132,7 +119,9 @@ pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String
     given
 }
 
-fn add_downloads(given: &mut Vec<(String, String)>, mut texts: Vec<String>, dir: &Path) {
+/// Adds the files that these scripts download from GitHub and that exist at the same path in the
+/// configuration's folder or above it. Also adds files that those files download.
+pub(crate) fn add_downloads(given: &mut Vec<(String, String)>, mut texts: Vec<String>, dir: &Path) {
     // The address of a file in a repository on GitHub, with its path.
     let github_raw_url = regex!(
         r#"https?://(?:raw\.githubusercontent\.com/[\w.-]+/[\w.-]+/|github\.com/[\w.-]+/[\w.-]+/raw/)(?:refs/heads/)?[\w.-]+/(?<path>[\w./-]+)"#

@@ -106,8 +106,9 @@ pub fn render_templates(
     metadata: &BTreeMap<&str, &str>,
     distro: [&str; 3],
 ) -> String {
+    let variables = &variables(metadata, distro);
     if template_content(user_data).is_some() {
-        return render(user_data, metadata, distro).unwrap_or_else(|| user_data.to_owned());
+        return render(user_data, variables).unwrap_or_else(|| user_data.to_owned());
     }
     let mut sections = user_data.split("\n--").peekable();
     let mut result = sections.next().unwrap_or_default().to_owned();
@@ -119,26 +120,22 @@ pub fn render_templates(
             part = part + "\n--" + more;
         }
         result += "\n--";
-        result += &render_mime_part(&part, metadata, distro).unwrap_or(part);
+        result += &render_mime_part(&part, variables).unwrap_or(part);
     }
     result
 }
 
-fn render_mime_part(
-    part: &str,
-    metadata: &BTreeMap<&str, &str>,
-    distro: [&str; 3],
-) -> Option<String> {
+fn render_mime_part(part: &str, variables: &Json) -> Option<String> {
     let ends = ["\r\n\r\n", "\n\n"].map(|end| Some(part.find(end)? + end.len()));
     let (headers, body) = part.split_at(ends.into_iter().flatten().min()?);
-    Some(headers.replace("text/jinja2", "text/plain") + &render(body, metadata, distro)?)
+    Some(headers.replace("text/jinja2", "text/plain") + &render(body, variables)?)
 }
 
-fn render(text: &str, metadata: &BTreeMap<&str, &str>, distro: [&str; 3]) -> Option<String> {
+fn render(text: &str, variables: &Json) -> Option<String> {
     // A function of Nomad's templates for addresses. Jinja takes it for a variable of its own.
     let of_nomad = regex!(r"\bGet[A-Z]\w+");
     let template = template_content(text).filter(|template| !is_too_long(template))?;
-    let mut variables = variables(metadata, distro);
+    let mut variables = variables.clone();
     for name in of_nomad.find_iter(template).map(|name| name.as_str()) {
         variables[name] = json!(format!("CI_MISSING_JINJA_VAR/{name}"));
     }
