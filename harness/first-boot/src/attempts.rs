@@ -113,7 +113,7 @@ pub(crate) async fn boot_and_guess(
         }
         with_template = Some(attempt);
     }
-    let plain = boot_once(docker, subject, options, ImageContent::Usual).await?;
+    let plain = boot_once(docker, subject, options, ImageContent::Usual, None).await?;
     // Without `set -e`, a script may succeed although a program is missing. It then creates no configuration.
     let mentions_nomad = rehearse_plan::aws::words_of(&subject.user_data).mention(&["nomad"])
         || subject.user_data.is_empty();
@@ -137,7 +137,7 @@ pub(crate) async fn boot_and_guess(
         with_template = Some(attempt);
     }
     if installs && plain.is_any_missing(CONSUL_PROGRAMS) {
-        let booted = boot_once(docker, subject, options, ImageContent::Consul).await?;
+        let booted = boot_once(docker, subject, options, ImageContent::Consul, None).await?;
         if works(&booted) {
             return Ok((booted, Some(ImageGuess::Consul)));
         }
@@ -175,11 +175,11 @@ async fn boot_with_nomad(
     options: &BootOptions,
     fallback: Option<Attempt>,
 ) -> Result<Attempt, BootError> {
-    let booted = boot_once(docker, subject, options, ImageContent::Nomad).await?;
+    let booted = boot_once(docker, subject, options, ImageContent::Nomad, None).await?;
     let missing = usual::missing_files(&booted);
     if !missing.is_empty() {
         let subject = usual::with_files(subject, &missing);
-        let booted = boot_once(docker, &subject, options, ImageContent::Nomad).await?;
+        let booted = boot_once(docker, &subject, options, ImageContent::Nomad, None).await?;
         return Ok((booted, Some(ImageGuess::UsualFiles(missing))));
     }
     if let Some(fallback) = fallback.filter(|_| has_no_config(&booted)) {
@@ -202,6 +202,6 @@ async fn boot_with_template(
 ) -> Result<Attempt, BootError> {
     let system = System::of_template(subject).filter(|_| options.started_is_enough);
     let subject = &system.map_or_else(|| subject.clone(), |system| system.apply(subject));
-    let booted = boot_once(docker, subject, options, ImageContent::Template).await?;
+    let booted = boot_once(docker, subject, options, ImageContent::Template, None).await?;
     Ok((booted, Some(ImageGuess::Template(image.clone()))))
 }

@@ -1,7 +1,7 @@
 //! Runs user data in a container, twice.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::Mutex;
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
@@ -61,30 +61,19 @@ impl std::ops::Deref for BootedWithDisk {
     }
 }
 
-/// Runs the user data in a new container, and removes the container.
+/// Runs the user data in a new container, and removes the container. With a gateway, the image is a real distribution.
 pub(super) async fn boot_once(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
-    options: &BootOptions,
-    image_content: ImageContent,
-) -> Result<BootedWithDisk, BootError> {
-    boot_with(docker, subject, options, image_content, None).await
-}
-
-/// With a gateway, the image is a real distribution.
-pub(super) async fn boot_with(
     docker: &dyn DockerEngine,
     subject: &Subject,
     options: &BootOptions,
     image_content: ImageContent,
     gateway: Option<&Gateway>,
 ) -> Result<BootedWithDisk, BootError> {
-    let image = subject
-        .image
-        .as_ref()
-        .filter(|_| image_content == ImageContent::Template);
-    let image = image.map_or_else(Vec::new, |image| image.setup.clone());
-    let boot_scripts = BootScripts::new(&image, &subject.user_data, &subject.setup);
+    let image: &[_] = match &subject.image {
+        Some(image) if image_content == ImageContent::Template => &image.setup,
+        _ => &[],
+    };
+    let boot_scripts = BootScripts::new(image, &subject.user_data, &subject.setup);
     let unique = uuid::Uuid::new_v4().simple().to_string();
     let command = ["/bin/sh", "/rehearse/boot.sh"].map(str::to_owned).to_vec();
     let plan = ContainerPlan {
@@ -100,7 +89,7 @@ pub(super) async fn boot_with(
         )
     };
     let id = docker.create_container(&plan).await?;
-    let container = Container {
+    let mut container = Container {
         docker,
         id: &id,
         scripts: &boot_scripts,
@@ -108,14 +97,12 @@ pub(super) async fn boot_with(
         image_content,
         gateway,
         missed: Mutex::default(),
-        results: Mutex::default(),
+        results: Vec::new(),
     };
     let outcome = container.run_twice(subject).await;
     let disk = container.disk();
     docker.remove_container(&id).await?;
     let mut booted = outcome?;
-    booted.unread = scripts::unsupported(&subject.user_data);
-    booted.notes = scripts::notes(&subject.user_data);
     booted.add_missing_notes();
     booted.hide(&subject.secrets.and_of(&subject.user_data));
     Ok(BootedWithDisk {
@@ -134,11 +121,11 @@ struct Container<'a> {
     /// What the gateway could not fetch.
     missed: Mutex<BTreeSet<String>>,
     /// The archive with the files of the last run. It is empty if the run was killed before writing it.
-    results: Mutex<Vec<u8>>,
+    results: Vec<u8>,
 }
 
 impl Container<'_> {
-    async fn run_twice(&self, subject: &Subject) -> Result<Booted, BootError> {
+    async fn run_twice(&mut self, subject: &Subject) -> Result<Booted, BootError> {
         self.docker
             .upload(self.id, archive::bundle(&self.uploads(subject)))
             .await?;
@@ -162,15 +149,14 @@ impl Container<'_> {
             first,
             again,
             files: files.into_values().collect(),
-            unread: Vec::new(),
-            notes: Vec::new(),
+            unread: scripts::unsupported(&subject.user_data),
+            notes: scripts::notes(&subject.user_data),
         })
     }
 
     fn disk(&self) -> std::io::Result<Disk> {
-        let mut disk = Disk::read(
-            &files::member(&self.lock_results(), "/rehearse/disk.tar").unwrap_or_default(),
-        )?;
+        let mut disk =
+            Disk::read(&files::member(&self.results, "/rehearse/disk.tar").unwrap_or_default())?;
         let missed = self.missed.lock().expect("the lock is not poisoned");
         if !missed.is_empty() && !disk.entries.is_empty() {
             disk.write("/rehearse/unfetched", 0o600, 0, joined(missed.iter(), "\n"));
@@ -179,7 +165,7 @@ impl Container<'_> {
     }
 
     /// Does what systemd does before it starts the agent.
-    async fn prepare_service(&self) -> Result<(), BootError> {
+    async fn prepare_service(&mut self) -> Result<(), BootError> {
         let Some(script) = as_written::preparation(&self.disk()?) else {
             return Ok(());
         };
@@ -187,13 +173,13 @@ impl Container<'_> {
         self.docker.upload(self.id, files).await?;
         if let End::OverTime(_) = self.run_to_end().await? {
             // Without a disk, there is no verdict.
-            self.lock_results().clear();
+            self.results.clear();
         }
         Ok(())
     }
 
     /// Starts the container, waits until it ends or its time is over, and fetches its results.
-    async fn run_to_end(&self) -> Result<End, DockerError> {
+    async fn run_to_end(&mut self) -> Result<End, DockerError> {
         self.docker.start_container(self.id).await?;
         let end = match tokio::time::timeout(self.options.limit, self.wait()).await {
             Ok(code) => End::Exited(code?),
@@ -203,8 +189,7 @@ impl Container<'_> {
                 End::OverTime(self.options.limit.as_secs())
             }
         };
-        let results = self.download("/rehearse/results.tar").await?;
-        *self.lock_results() = results;
+        self.results = self.download("/rehearse/results.tar").await?;
         Ok(end)
     }
 
@@ -278,7 +263,7 @@ impl Container<'_> {
         uploads
     }
 
-    async fn run(&self) -> Result<Run, DockerError> {
+    async fn run(&mut self) -> Result<Run, DockerError> {
         let started = Instant::now();
         let end = self.run_to_end().await?;
         let endless_waits = self.read_state("endless").await?;
@@ -370,24 +355,19 @@ impl Container<'_> {
             ""
         };
         let part = self.read_state(&format!("{prefix}part")).await?;
-        let name = part
-            .trim()
-            .rsplit('/')
-            .next()
-            .unwrap_or_default()
-            .to_owned();
+        let name = file_name(part.trim());
         // If an `sh` script did not end, its trace is part of its output.
         let mut trace = self.read_state(&format!("{prefix}trace")).await?;
         if last == LastLine::Running {
             trace += &self.read_state("stderr").await?;
         }
-        let Some(part) = self.scripts.part(&name) else {
+        let Some(part) = self.scripts.part(name) else {
             return Ok(None);
         };
-        let line = trace::rejected_line(output, &name).or_else(|| {
+        let line = trace::rejected_line(output, name).or_else(|| {
             let traced = trace::last_line(&trace, part, last)?;
             if trace::ends_trace(&part.source_line(traced).1) {
-                trace::last_failure(failures, &name).filter(|_| last == LastLine::Ended)
+                trace::last_failure(failures, name).filter(|_| last == LastLine::Ended)
             } else {
                 Some(traced)
             }
@@ -401,32 +381,26 @@ impl Container<'_> {
     }
 
     async fn read_text(&self, path: &str) -> Result<String, DockerError> {
-        let member = files::member(&self.lock_results(), path);
-        let bytes = match member {
-            Some(bytes) => bytes,
-            None if self.has_results() => Vec::new(),
-            None => self.download(path).await?,
+        let bytes = if self.results.is_empty() {
+            self.download(path).await?
+        } else {
+            files::member(&self.results, path).unwrap_or_default()
         };
         Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
-    fn lock_results(&self) -> MutexGuard<'_, Vec<u8>> {
-        self.results.lock().expect("the lock is not poisoned")
-    }
-
-    /// Returns whether the last run wrote its archive.
-    fn has_results(&self) -> bool {
-        !self.lock_results().is_empty()
-    }
-
     /// Returns the content of a file in the container; empty if it does not exist.
     async fn download(&self, path: &str) -> Result<Vec<u8>, DockerError> {
-        let tar = match self.docker.download(self.id, path).await {
-            Ok(tar) => tar,
-            Err(error) if error.trouble == Trouble::NotFound => return Ok(Vec::new()),
-            Err(error) => return Err(error),
-        };
+        let tar = self.archive_of(path).await?;
         Ok(files::member(&tar, file_name(path)).unwrap_or_default())
+    }
+
+    /// The archive is empty for what does not exist or cannot be downloaded, such as broken links and sockets.
+    async fn archive_of(&self, path: &str) -> Result<Vec<u8>, DockerError> {
+        match self.docker.download(self.id, path).await {
+            Err(error) if error.trouble == Trouble::NotFound => Ok(Vec::new()),
+            result => result.map(Vec::from),
+        }
     }
 
     async fn calls(&self) -> Result<Vec<log::Call>, DockerError> {
@@ -438,10 +412,10 @@ impl Container<'_> {
             &self.read_text("/etc/passwd").await?,
             &self.read_text("/etc/group").await?,
         );
-        let changed = if self.has_results() {
-            files::unpack("/", &self.lock_results(), &names)?
-        } else {
+        let changed = if self.results.is_empty() {
             self.changed_files(&names).await?
+        } else {
+            files::unpack("/", &self.results, &names)?
         };
         let ignored = [
             "/etc/passwd",
@@ -464,12 +438,7 @@ impl Container<'_> {
         let changed = self.docker.changes(self.id).await?;
         let mut found = Vec::new();
         for root in files::roots(&changed, &shim_paths()) {
-            let tar = match self.docker.download(self.id, &root).await {
-                Ok(tar) => tar,
-                // Broken links and sockets cannot be downloaded.
-                Err(error) if error.trouble == Trouble::NotFound => continue,
-                Err(error) => return Err(error.into()),
-            };
+            let tar = self.archive_of(&root).await?;
             found.extend(files::unpack(&root, &tar, names)?);
         }
         Ok(found)

@@ -120,7 +120,7 @@ pub(super) fn member(tar: &[u8], path: &str) -> Option<Vec<u8>> {
 /// Returns the files of an archive that the engine created for `root`. The paths in it begin with the
 /// last part of `root`.
 pub(super) fn unpack(root: &str, tar: &[u8], names: &Names) -> std::io::Result<Vec<BootFile>> {
-    let parent = root.rsplit_once('/').map_or("", |(parent, _)| parent);
+    let parent = crate::disk::parent(root);
     let mut files = Vec::new();
     let mut archive = tar::Archive::new(tar);
     for entry in archive.entries()? {

@@ -38,12 +38,10 @@ fn image_name(image: &str) -> &str {
 
 /// Returns the folders that the options of `docker run` mount: the path on the machine, and in the container.
 fn volumes(options: &[String]) -> Vec<(&str, &str)> {
-    let values = options
+    let pairs = options
         .windows(2)
-        .filter_map(|pair| match pair[0].as_str() {
-            "-v" | "--volume" => Some(pair[1].as_str()),
-            _ => None,
-        });
+        .filter(|pair| pair[0] == "-v" || pair[0] == "--volume");
+    let values = pairs.map(|pair| pair[1].as_str());
     let joined = options
         .iter()
         .filter_map(|word| word.strip_prefix("--volume="));

@@ -66,14 +66,10 @@ pub fn all_missing(booted: &Booted) -> BTreeSet<String> {
 /// must contain them.
 #[must_use]
 pub fn missing_agent_files(booted: &Booted) -> BTreeSet<String> {
-    booted
-        .first
-        .said
-        .iter()
-        .filter_map(|line| missing::user_or_file(line))
-        .chain(booted.first.lacking.iter().cloned())
-        .filter(|name| name.starts_with('/') && name.contains("nomad"))
-        .collect()
+    let mut names = booted.first.lacking.clone();
+    names.extend(booted.first.missing_users_and_files());
+    names.retain(|name| name.starts_with('/') && name.contains("nomad"));
+    names
 }
 
 /// Options for running user data.
@@ -258,34 +254,29 @@ impl Booted {
 }
 
 impl Run {
-    fn hide(&mut self, secrets: &Secrets) {
-        if let Some((_, text)) = &mut self.line {
-            *text = secrets.hide(text);
-        }
-        for line in &mut self.said {
-            *line = secrets.hide(line);
-        }
-        for failure in &mut self.went_on {
-            failure.text = secrets.hide(&failure.text);
-        }
+    fn missing_users_and_files(&self) -> impl Iterator<Item = String> {
+        let lines = self.said.iter();
+        lines.filter_map(|line| missing::user_or_file(line))
+    }
+
+    fn texts(&mut self) -> impl Iterator<Item = &mut String> {
+        let line = self.line.iter_mut().map(|(_, text)| text);
+        let failures = self.went_on.iter_mut().map(|failure| &mut failure.text);
+        line.chain(&mut self.said).chain(failures)
     }
 }
 
 impl Booted {
     /// Removes secrets from all texts.
     fn hide(&mut self, secrets: &Secrets) {
-        self.first.hide(secrets);
+        let mut texts = Vec::from_iter(self.first.texts().chain(&mut self.notes));
+        texts.extend(self.calls.iter_mut().flat_map(|call| &mut call.words));
         match &mut self.again {
-            Again::Fails(run) => run.hide(secrets),
-            Again::Changes { files, restarts } => {
-                for text in files.iter_mut().chain(restarts) {
-                    *text = secrets.hide(text);
-                }
-            }
+            Again::Fails(run) => texts.extend(run.texts()),
+            Again::Changes { files, restarts } => texts.extend(files.iter_mut().chain(restarts)),
             Again::Harmless | Again::NotTried => {}
         }
-        let words = self.calls.iter_mut().flat_map(|call| &mut call.words);
-        for text in words.chain(&mut self.notes) {
+        for text in texts {
             *text = secrets.hide(text);
         }
     }
@@ -339,11 +330,7 @@ impl Booted {
         }
         let programs = runs.iter().flat_map(|run| run.lacking.iter().cloned());
         let failed = runs.iter().filter(|run| run.end != End::Exited(0));
-        let others = failed.flat_map(|run| {
-            run.said
-                .iter()
-                .filter_map(|line| missing::user_or_file(line))
-        });
+        let others = failed.flat_map(|run| run.missing_users_and_files());
         programs.chain(others).collect()
     }
 }

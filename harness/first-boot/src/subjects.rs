@@ -2,7 +2,6 @@
 //! each machine gets from its metadata service, from EC2, and from the agents of a cluster that is up.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
@@ -22,20 +21,12 @@ use crate::as_written::{distro_of, sh_and_awk};
 #[must_use]
 pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec<String>) {
     let (subjects, skipped) = subjects_and_skipped(cluster, dir);
-    (subjects, skipped.iter().map(Skipped::to_string).collect())
+    let lines = skipped.into_iter().map(|(_, line)| line);
+    (subjects, lines.collect())
 }
 
-/// A machine whose user data cannot be run.
-pub(crate) struct Skipped {
-    pub address: String,
-    reason: String,
-}
-
-impl fmt::Display for Skipped {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}`: {}", self.address, self.reason)
-    }
-}
+/// The address of a machine whose user data cannot be run, and a line that says why.
+type Skipped = (String, String);
 
 pub(crate) fn subjects_and_skipped(
     cluster: &AwsCluster,
@@ -47,34 +38,34 @@ pub(crate) fn subjects_and_skipped(
     let mut skipped = Vec::new();
     for (at, machine) in cluster.machines.iter().enumerate() {
         let image = Image::of(&images, machine);
+        let address = &machine.address;
+        let user_data = match user_data(machine, image.is_some()) {
+            Ok(user_data) => user_data,
+            Err(reason) => {
+                skipped.push((address.clone(), format!("`{address}`: {reason}")));
+                continue;
+            }
+        };
         let mut answers = cluster_answers.answers(machine);
         answers.insert(
             "programs".to_owned(),
             sh_and_awk(machine, image.as_deref()).to_owned(),
         );
-        match user_data(machine, image.is_some()) {
-            Ok(user_data) => subjects.push((
-                at,
-                Subject {
-                    name: machine.label().clone(),
-                    label: label(cluster, machine),
-                    user_data: rendered(&user_data, machine, &answers),
-                    secrets: cluster.secrets.clone(),
-                    arch: machine.arch.unwrap_or(Arch::Amd64).to_string(),
-                    region: cluster_answers.region(machine).to_owned(),
-                    zone: machine.zone(cluster_answers.region(machine)),
-                    answers,
-                    setup: machine.setup.clone(),
-                    image,
-                    is_agent: machine.role.is_some(),
-                    is_stock: machine.is_stock,
-                },
-            )),
-            Err(reason) => skipped.push(Skipped {
-                address: machine.address.clone(),
-                reason,
-            }),
-        }
+        let subject = Subject {
+            name: machine.label().clone(),
+            label: label(cluster, machine),
+            user_data: rendered(&user_data, machine, &answers),
+            secrets: cluster.secrets.clone(),
+            arch: machine.arch.unwrap_or(Arch::Amd64).to_string(),
+            region: cluster_answers.region(machine).to_owned(),
+            zone: machine.zone(cluster_answers.region(machine)),
+            answers,
+            setup: machine.setup.clone(),
+            image,
+            is_agent: machine.role.is_some(),
+            is_stock: machine.is_stock,
+        };
+        subjects.push((at, subject));
     }
     (subjects, skipped)
 }

@@ -30,10 +30,7 @@ pub(super) fn last_line(trace: &str, part: &Script, last: LastLine) -> Option<us
     let mut numbered = None;
     let mut nested = None;
     let mut commands: Vec<&str> = Vec::new();
-    for line in trace.lines() {
-        let Some(found) = TRACE_LINE.captures(line) else {
-            continue;
-        };
+    for found in trace.lines().filter_map(|line| TRACE_LINE.captures(line)) {
         if found
             .name("part")
             .is_some_and(|name| !name.is_empty() && name.as_str() != part.name)
@@ -196,10 +193,7 @@ fn contains_words(line: &str, words: &[&str]) -> bool {
 
 /// Returns a line without the characters that the shell removes.
 fn without_quoting(line: &str) -> String {
-    line.trim()
-        .chars()
-        .filter(|c| !matches!(c, '"' | '\'' | '\\' | '(' | ')' | '`'))
-        .collect()
+    line.trim().replace(['"', '\'', '\\', '(', ')', '`'], "")
 }
 
 #[cfg(test)]

@@ -40,12 +40,12 @@ impl BootedWithDisk {
 fn files_of(booted: &Booted, paths: &[String], commands: &[Vec<String>]) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
     for config_path in paths {
-        let mut files: Vec<_> = booted
-            .files
-            .iter()
-            .filter(|file| is_read(&file.path, config_path))
-            .filter_map(|file| Some((file.path.clone(), file.text.clone()?)))
-            .collect();
+        let mut files = Vec::new();
+        for file in &booted.files {
+            if is_read(&file.path, config_path) {
+                files.extend(file.text.clone().map(|text| (file.path.clone(), text)));
+            }
+        }
         files.sort();
         files.retain(|file| !found.contains(file));
         found.extend(files);
@@ -117,10 +117,8 @@ pub(crate) fn enables_anything(files: &[(String, String)]) -> bool {
 pub fn starts_agent_of(booted: &Booted, program: &str) -> bool {
     let is_match = |word: &str| {
         let word = word.strip_suffix(".service").unwrap_or(word);
-        word == program
-            || word
-                .strip_prefix(program)
-                .is_some_and(|rest| rest.starts_with(['-', '_']))
+        word.strip_prefix(program)
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with(['-', '_']))
     };
     starts_service(booted, is_match)
         || !started_by_scripts(booted, program).is_empty()
@@ -302,22 +300,18 @@ pub(crate) fn options_file(commands: &[Vec<String>], more: Vec<(&str, String)>) 
 
 /// Returns a setting as HCL, inside its blocks. A key that ends with `[]` gets all values, and others get the last.
 fn setting_text(key: &str, values: &[String]) -> String {
+    if let Some((block, inner)) = key.split_once('.') {
+        return format!("{block} {{\n{}}}\n", setting_text(inner, values));
+    }
     let quoted: Vec<String> = values.iter().map(|value| format!("{value:?}")).collect();
     let last = values.last().map_or("", String::as_str);
     let is_plain = last.parse::<u32>().is_ok() || last.parse::<bool>().is_ok();
-    let path: Vec<&str> = key.trim_end_matches("[]").split('.').collect();
     let value = match (key.ends_with("[]"), is_plain) {
         (true, _) => format!("[{}]", quoted.join(", ")),
         (false, true) => last.to_owned(),
         (false, false) => quoted.last().cloned().unwrap_or_default(),
     };
-    let (name, blocks) = path.split_last().expect("a key has a name");
-    let inner = format!("{name} = {value}");
-    let nested = blocks
-        .iter()
-        .rev()
-        .fold(inner, |inner, block| format!("{block} {{\n{inner}\n}}"));
-    nested + "\n"
+    format!("{} = {value}\n", key.trim_end_matches("[]"))
 }
 
 /// Returns the addresses that scripts pass to the running agent with `nomad server join` and

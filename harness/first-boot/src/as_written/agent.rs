@@ -213,6 +213,8 @@ pub(super) fn with_earlier_failures(
 
 fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
     let (run, disk) = (&boot.ran.first, &boot.ran.disk);
+    let command_at = |number, line: &str| (format!("`{line}`"), lines.at(number, line));
+    let last_command = run.line.as_ref().map(|(at, line)| command_at(*at, line));
     if let Some(why) = boot.early_owner.as_ref().filter(|_| boot.system.is_some()) {
         return Some((
             why.clone(),
@@ -220,10 +222,7 @@ fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)>
         ));
     }
     if let Some(failure) = run.went_on.first() {
-        return Some((
-            format!("`{}`", failure.text),
-            lines.at(failure.line, &failure.text),
-        ));
+        return Some(command_at(failure.line, &failure.text));
     }
     if let Some(name) = run
         .lacking
@@ -235,7 +234,7 @@ fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)>
     }
     if let Some(FailedCall { command, message }) = boot.failed_calls().next() {
         if run.line.is_some() && run.said.last().is_some_and(|last| last == message) {
-            return last_command(boot, lines);
+            return last_command;
         }
         let program = command.split(' ').next()?;
         return Some((
@@ -252,12 +251,7 @@ fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)>
     {
         return Some((format!("cloud-init: {error}"), lines.like(error)));
     }
-    last_command(boot, lines)
-}
-
-fn last_command(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
-    let (number, line) = boot.ran.first.line.as_ref()?;
-    Some((format!("`{line}`"), lines.at(*number, line)))
+    last_command
 }
 
 /// Removes the name that a script has in the container from a message of its shell.

@@ -139,11 +139,7 @@ impl AsWritten {
             Some(setting) => setting.site.clone(),
             None => agent.lines.with(file.unwrap_or("nomad agent")),
         };
-        let is_made_up = agent
-            .boot
-            .made_up
-            .is_in(&cause)
-            .then(|| "a value that only AWS knows".to_owned());
+        let is_made_up = agent.boot.made_up.is_in(&cause);
         let text = format!("Nomad does not start on `{name}`: {cause}");
         let finding = problem(&agent.machine, text, &place);
         let mut finding = with_earlier_failures(finding, agent, None);
@@ -154,13 +150,10 @@ impl AsWritten {
                 format!("the user `{user}` may not read {path}, which has the mode {mode:04o}");
             finding = finding.with_line(text, &agent.lines.like(&command));
         }
-        (
-            finding,
-            agent
-                .doubt(start, setting.as_ref())
-                .or(is_made_up)
-                .or(agent.late_change().map(|_| super::late::RESTART.to_owned())),
-        )
+        let made_up = is_made_up.then(|| "a value that only AWS knows".to_owned());
+        let restart = agent.late_change().map(|_| super::late::RESTART.to_owned());
+        let doubt = agent.doubt(start, setting.as_ref()).or(made_up).or(restart);
+        (finding, doubt)
     }
 
     fn introduction_token(&self) -> Option<String> {
@@ -235,20 +228,13 @@ impl AsWritten {
 
     /// Returns what probably keeps these agents apart, or else the setting to look at.
     fn likely_cause(&self, agents: &[&Agent], logged: &str) -> Option<(String, Site)> {
-        if let Some(change) = agents.iter().find_map(|agent| agent.late_change()) {
-            return Some(change);
+        let change = agents.iter().find_map(|agent| agent.late_change());
+        if let Some(cause) = change.or_else(|| self.contradiction()) {
+            return Some(cause);
         }
-        if let Some(contradiction) = self.contradiction() {
-            return Some(contradiction);
-        }
-        let setting = agents
-            .iter()
-            .find_map(|agent| agent.about(logged))
-            .or_else(|| {
-                agents
-                    .iter()
-                    .find_map(|agent| agent.join_settings().next_back().cloned())
-            })?;
+        let named = agents.iter().find_map(|agent| agent.about(logged));
+        let mut joins = agents.iter().flat_map(|agent| agent.join_settings().rev());
+        let setting = named.or_else(|| joins.next().cloned())?;
         Some((format!("look at `{}`", setting.key), setting.site))
     }
 

@@ -4,7 +4,6 @@
 use rehearse_nomad::finding::Finding;
 use rehearse_plan::aws::{pem_body, source_of_invalid_key};
 use rehearse_terraform::source::Site;
-use rehearse_terraform::value::Value;
 use rehearse_terraform::{Configuration, Resource};
 
 use super::agent::Agent;
@@ -138,7 +137,7 @@ impl<'a> Identity<'a> {
                 let text = format!("the issuer `{}` is not in its `ca_file`", issuer.address);
                 return Some((text, site));
             }
-            if let Some(problem) = cannot_sign(self.configuration, issuer, certificate) {
+            if let Some(problem) = self.cannot_sign(issuer, certificate) {
                 return Some(problem);
             }
             certificate = issuer;
@@ -168,35 +167,25 @@ impl<'a> Identity<'a> {
         let text = format!("`dns_names` lacks `{}.{region}.nomad`", roles[0]);
         Some((text, self.request.site_of("dns_names")))
     }
-}
 
-fn cannot_sign(
-    configuration: &Configuration,
-    issuer: &Resource,
-    certificate: &Resource,
-) -> Option<(String, Site)> {
-    if texts(issuer, "is_ca_certificate")? != ["true"] {
-        let text = format!("`{}` lacks `is_ca_certificate = true`", issuer.address);
-        return Some((text, issuer.site_of("is_ca_certificate")));
+    fn cannot_sign(&self, issuer: &Resource, certificate: &Resource) -> Option<(String, Site)> {
+        if texts(issuer, "is_ca_certificate")? != ["true"] {
+            let text = format!("`{}` lacks `is_ca_certificate = true`", issuer.address);
+            return Some((text, issuer.site_of("is_ca_certificate")));
+        }
+        let same_kind = ["digital_signature", "key_encipherment", "crl_signing"];
+        if let Some(problem) = missing_use(issuer, "cert_signing", &same_kind) {
+            return Some(problem);
+        }
+        let used = source(self.configuration, certificate, "ca_private_key_pem")?;
+        let request = request_of(self.configuration, issuer)?;
+        let own = source(self.configuration, request, "private_key_pem")?;
+        if used.address == own.address {
+            return None;
+        }
+        let text = format!("`{}` is not the key of its issuer", used.address);
+        Some((text, certificate.site_of("ca_private_key_pem")))
     }
-    if let Some(problem) = missing_use(
-        issuer,
-        "cert_signing",
-        &["digital_signature", "key_encipherment", "crl_signing"],
-    ) {
-        return Some(problem);
-    }
-    let used = source(configuration, certificate, "ca_private_key_pem")?;
-    let own = source(
-        configuration,
-        request_of(configuration, issuer)?,
-        "private_key_pem",
-    )?;
-    if used.address == own.address {
-        return None;
-    }
-    let text = format!("`{}` is not the key of its issuer", used.address);
-    Some((text, certificate.site_of("ca_private_key_pem")))
 }
 
 /// A certificate without any use of the same kind is not restricted.
@@ -215,8 +204,8 @@ fn missing_use(certificate: &Resource, needed: &str, same_kind: &[&str]) -> Opti
 
 /// Returns the value or the elements of a field, in lower case; `None` if any is unknown.
 fn texts(resource: &Resource, path: &str) -> Option<Vec<String>> {
-    let values = match resource.field(path) {
-        None | Some(Value::Null) => &[],
+    let values = match resource.given(path) {
+        None => &[],
         Some(value) => value.elements().unwrap_or(std::slice::from_ref(value)),
     };
     values

@@ -19,20 +19,15 @@ pub(super) const RESTART: &str = "a restart by systemd";
 impl Agent {
     /// Goes back to the configuration that it read at its start.
     pub fn without_late_changes(mut self) -> Result<Self, Finding> {
-        let last = self.boot.ran.agent_files();
-        self.late = self.changed_files(&last);
+        let mut files = self.boot.ran.agent_files();
+        self.late = self.changed_files(&files);
         if self.late.is_empty() {
             return Ok(self);
         }
-        let earlier = self
-            .late
-            .iter()
-            .filter_map(|(path, text)| Some((path.clone(), text.clone()?)));
-        let mut files: Vec<_> = last
-            .into_iter()
-            .filter(|(path, _)| !self.late.contains_key(path))
-            .chain(earlier)
-            .collect();
+        files.retain(|(path, _)| !self.late.contains_key(path));
+        for (path, earlier) in &self.late {
+            files.extend(earlier.clone().map(|text| (path.clone(), text)));
+        }
         files.sort();
         let mut before = self.machine.clone();
         before.booted(&files);
@@ -60,20 +55,20 @@ impl Agent {
             .entries
             .keys()
             .filter_map(|path| path.strip_prefix(COPIES));
-        let paths = copied.chain(last.iter().map(|(path, _)| path.as_str()));
-        // An agent that an image has started starts again at the boot.
-        let paths = paths.filter(|path| {
-            !self.boot.has_guessed_image
+        let mut changed = BTreeMap::new();
+        for path in copied.chain(last.iter().map(|(path, _)| path.as_str())) {
+            let mark = disk.get(&format!("{COPIES}{}/copied", parent(path)));
+            let earlier = disk.text(&format!("{COPIES}{path}"));
+            // An agent that an image has started starts again at the boot.
+            if !self.boot.has_guessed_image
                 && options.iter().any(|option| is_read(path, option))
-                && disk
-                    .get(&format!("{COPIES}{}/copied", parent(path)))
-                    .is_some()
-        });
-        paths
-            .map(|path| (path, disk.text(&format!("{COPIES}{path}"))))
-            .filter(|(path, text)| disk.text(path) != *text)
-            .map(|(path, text)| (path.to_owned(), text.map(str::to_owned)))
-            .collect()
+                && mark.is_some()
+                && disk.text(path) != earlier
+            {
+                changed.insert(path.to_owned(), earlier.map(str::to_owned));
+            }
+        }
+        changed
     }
 
     /// Returns something that does not happen here, and that may make it read its late changes.

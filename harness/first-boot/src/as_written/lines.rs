@@ -103,11 +103,9 @@ impl Lines {
         let found = self
             .commands()
             .rfind(|(command, _)| command.mention(&[&wanted]));
-        let line = found.map(|(_, lines)| {
-            lines
-                .iter()
-                .rfind(|(line, _)| line.contains(text))
-                .unwrap_or(&lines[0])
+        let line = found.and_then(|(_, lines)| {
+            let exact = lines.iter().rfind(|(line, _)| line.contains(text));
+            exact.or(lines.first())
         });
         line.and_then(|(_, site)| site.clone())
             .unwrap_or_else(|| self.like(text))

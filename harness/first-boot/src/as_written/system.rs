@@ -195,24 +195,20 @@ impl System {
         if !has_key(subject, &OF_ACCOUNTS) {
             absent = format!("{absent} {}", self.users_of_others());
         }
-        let facts = [
-            ("absent", Some(absent)),
-            ("os-release", release),
-            ("interface", self.interface.map(str::to_owned)),
-            ("tokens-required", self.needs_tokens.then(String::new)),
-            // Ubuntu had a package of its own until 20.04.
-            (
-                "needs-repository",
-                (self.family != Family::Ubuntu(20) && !has_packages && !has_sources)
-                    .then(String::new),
-            ),
-        ];
         let mut subject = subject.clone();
-        subject.answers.extend(
-            facts
-                .into_iter()
-                .filter_map(|(name, text)| Some((name.to_owned(), text?))),
-        );
+        let answers = &mut subject.answers;
+        answers.insert("absent".to_owned(), absent);
+        answers.extend(release.map(|text| ("os-release".to_owned(), text)));
+        if let Some(name) = self.interface {
+            answers.insert("interface".to_owned(), name.to_owned());
+        }
+        if self.needs_tokens {
+            answers.insert("tokens-required".to_owned(), String::new());
+        }
+        // Ubuntu had a package of its own until 20.04.
+        if self.family != Family::Ubuntu(20) && !has_packages && !has_sources {
+            answers.insert("needs-repository".to_owned(), String::new());
+        }
         subject
     }
 }

@@ -15,10 +15,10 @@ use super::{BootResults, configured_elsewhere};
 use crate::as_written::consul_settings::ConsulSettings;
 use crate::as_written::{BootWithInputs, System};
 use crate::attempts::{ImageGuess, boot_and_guess};
-use crate::container::{ImageContent, boot_with};
+use crate::container::{ImageContent, boot_once};
 use crate::machines::{PARALLEL, made_up};
 use crate::recording::{UserDataRun, UserDataRuns};
-use crate::subjects::{Skipped, subjects_and_skipped};
+use crate::subjects::subjects_and_skipped;
 use crate::{BootError, BootOptions, Subject};
 
 /// Executes the user data of every machine that is not in `results`, and uses the agent's configuration files that it
@@ -120,7 +120,7 @@ pub(super) fn summarize(
     summary.boots.retain(|address, boot| {
         !boot.ran.is_well() || !configured.contains(address) && !summary.usual.contains(address)
     });
-    left_out.retain(|skipped| !configured.contains(&skipped.address));
+    left_out.retain(|(address, _)| !configured.contains(address));
     others.retain(|address| !configured.contains(address));
     // If no machine has an agent, the configuration is wrong, so none is left out.
     if summary.executed > 0 || !configured.is_empty() {
@@ -135,7 +135,7 @@ pub(super) fn summarize(
     configured_elsewhere::configure_failed(cluster, &mut summary);
     summary
         .not_executed
-        .extend(left_out.iter().map(Skipped::to_string));
+        .extend(left_out.into_iter().map(|(_, line)| line));
     summary
 }
 
@@ -229,27 +229,28 @@ async fn run_user_data(
     address: &str,
 ) -> Result<UserDataRuns, BootError> {
     let (system, real) = (results.systems.get(address), results.real.as_ref());
-    let is_known = system.is_some() || real.is_some();
-    let as_written = if is_known {
-        let on_system = system.map_or_else(|| subject.clone(), |system| system.apply(subject));
-        let mut own_options = options.clone();
-        if let Some(real) = real {
-            own_options = real.options(address, options);
-        } else if let Some(image) = &results.image_with_nomad {
-            own_options.image.clone_from(image);
-        }
-        let gateway = real.map(|real| &real.gateway);
-        let content = ImageContent::Usual;
-        UserDataRun {
-            ran: boot_with(docker, &on_system, &own_options, content, gateway).await?,
-            guess: None,
-            has_usual_files: false,
-        }
-    } else {
-        run_and_guess(docker, subject, options).await?
+    if system.is_none() && real.is_none() {
+        return Ok(UserDataRuns {
+            as_written: run_and_guess(docker, subject, options).await?,
+            lenient: None,
+        });
+    }
+    let on_system = system.map_or_else(|| subject.clone(), |system| system.apply(subject));
+    let mut own_options = options.clone();
+    if let Some(real) = real {
+        own_options = real.options(address, options);
+    } else if let Some(image) = &results.image_with_nomad {
+        own_options.image.clone_from(image);
+    }
+    let gateway = real.map(|real| &real.gateway);
+    let content = ImageContent::Usual;
+    let as_written = UserDataRun {
+        ran: boot_once(docker, &on_system, &own_options, content, gateway).await?,
+        guess: None,
+        has_usual_files: false,
     };
     let mut lenient = None;
-    if is_known && agent_after(&as_written, subject).is_err() {
+    if agent_after(&as_written, subject).is_err() {
         let mut run = run_and_guess(docker, subject, options).await?;
         // No agent starts with it.
         run.ran.disk.entries.clear();

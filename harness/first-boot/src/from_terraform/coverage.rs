@@ -73,18 +73,12 @@ impl Coverage {
     /// Adds what the agents' program leaves open.
     #[must_use]
     pub fn with_engine(mut self, record: &Record) -> Self {
-        let is_other = record
-            .spec
-            .adoption
-            .iter()
-            .any(|adoption| adoption.version.is_some());
-        let gap = record
-            .engine
-            .simulated
-            .then_some("real Nomad")
-            .or(is_other.then_some("your version of Nomad"));
-        self.not_tested
-            .splice(0..0, gap.map(|gap| Kind::BootNotTested.with(gap)));
+        let gap = match &record.spec.adoption {
+            _ if record.engine.simulated => "real Nomad",
+            Some(adoption) if adoption.version.is_some() => "your version of Nomad",
+            _ => return self,
+        };
+        self.not_tested.insert(0, Kind::BootNotTested.with(gap));
         self
     }
 

@@ -93,14 +93,13 @@ impl<'a> Service<'a> {
         ];
         let mut texts = Vec::new();
         for text in [main].into_iter().chain(drop_ins.into_values()) {
-            let parts = text.split("%%").map(|part| {
-                specifiers
-                    .iter()
-                    .fold(part.to_owned(), |part, (specifier, value)| {
-                        part.replace(specifier, value)
-                    })
-            });
-            texts.push(Vec::from_iter(parts).join("%"));
+            let mut parts = Vec::from_iter(text.split("%%").map(str::to_owned));
+            for part in &mut parts {
+                for (specifier, value) in specifiers {
+                    *part = part.replace(specifier, value);
+                }
+            }
+            texts.push(parts.join("%"));
         }
         let unit = Unit::parse(texts.iter().map(String::as_str));
         Some(Self { name, unit, disk })
@@ -298,15 +297,11 @@ impl<'a> Service<'a> {
             ConditionPathIsDirectory ConditionDirectoryNotEmpty AssertPathExists AssertFileNotEmpty";
         for key in keys.split(' ') {
             for path in self.recorded_paths(key) {
-                match self.disk.get(path) {
-                    None => return self.refuse(key, path, "which does not exist"),
-                    Some(_)
-                        if key.ends_with("FileNotEmpty")
-                            && self.disk.text(path).is_none_or(str::is_empty) =>
-                    {
-                        return self.refuse(key, path, "which is no file with content");
-                    }
-                    Some(_) => {}
+                if self.disk.get(path).is_none() {
+                    return self.refuse(key, path, "which does not exist");
+                }
+                if key.ends_with("FileNotEmpty") && self.disk.text(path).is_none_or(str::is_empty) {
+                    return self.refuse(key, path, "which is no file with content");
                 }
             }
         }

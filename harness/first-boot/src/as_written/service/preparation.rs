@@ -40,11 +40,8 @@ impl Service<'_> {
     pub fn preparation(&self) -> String {
         let (user, environment) = (escape::shell(self.user()), self.environment());
         let mut script = String::new();
-        for folder in self
-            .own_folders()
-            .iter()
-            .map(|folder| escape::shell(folder))
-        {
+        for folder in self.own_folders() {
+            let folder = escape::shell(&folder);
             script += &format!("mkdir -p {folder} && chown -R {user}: {folder}\n");
         }
         for (name, source) in self.credentials() {
