@@ -60,9 +60,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
 
 impl Candidate {
     pub(super) fn has_containers(&self) -> bool {
-        !crate::adapt::ParsedJob::of(self.fitted.written.clone())
-            .images()
-            .is_empty()
+        adapt::has_containers(&self.fitted.written)
     }
 
     fn place(&self, change: &JobChange) -> &str {
