@@ -60,12 +60,8 @@ impl Reader<'_> {
         let name = known.name;
         let mut given = call.args.iter();
         let (Some(arg), Some(expr), None) = (known.args.first(), given.next(), given.next()) else {
-            let takes = known.args.len();
-            let message = format!(
-                "`{name}` takes {takes} argument{}, not {}",
-                if takes == 1 { "" } else { "s" },
-                call.args.iter().count()
-            );
+            let takes = counted(known.args.len(), "argument");
+            let message = format!("`{name}` takes {takes}, not {}", call.args.iter().count());
             return self.refuse(place, message);
         };
         let value = self.parse_pick_argument(arg, expr)?;

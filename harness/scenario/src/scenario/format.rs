@@ -41,9 +41,8 @@ fn meaning(text: &str) -> Option<hcl::Body> {
 /// A line of the script.
 struct Line {
     text: String,
-    depth: usize,
-    /// Whether it is inside a multi-line text, and must not be changed.
-    fixed: bool,
+    /// `None` if it is inside a multi-line text, and must not be changed.
+    depth: Option<usize>,
 }
 
 /// The state at the beginning of a line.
@@ -59,39 +58,21 @@ fn indent_lines(text: &str) -> Vec<Line> {
     let mut state = State::default();
     let mut lines = Vec::new();
     for line in text.lines() {
-        if let Some(end) = state.heredoc.clone() {
-            if line.trim() == end {
-                state.heredoc = None;
-            }
-            lines.push(Line {
-                text: line.to_owned(),
-                depth: state.depth,
-                fixed: true,
-            });
-            continue;
-        }
-        if state.comment {
+        let (text, depth) = if state.heredoc.is_some() {
+            state.heredoc.take_if(|end| end == line.trim());
+            (line.to_owned(), None)
+        } else if state.comment {
             state.update(line);
-            lines.push(Line {
-                text: line.trim_end().to_owned(),
-                depth: state.depth,
-                fixed: true,
-            });
-            continue;
-        }
-        let trimmed = line.trim();
-        let closing = trimmed
-            .chars()
-            .take_while(|c| matches!(c, '}' | ']' | ')'))
-            .count();
-        let depth = state.depth.saturating_sub(closing);
-        let indent = if trimmed.is_empty() { 0 } else { depth };
-        lines.push(Line {
-            text: format!("{}{trimmed}", "  ".repeat(indent)),
-            depth,
-            fixed: false,
-        });
-        state.update(trimmed);
+            (line.trim_end().to_owned(), None)
+        } else {
+            let trimmed = line.trim();
+            let closing = trimmed.len() - trimmed.trim_start_matches(['}', ']', ')']).len();
+            let depth = state.depth.saturating_sub(closing);
+            let indent = if trimmed.is_empty() { 0 } else { depth };
+            state.update(trimmed);
+            (format!("{}{trimmed}", "  ".repeat(indent)), Some(depth))
+        };
+        lines.push(Line { text, depth });
     }
     lines
 }
@@ -135,40 +116,21 @@ impl State {
 
 /// Aligns the `=` of neighbouring arguments.
 fn align(lines: &mut [Line]) {
-    let mut from = 0;
-    while from < lines.len() {
-        let Some((_, depth)) =
-            split_argument(&lines[from]).map(|(key, _)| (key, lines[from].depth))
-        else {
-            from += 1;
-            continue;
-        };
-        let mut to = from;
-        while to < lines.len() && lines[to].depth == depth && split_argument(&lines[to]).is_some() {
-            to += 1;
-        }
-        let width = lines[from..to]
-            .iter()
-            .filter_map(|line| split_argument(line).map(|(key, _)| key.chars().count()))
-            .max()
-            .unwrap_or(0);
-        for line in &mut lines[from..to] {
-            let Some((key, value)) = split_argument(line) else {
-                continue;
-            };
-            let indent = "  ".repeat(line.depth);
+    let level = |line: &Line| split_argument(line).and(line.depth);
+    for neighbours in lines.chunk_by_mut(|line, next| level(line) == level(next)) {
+        let arguments: Vec<_> = neighbours.iter().filter_map(split_argument).collect();
+        let widths = arguments.iter().map(|(key, _)| key.chars().count());
+        let width = widths.max().unwrap_or(0);
+        for (line, (key, value)) in neighbours.iter_mut().zip(arguments) {
+            let indent = "  ".repeat(line.depth.unwrap_or(0));
             line.text = format!("{indent}{key:<width$} = {value}");
         }
-        from = to;
     }
 }
 
 /// Returns the key and value if the line is an argument.
 fn split_argument(line: &Line) -> Option<(String, String)> {
-    if line.fixed {
-        return None;
-    }
-    let (key, value) = line.text.split_once('=')?;
+    let (key, value) = line.depth.and(line.text.split_once('='))?;
     let (key, value) = (key.trim(), value.trim());
     let is_word = key
         .chars()

@@ -394,18 +394,11 @@ fn is_path(pattern: &str) -> bool {
 }
 
 fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryError> {
-    let mut scripts = known
-        .iter()
-        .filter(|script| Wildcards::StarAndQuestionMark.matches(pattern, &script.name))
-        .cloned()
-        .collect::<Vec<_>>();
+    let matches = |script: &Script| Wildcards::StarAndQuestionMark.matches(pattern, &script.name);
+    let mut scripts = Vec::from_iter(known.iter().filter(|script| matches(script)).cloned());
     if scripts.is_empty() && pattern == OUTAGES {
-        scripts.extend(
-            known
-                .iter()
-                .filter(|script| incident::has_incident(script))
-                .cloned(),
-        );
+        scripts = known.to_vec();
+        scripts.retain(incident::has_incident);
     }
     if scripts.is_empty() {
         scripts = as_scripts(APP_SCRIPTS);
@@ -418,9 +411,7 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
     }
     if scripts.is_empty() {
         scripts = as_scripts(BUG_SCRIPTS);
-        scripts.retain(|script| {
-            pattern == BUGS || Wildcards::StarAndQuestionMark.matches(pattern, &script.name)
-        });
+        scripts.retain(|script| pattern == BUGS || matches(script));
     }
     if !scripts.is_empty() {
         return Ok(scripts);

@@ -1,7 +1,7 @@
 //! Generates `docs/scenario-reference.md` from the tables of the language.
 
 use crate::fault::AnyFault;
-use crate::grammar::{Arg, Need, Word};
+use crate::grammar::{Arg, Need};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
 use crate::step::{Choice, FORMS, Form, Label};
@@ -20,25 +20,18 @@ pub fn reference() -> String {
     write_workloads(&mut text);
     write_picks(&mut text);
     text.push_str("## Built-in jobs\n\n");
-    let jobs: Vec<_> = library::job_names()
-        .map(|name| format!("`builtin.{name}`"))
-        .collect();
-    text.push_str(&format!("{}\n\n", jobs.join(", ")));
+    let jobs = library::job_names().map(|name| format!("builtin.{name}"));
+    text.push_str(&format!("{}\n\n", quoted_list(jobs)));
     text.push_str("## Capabilities\n\n");
-    let words = Capability::all().map(|capability| format!("`{}`", capability.word()));
-    let words: Vec<_> = words.collect();
-    text.push_str(&format!("{}\n", words.join(", ")));
+    let words = Capability::all().map(|capability| capability.word());
+    text.push_str(&format!("{}\n", quoted_list(words)));
     text
 }
 
 fn write_steps(text: &mut String) {
     text.push_str("## Steps\n\n");
     for form in FORMS {
-        text.push_str(&format!(
-            "### `{}`\n\n{}.\n\n",
-            heading(form),
-            capitalized(form.about)
-        ));
+        write_heading(text, &heading(form), form.about);
         text.push_str(&format!("```hcl\n{}\n```\n\n", form.example));
         write_arguments(text, form.args);
         match form.choice {
@@ -68,7 +61,7 @@ fn heading(form: &Form) -> String {
 fn write_probes(text: &mut String) {
     text.push_str("## Probes\n\nWhat `expect` can check.\n\n");
     for word in probe_words() {
-        write_word(text, &word);
+        write_heading(text, word.name, word.about);
         write_arguments(text, word.args);
     }
 }
@@ -77,15 +70,11 @@ fn write_faults(text: &mut String) {
     text.push_str("## Faults\n\nWhat `inject` can do, and `heal` undoes. A cluster or machine without the capability skips the scenario.\n\n");
     text.push_str("| Fault | What it does | Capability |\n|---|---|---|\n");
     for fault in AnyFault::all() {
-        let needs = fault
-            .needs()
-            .iter()
-            .map(|need| format!("`{}`", need.word()));
         text.push_str(&format!(
             "| `{}` | {} | {} |\n",
             fault.name(),
             cell(fault.0.about),
-            Vec::from_iter(needs).join(", ")
+            quoted_list(fault.needs().iter().map(|need| need.word()))
         ));
     }
     text.push('\n');
@@ -94,7 +83,7 @@ fn write_faults(text: &mut String) {
 fn write_workloads(text: &mut String) {
     text.push_str("## Workloads\n\nWhat `start` runs in the background.\n\n");
     for word in WORKLOADS {
-        write_word(text, word);
+        write_heading(text, word.name, word.about);
         write_arguments(text, word.args);
         text.push_str("| Measurement | Meaning |\n|---|---|\n");
         for number in word.takes {
@@ -124,12 +113,8 @@ fn write_picks(text: &mut String) {
     text.push_str("| `[\"server-1\", \"client-2\"]` | the agents with these names |\n\n");
 }
 
-fn write_word<T>(text: &mut String, word: &Word<T>) {
-    text.push_str(&format!(
-        "### `{}`\n\n{}.\n\n",
-        word.name,
-        capitalized(word.about)
-    ));
+fn write_heading(text: &mut String, name: &str, about: &str) {
+    text.push_str(&format!("### `{name}`\n\n{}.\n\n", capitalized(about)));
 }
 
 fn write_arguments(text: &mut String, args: &[Arg]) {
@@ -152,9 +137,8 @@ fn write_arguments(text: &mut String, args: &[Arg]) {
     text.push('\n');
 }
 
-pub(super) fn quoted_list(names: &[&str]) -> String {
-    let quoted: Vec<_> = names.iter().map(|name| format!("`{name}`")).collect();
-    quoted.join(", ")
+pub(super) fn quoted_list(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    Vec::from_iter(names.into_iter().map(|name| format!("`{name}`"))).join(", ")
 }
 
 fn cell(text: &str) -> String {
