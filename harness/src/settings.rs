@@ -5,15 +5,12 @@
 //! (`clap`), so they are defined only once. This is in the library, not in the command, so that the parser
 //! tests and fuzz targets reach it.
 
-use std::fmt;
-use std::ops::Range;
-
 use agent::hcl_text;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
-use hcl_edit::Span as _;
+use hcl_edit::Span;
 use hcl_edit::expr::Expression;
-use hcl_edit::structure::{Attribute, Body, Structure};
+use hcl_edit::structure::{Attribute, Block, Body, Structure};
 
 use crate::grammar::suggest;
 use crate::runs::CONFIRMATIONS;
@@ -153,44 +150,40 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn place(&self, span: Option<Range<usize>>) -> String {
-        let Problem {
-            file, line, column, ..
-        } = Problem::at(self.file, self.text, span, "");
-        format!("{file}:{line}:{column}")
-    }
-
-    fn problem(&mut self, span: Option<Range<usize>>, message: impl fmt::Display) {
-        let problem = Problem::at(self.file, self.text, span, message.to_string());
-        self.problems.push(problem);
+    fn at(&self, part: &impl Span, message: impl Into<String>) -> Problem {
+        Problem::at(self.file, self.text, part.span(), message)
     }
 
     fn body(&mut self, body: &Body, command: &Command, path: &[String]) {
         for structure in body {
-            match structure {
+            let read = match structure {
                 Structure::Attribute(attribute) => self.attribute(attribute, command, path),
-                Structure::Block(block) => {
-                    let name = block.ident.as_str();
-                    let known = command.get_subcommands().map(Command::get_name);
-                    let known: Vec<&str> = known.collect();
-                    if !block.labels.is_empty() {
-                        self.problem(block.labels[0].span(), format!("`{name}` takes no label"));
-                    } else if let Some(below) = command.find_subcommand(name) {
-                        let path = [path, &[name.to_owned()]].concat();
-                        self.body(&block.body, below, &path);
-                    } else {
-                        let hint = suggest(name, known);
-                        self.problem(
-                            block.ident.span(),
-                            format!("unknown command `{name}`{hint}"),
-                        );
-                    }
-                }
-            }
+                Structure::Block(block) => self.block(block, command, path),
+            };
+            self.problems.extend(read.err());
         }
     }
 
-    fn attribute(&mut self, attribute: &Attribute, command: &Command, path: &[String]) {
+    fn block(&mut self, block: &Block, command: &Command, path: &[String]) -> Result<(), Problem> {
+        let name = block.ident.as_str();
+        if let Some(label) = block.labels.first() {
+            return Err(self.at(label, format!("`{name}` takes no label")));
+        }
+        let Some(below) = command.find_subcommand(name) else {
+            let known = Vec::from_iter(command.get_subcommands().map(Command::get_name));
+            let hint = suggest(name, known);
+            return Err(self.at(&block.ident, format!("unknown command `{name}`{hint}")));
+        };
+        self.body(&block.body, below, &[path, &[name.to_owned()]].concat());
+        Ok(())
+    }
+
+    fn attribute(
+        &mut self,
+        attribute: &Attribute,
+        command: &Command,
+        path: &[String],
+    ) -> Result<(), Problem> {
         let name = key(attribute.key.as_str());
         let own_key = key_in(command, &name);
         let mut users = options_below(command, path);
@@ -199,46 +192,37 @@ impl Reader<'_> {
         if users.is_empty() && CONFIRMATIONS.iter().any(|long| key(long) == name) {
             let message =
                 format!("`{name}` is a confirmation: give it on the command line, not in a file");
-            self.problem(attribute.key.span(), message);
-            return;
+            return Err(self.at(&attribute.key, message));
         }
         if users.is_empty() && !anywhere {
-            self.problem(attribute.key.span(), unknown(&name, command, path));
-            return;
+            return Err(self.at(&attribute.key, unknown(&name, command, path)));
         }
         if self
             .settings
             .iter()
             .any(|setting| setting.path == path && setting.key == own_key)
         {
-            self.problem(attribute.key.span(), format!("`{name}` is set twice"));
-            return;
+            return Err(self.at(&attribute.key, format!("`{name}` is set twice")));
         }
-        let values = match values(&attribute.value) {
-            Ok(values) => values,
-            Err(message) => {
-                self.problem(attribute.value.span(), format!("`{name}` {message}"));
-                return;
-            }
-        };
+        let values = values(&attribute.value)
+            .map_err(|message| self.at(&attribute.value, format!("`{name}` {message}")))?;
         users.retain(|(command, _)| !path.is_empty() || is_meant_for(command, &own_key, &values));
         for (command, arg) in &users {
-            if let Err(message) = self.check_value(command, (&name, arg), &attribute.value, &values)
-            {
-                self.problem(attribute.value.span(), message);
-                return;
-            }
+            self.check_value(command, (&name, arg), &attribute.value, &values)
+                .map_err(|message| self.at(&attribute.value, message))?;
         }
+        let Problem { line, column, .. } = self.at(&attribute.key, "");
         let setting = Setting {
             path: path.to_vec(),
             key: own_key,
             values,
-            place: self.place(attribute.key.span()),
+            place: format!("{}:{line}:{column}", self.file),
         };
-        match (self.refused)(&setting) {
-            Some(message) => self.problem(attribute.key.span(), message),
-            None => self.settings.push(setting),
+        if let Some(message) = (self.refused)(&setting) {
+            return Err(self.at(&attribute.key, message));
         }
+        self.settings.push(setting);
+        Ok(())
     }
 
     /// Checks the values with the parser of the command line.
@@ -270,15 +254,10 @@ impl Reader<'_> {
         match error.kind() {
             ErrorKind::InvalidValue | ErrorKind::ValueValidation => {
                 let why = std::error::Error::source(&error).map(ToString::to_string);
-                let choices = match error.get(ContextKind::ValidValue) {
-                    Some(ContextValue::Strings(known)) => {
-                        Some(format!("expected {}", known.join(", ")))
-                    }
-                    _ => None,
-                };
-                let why = why
-                    .or(choices)
-                    .unwrap_or_else(|| "the value is invalid".to_owned());
+                let why = why.unwrap_or_else(|| match error.get(ContextKind::ValidValue) {
+                    Some(ContextValue::Strings(known)) => format!("expected {}", known.join(", ")),
+                    _ => "the value is invalid".to_owned(),
+                });
                 let of = match path {
                     [] => String::new(),
                     _ => format!(" of `{}`", path.join(" ")),

@@ -97,14 +97,11 @@ impl CellPlan {
         };
         for run in &mut runs {
             // The cell may have run on another machine.
-            run.evidence = run.evidence.as_ref().and_then(|path| {
-                Some(
-                    folder
-                        .join(Path::new(path).file_name()?)
-                        .display()
-                        .to_string(),
-                )
-            });
+            let name = run
+                .evidence
+                .as_ref()
+                .and_then(|path| Path::new(path).file_name());
+            run.evidence = name.map(|name| folder.join(name).display().to_string());
             if run.verdict <= Verdict::Skipped
                 && let Some(why) = self.why_not_enough(run)
             {

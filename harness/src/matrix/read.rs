@@ -99,25 +99,7 @@ pub fn read_plans(
         .iter()
         .flat_map(|group| expand(group, runners.as_ref()))
         .collect();
-    reader.check_duplicates(
-        &cells
-            .iter()
-            .map(|plan| plan.cell.name.as_str())
-            .collect::<Vec<_>>(),
-    );
-    for cell in cells
-        .iter()
-        .map(|plan| &plan.cell)
-        .filter(|cell| cell.runner.is_empty())
-    {
-        reader.problem(
-            None,
-            format!(
-                "cell `{}` has no runner: its architecture is missing in `runners`",
-                cell.name
-            ),
-        );
-    }
+    reader.check_cells(&cells);
     if reader.problems.is_empty() {
         Ok(cells)
     } else {
@@ -149,12 +131,11 @@ impl<'a> Reader<'a> {
     }
 
     fn problem(&mut self, span: Option<Range<usize>>, message: impl fmt::Display) {
-        let before = &self.text[..span.map_or(0, |span| span.start).min(self.text.len())];
-        let last = before.rfind('\n').map_or(0, |at| at + 1);
+        let placed = crate::scenario::Problem::at("", self.text, span, message.to_string());
         self.problems.push(Problem {
-            line: before.matches('\n').count() + 1,
-            column: before[last..].chars().count() + 1,
-            message: message.to_string(),
+            line: placed.line,
+            column: placed.column,
+            message: placed.message,
         });
     }
 
@@ -218,7 +199,7 @@ impl<'a> Reader<'a> {
             }
         }
         let problems = self.problems.len();
-        let mut when = self.words(block, "when", false, |word, _| {
+        let mut when = self.words(block, "when", false, |word| {
             let found = Occasion::ALL.iter().find(|(name, _)| *name == word);
             found
                 .map(|(_, occasion)| *occasion)
@@ -227,7 +208,7 @@ impl<'a> Reader<'a> {
         if when.is_empty() {
             when = Occasion::ALL.map(|(_, occasion)| occasion).to_vec();
         }
-        let read_arch = |word: &str, _: &[String]| word.parse::<Arch>().map_err(|e| e.to_string());
+        let read_arch = |word: &str| word.parse::<Arch>().map_err(|e| e.to_string());
         let archs = self.words(block, "archs", true, read_arch);
         let emulated = self.words(block, "emulated", false, read_arch);
         if let Some(arch) = emulated.iter().find(|arch| !archs.contains(arch))
@@ -241,7 +222,7 @@ impl<'a> Reader<'a> {
         let engine = self.engine(block);
         let versions = self.versions(block, &engine, &archs);
         let scenarios = self.scenarios(block);
-        let options = self.words(block, "options", false, |word, _| {
+        let options = self.words(block, "options", false, |word| {
             super::run::check_written_option(word).map(|()| word.to_owned())
         });
         let allows_skips = self.flag(block, "allow_skips");
@@ -259,8 +240,8 @@ impl<'a> Reader<'a> {
     }
 
     fn scenarios(&mut self, block: &'a Block) -> Vec<String> {
-        let selects_scenarios = self.selects_scenarios;
-        let named = self.words(block, "scenarios", false, |word, all| {
+        let (all, selects_scenarios) = (self.scenarios, self.selects_scenarios);
+        let named = self.words(block, "scenarios", false, |word| {
             if all.iter().any(|name| name == word) || selects_scenarios(word) {
                 return Ok(word.to_owned());
             }
@@ -284,13 +265,13 @@ impl<'a> Reader<'a> {
         })
     }
 
-    /// Reads a list of words and converts each with `find`, which also gets the names of all scenarios.
+    /// Reads a list of words and converts each with `find`.
     fn words<T>(
         &mut self,
         block: &'a Block,
         key: &str,
         required: bool,
-        find: impl Fn(&str, &[String]) -> Result<T, String>,
+        find: impl Fn(&str) -> Result<T, String>,
     ) -> Vec<T> {
         let Some(attribute) = self.attribute(block, key) else {
             if required {
@@ -309,7 +290,7 @@ impl<'a> Reader<'a> {
         };
         let mut found = Vec::new();
         for (item, word) in items {
-            match find(word, self.scenarios) {
+            match find(word) {
                 Ok(value) => found.push(value),
                 Err(message) => self.problem(item.span(), message),
             }
@@ -338,7 +319,7 @@ impl<'a> Reader<'a> {
             }
             return Vec::new();
         }
-        self.words(block, "versions", true, |word, _| {
+        self.words(block, "versions", true, |word| {
             let version: Version = word
                 .parse()
                 .map_err(|_| format!("invalid version `{word}` (expected e.g. `1.8.4`)"))?;
@@ -358,14 +339,20 @@ impl<'a> Reader<'a> {
         })
     }
 
-    fn check_duplicates(&mut self, names: &[&str]) {
-        for (at, name) in names.iter().enumerate() {
-            if names[..at].contains(name) {
-                self.problem(
-                    None,
-                    format!("two cells are called `{name}`: give the groups different names"),
-                );
+    fn check_cells(&mut self, plans: &[CellPlan]) {
+        for (at, plan) in plans.iter().enumerate() {
+            let name = &plan.cell.name;
+            if plans[..at].iter().any(|other| other.cell.name == *name) {
+                let message =
+                    format!("two cells are called `{name}`: give the groups different names");
+                self.problem(None, message);
             }
+        }
+        for plan in plans.iter().filter(|plan| plan.cell.runner.is_empty()) {
+            let name = &plan.cell.name;
+            let message =
+                format!("cell `{name}` has no runner: its architecture is missing in `runners`");
+            self.problem(None, message);
         }
     }
 }
