@@ -14,6 +14,7 @@ use crate::cluster::StartError;
 use crate::docker::{ConnectError, DockerError};
 use crate::engine::EngineError;
 use crate::excerpt::Excerpts;
+use crate::nomad::ApiError;
 use crate::scenario::Problem;
 use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
 use crate::target::docker::as_written::FilesError;
@@ -44,6 +45,11 @@ impl Failure {
     /// Wrong command line, or invalid input.
     pub fn input(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
         Self::new(Exit::WrongInput, None, error)
+    }
+
+    /// Like [`Self::input`], for one line that quotes names of the user or of a cluster. It is escaped.
+    pub fn input_line(problem: &str) -> Self {
+        Self::input(escape::line(problem))
     }
 
     /// Problems in a user's files: messages, each with its [excerpt](crate::excerpt). Only [`Self::text`] has the
@@ -78,7 +84,7 @@ impl Failure {
     }
 
     /// A job, a scenario or a comparison has not passed.
-    pub(crate) fn not_passed(code: Exit, text: impl Into<String>) -> Self {
+    pub fn not_passed(code: Exit, text: impl Into<String>) -> Self {
         Self::new(code, None, text.into())
     }
 
@@ -103,7 +109,7 @@ impl Failure {
         format!("error: {self}\n")
     }
 
-    fn new(
+    pub(crate) fn new(
         code: Exit,
         hint: Option<String>,
         error: impl Into<Box<dyn Error + Send + Sync>>,
@@ -141,6 +147,14 @@ impl fmt::Debug for Failure {
 }
 
 impl Error for Failure {}
+
+/// For a live cluster, convert it to an `AttachError` first, which adds hints.
+#[doc(hidden)]
+impl From<ApiError> for Failure {
+    fn from(error: ApiError) -> Self {
+        Self::environment(error)
+    }
+}
 
 impl From<StartError> for Failure {
     fn from(error: StartError) -> Self {
@@ -334,14 +348,12 @@ impl From<AccessError> for Failure {
 
 impl From<LeverError> for Failure {
     fn from(error: LeverError) -> Self {
-        let hint = error.hint();
-        match error {
-            LeverError::Refused(_) | LeverError::NoAgent { .. } => {
-                Self::new(Exit::WrongInput, hint, error)
-            }
-            LeverError::Journal(error) => error.into(),
-            error => Self::new(Exit::MachineProblem, hint, error),
-        }
+        let code = match error {
+            LeverError::Refused(_) | LeverError::NoAgent { .. } => Exit::WrongInput,
+            LeverError::Journal(error) => return error.into(),
+            _ => Exit::MachineProblem,
+        };
+        Self::new(code, error.hint(), error)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The program in which clusters are started: the command, or a test.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures::future::BoxFuture;
 
@@ -10,9 +10,10 @@ use crate::failure::Failure;
 use crate::process;
 use crate::runner::{MachineLoad, TestInputs};
 use crate::runs::Printer;
-use crate::target::docker::ClusterRequest;
+use crate::target::docker::{ClusterRequest, StateRoot};
 
 /// What the library needs of the program that calls it.
+#[derive(Clone, Copy)]
 pub struct Host<'h> {
     pub environment: &'h Environment,
     pub printer: &'h dyn Printer,
@@ -22,6 +23,10 @@ pub struct Host<'h> {
 }
 
 impl Host<'_> {
+    pub(crate) fn root(&self) -> StateRoot {
+        StateRoot::new(&self.environment.state_root)
+    }
+
     /// Returns the engine for a new cluster.
     pub async fn connect(
         &self,
@@ -36,6 +41,11 @@ impl Host<'_> {
         )
         .await?)
     }
+}
+
+/// Locks a mutex, also after a panic of its last holder.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Reads the variables that the tests of `rehearse` itself set.

@@ -78,9 +78,7 @@ impl ClusterExt for Cluster {
     async fn set_nomad_var(&self, path: &str, key: &str, value: &str) -> Result<(), Failure> {
         self.changes().secrets.add(value);
         let variables = [(path.into(), [(key.into(), value.into())].into())].into();
-        let api = self.api().await.map_err(Failure::environment)?;
-        let written = crate::adapt::create_given_variables(&api, &variables).await;
-        written.map_err(Failure::environment)
+        Ok(crate::adapt::create_given_variables(&self.api().await?, &variables).await?)
     }
 
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {
@@ -94,7 +92,7 @@ impl ClusterExt for Cluster {
 
     async fn drain(&self, client: Agent<'_>) -> Result<(), Failure> {
         self.inject(Fault::Drain, client).await?;
-        let agents = working_agents(self).await.map_err(Failure::environment)?;
+        let agents = working_agents(self).await?;
         let within = self.engine().slowness.allowed(DRAINED_WITHIN);
         let ended = eventually(within, INTERVAL, "the drain", || {
             drained::look_at(&agents, Some(client.name().as_str()), 1)
@@ -132,8 +130,7 @@ impl ClusterExt for Cluster {
     }
 
     async fn env(&self) -> Result<BTreeMap<&'static str, String>, Failure> {
-        let leader = self.leader().await.map_err(Failure::environment)?;
-        Ok(nomad_variables(self.inner(), leader.info()))
+        Ok(nomad_variables(self.inner(), self.leader().await?.info()))
     }
 }
 

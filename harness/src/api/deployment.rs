@@ -80,7 +80,7 @@ impl Deployment<'_> {
     }
 
     pub(super) async fn api(&self) -> Result<Api, Failure> {
-        self.cluster()?.api().await.map_err(Failure::environment)
+        Ok(self.cluster()?.api().await?)
     }
 
     /// Returns an error that quotes a task.

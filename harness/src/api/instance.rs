@@ -84,23 +84,15 @@ impl Deployment<'_> {
         &self,
         is_wanted: fn(&AllocStub) -> bool,
     ) -> Result<Vec<Instance>, Failure> {
-        let mut all = self
-            .api()
-            .await?
-            .job_allocations(self.id())
-            .await
-            .map_err(Failure::environment)?;
+        let mut all = self.api().await?.job_allocations(self.id()).await?;
         let cluster = self.cluster()?;
         all.retain(|alloc| is_wanted(alloc) && cluster.agent(&alloc.node_name).is_some());
         all.sort_by(|first, second| first.name.cmp(&second.name));
-        let of = self.of_job(self.id());
-        Ok(all
-            .into_iter()
-            .map(|alloc| Instance {
-                of: of.clone(),
-                alloc,
-            })
-            .collect())
+        let instances = all.into_iter().map(|alloc| Instance {
+            of: self.of_job(self.id()),
+            alloc,
+        });
+        Ok(instances.collect())
     }
 }
 
@@ -123,8 +115,8 @@ impl Instance {
     /// # Errors
     /// If it has no such port.
     pub async fn address(&self, port: &str) -> Result<SocketAddr, Failure> {
-        let whole = self.of.api().await?.allocation(self.id()).await;
-        match whole.map_err(Failure::environment)?.endpoint(port) {
+        let whole = self.of.api().await?.allocation(self.id()).await?;
+        match whole.endpoint(port) {
             Some(at) => self.of.way_to(at).await,
             None => Err(Failure::input(format!(
                 "`{}` has no port `{port}`",
@@ -141,7 +133,7 @@ impl Instance {
         let (api, mut text) = (self.client().api(), String::new());
         for stream in [Stream::Stdout, Stream::Stderr] {
             let output = api.task_output(self.id(), task, stream).await;
-            text += &String::from_utf8_lossy(&output.map_err(Failure::environment)?);
+            text += &String::from_utf8_lossy(&output?);
         }
         Ok(text)
     }
@@ -158,14 +150,11 @@ impl Instance {
         let running = cluster
             .inner()
             .exec_in_task(client.name(), [self.id(), task], command);
-        let ending = match tokio::time::timeout(self.of.timeout, running)
-            .await
-            .ok()
-            .transpose()?
-        {
-            Some(output) if output.code == 0 => return Ok(output.text),
-            Some(output) => format!("exited with {}: {}", output.code, output.text),
-            None => format!("did not end within {:?}", self.of.timeout),
+        let ending = match tokio::time::timeout(self.of.timeout, running).await {
+            Ok(Err(error)) => return Err(error.into()),
+            Ok(Ok(output)) if output.code == 0 => return Ok(output.text),
+            Ok(Ok(output)) => format!("exited with {}: {}", output.code, output.text),
+            Err(_) => format!("did not end within {:?}", self.of.timeout),
         };
         Err(self
             .of

@@ -145,12 +145,7 @@ impl Job {
             terraform_environment: terraform_environment(),
             ..JobInputs::default()
         };
-        let values_for = if self.path.is_dir() {
-            ValuesFor::SeveralJobs
-        } else {
-            ValuesFor::OneJob
-        };
-        let mut jobs = UserJob::read(&self.path, &given, values_for)?;
+        let mut jobs = UserJob::read(&self.path, &given, ValuesFor::at(&self.path))?;
         self.assign_programs(&mut jobs);
         let declared = jobs
             .iter()
@@ -202,10 +197,7 @@ impl Job {
 }
 
 pub(super) fn read_all(jobs: &[Job]) -> Result<Files, Failure> {
-    let mut files = Files {
-        jobs: Vec::new(),
-        given: JobInputs::default(),
-    };
+    let mut files = Files::default();
     for job in jobs {
         files.jobs.extend(job.read_into(&mut files.given)?);
     }

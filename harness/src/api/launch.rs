@@ -10,7 +10,7 @@ use super::job::{Job, read_all};
 use super::test_host::{for_test, print};
 use crate::cluster::disclose;
 use crate::jobs::launch::JobCluster;
-use crate::jobs::{Jobs, exit_code};
+use crate::jobs::{Jobs, exit_code, has_canaries};
 use crate::nomad::types::AllocStub;
 use crate::nomad::{Api, ApiError, cause};
 use crate::poll::{self, Look, eventually};
@@ -50,22 +50,17 @@ async fn run(
         text
     };
     let progress = |line: &str| print(&hidden(line.to_owned()));
-    let api = cluster.api().await.map_err(Failure::environment)?;
+    let api = cluster.api().await?;
     let site = JobCluster::through(cluster.inner(), api.timeout(job.timeout), &progress).await?;
     let adapted = Box::pin(jobs.files.fitted(&site, &[])).await?.remove(0)?;
-    let (deployment, id) = (
-        Deployment::new(cluster, &adapted.fitted, job.timeout),
-        adapted.fitted.id(),
-    );
+    let deployment = Deployment::new(cluster, &adapted.fitted, job.timeout);
+    let id = adapted.fitted.id();
     if let Some(old) = replaces.filter(|old| *old != id) {
         return Err(Failure::input(format!(
             "job `{id}` is not a new version of `{old}`"
         )));
     }
-    let earlier = api
-        .job_allocations(id)
-        .await
-        .map_err(Failure::environment)?;
+    let earlier = api.job_allocations(id).await?;
     let start = Instant::now();
     let outcome = tokio::select! {
         outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
@@ -130,19 +125,9 @@ impl Deployment<'_> {
     /// As for [`deploy`](crate::ClusterExt::deploy). Also if the job is another one, or has not changed.
     pub async fn roll_out(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure> {
         let id = self.id();
-        let version = || async {
-            Ok::<_, Failure>(
-                self.api()
-                    .await?
-                    .job(id)
-                    .await
-                    .map_err(Failure::environment)?
-                    .version,
-            )
-        };
-        let old = version().await?;
+        let old = self.api().await?.job(id).await?.version;
         let next = deploy(self.cluster()?, job.into(), Some(id)).await?;
-        let new = version().await?;
+        let new = self.api().await?.job(id).await?.version;
         if new == old {
             return Err(Failure::input(format!(
                 "job `{id}` has not changed, so nothing was rolled out"
@@ -168,11 +153,7 @@ impl Deployment<'_> {
                     return Ok(Look::Never(rollout.status_description.clone()));
                 }
                 _ => {
-                    if rollout
-                        .task_groups
-                        .values()
-                        .any(|group| group.desired_canaries > 0 && !group.promoted)
-                    {
+                    if has_canaries(rollout) {
                         api.promote_deployment(&rollout.id).await?;
                     }
                     return Ok(Look::NotYet(rollout.status_description.clone()));

@@ -54,11 +54,9 @@ impl Outcome {
     pub(super) fn of(runs: Vec<FullReport>) -> Self {
         let (mut reports, mut findings) = (Vec::new(), Vec::new());
         for run in runs {
-            findings.extend(
-                run.findings
-                    .iter()
-                    .map(|found| Finding::of(&run.scenario, found)),
-            );
+            for found in &run.findings {
+                findings.push(Finding::of(&run.scenario, found));
+            }
             reports.push(run.report);
         }
         Self { reports, findings }

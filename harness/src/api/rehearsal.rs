@@ -12,13 +12,11 @@ use crate::jobs::Watched;
 use crate::own_job::{Application, UserRequest};
 use crate::report::{self, Report, Verdict};
 use crate::runner::AgentFiles;
-use crate::runs::Part;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
 };
 use crate::scenario::JOB_TEMPLATE;
-use crate::target::docker::StateRoot;
-use crate::{Cluster, ClusterBuilder, Failure, Outcome, Terraform, escape};
+use crate::{Cluster, ClusterBuilder, Failure, Outcome, Terraform};
 
 /// A run of one scenario or of `app`, as with `rehearse run`. Its report is written to `target/rehearsals/`.
 #[derive(Clone)]
@@ -237,7 +235,7 @@ impl Rehearsal {
         let clusters = ClusterSource::Existing {
             name: cluster.name().to_owned(),
             engine: cluster.inner().docker().clone(),
-            _lock: StateRoot::new(&test.setup.environment.state_root).lock(cluster.name())?,
+            _lock: test.host().root().lock(cluster.name())?,
         };
         // This stays if the run ends in any other way than with a restored cluster.
         let was_disturbed = std::mem::replace(&mut cluster.changes().is_disturbed, true);
@@ -248,7 +246,8 @@ impl Rehearsal {
     }
 
     fn read(&self, is_cluster_new: bool) -> Result<RehearsalInputs, Failure> {
-        let (scenarios, is_app) = (self.selection.read(&[])?, self.selection.has_app());
+        let scenarios = self.selection.scenarios(&self.selection.parse()?, &[])?;
+        let is_app = self.selection.has_app();
         if scenarios.len() != 1 && !is_app {
             return Err(Failure::input(format!(
                 "`{}` names several scenarios, and a rehearsal runs one",
@@ -261,14 +260,9 @@ impl Rehearsal {
                 let problem = format!(
                     "`{argument}` would run a command on this machine, which needs `Rehearsal::allow_commands`: {command}"
                 );
-                return Err(Failure::input(escape::line(&problem)));
+                return Err(Failure::input_line(&problem));
             }
-            runs.push(ScenarioRun {
-                part: Part::Alone,
-                scenario,
-                argument,
-                seed,
-            });
+            runs.push(ScenarioRun::alone(scenario, argument, seed));
         }
         let mut watched = self.read_jobs(is_app)?;
         if let Some(watched) = &mut watched {
@@ -378,14 +372,9 @@ impl Rehearsal {
 
 /// Returns the first run that has failed, or else the first that has not passed, or else the first.
 fn deciding(reports: &[Report]) -> &Report {
-    let rank = |report: &&Report| {
-        (
-            report.verdict != Verdict::Failed,
-            report.verdict == Verdict::Passed,
-        )
-    };
-    reports
-        .iter()
-        .min_by_key(rank)
+    let failed = reports.iter().find(|run| run.verdict == Verdict::Failed);
+    failed
+        .or(reports.iter().find(|run| run.verdict != Verdict::Passed))
+        .or(reports.first())
         .expect("the first run is never cancelled")
 }

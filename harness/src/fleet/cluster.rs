@@ -3,7 +3,6 @@
 use rehearse_live::attach::Keys;
 
 use super::job::Driver;
-use crate::escape;
 use crate::failure::Failure;
 use crate::nomad::Api;
 use crate::nomad::types::NodeStub;
@@ -42,7 +41,7 @@ impl FleetCluster {
             .collect();
         if nodes.is_empty() {
             let problem = format!("no node of the pool `{node_pool}` is ready and eligible");
-            return Err(Failure::input(escape::line(&problem)).hint("nomad node status -verbose"));
+            return Err(Failure::input_line(&problem).hint("nomad node status -verbose"));
         }
         for node in &nodes {
             refuse_production("node", &node.name)?;
@@ -52,7 +51,7 @@ impl FleetCluster {
             let problem = format!(
                 "all nodes of the pool `{node_pool}` must have the driver `raw_exec`, or all of them `docker`"
             );
-            Failure::input(escape::line(&problem)).hint("nomad node status -verbose")
+            Failure::input_line(&problem).hint("nomad node status -verbose")
         })?;
         Ok(Some(Self {
             api,
@@ -86,12 +85,11 @@ fn is_ready(node: &NodeStub) -> bool {
 /// Refuses names that look like production, as live runs on AWS do.
 pub fn refuse_production(what: &str, name: &str) -> Result<(), Failure> {
     if names_production(name) {
-        Err(Failure::input(escape::line(&format!(
+        return Err(Failure::input_line(&format!(
             "the {what} `{name}` looks like production, where rehearse injects no faults"
-        ))))
-    } else {
-        Ok(())
+        )));
     }
+    Ok(())
 }
 
 /// Creates an API client from the variables that `nomad` reads.

@@ -8,7 +8,6 @@ use std::time::{Duration, Instant};
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
 use super::{Spread, label};
-use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::PURGE_WITHIN;
 use crate::nomad::types::{AllocStub, Job};
@@ -53,9 +52,7 @@ pub async fn submit_and_collect(
         if end == End::Interrupted {
             return Ok(collector.left());
         }
-        api.purge_job(&job.id, PURGE_WITHIN)
-            .await
-            .map_err(Failure::environment)?;
+        api.purge_job(&job.id, PURGE_WITHIN).await?;
         // If a new job has brought no report at all, another one would not either.
         let left = collector.left.len();
         let is_in_vain = left == before && !submitted.before;
@@ -118,20 +115,13 @@ async fn submit(
             return Ok(Submitted { job, before: true });
         }
         // Purges the old job, so that its reports are not mistaken for those of the new one.
-        Ok(_) => api
-            .purge_job(id, PURGE_WITHIN)
-            .await
-            .map_err(Failure::environment)?,
+        Ok(_) => api.purge_job(id, PURGE_WITHIN).await?,
         Err(error) if error.status() == Some(404) => {}
         Err(error) => return Err(Failure::environment(error)),
     }
     let text = wanted.text().map_err(Failure::input)?;
-    let registered = async {
-        let job = api.parse_job(&text).await?;
-        api.register(&job).await?;
-        api.job(id).await
-    };
-    let job = registered.await.map_err(Failure::environment)?;
+    api.register(&api.parse_job(&text).await?).await?;
+    let job = api.job(id).await?;
     reporter.message(&format!("submitted job `{id}`, collecting its reports"));
     Ok(Submitted { job, before: false })
 }
@@ -148,13 +138,8 @@ fn permanent_failure(allocations: &[AllocStub]) -> Option<(&AllocStub, &str)> {
 
 /// Returns the last three lines that a worker wrote to standard error.
 async fn stderr_tail(api: &Api, worker: &AllocStub) -> String {
-    let task = worker
-        .task_states
-        .keys()
-        .next()
-        .cloned()
-        .unwrap_or_default();
-    let output = api.task_output(&worker.id, &task, Stream::Stderr).await;
+    let task = worker.task_states.keys().next().map_or("", String::as_str);
+    let output = api.task_output(&worker.id, task, Stream::Stderr).await;
     let output = output.unwrap_or_default();
     let text = String::from_utf8_lossy(&output);
     let lines: Vec<&str> = text.lines().collect();
@@ -210,14 +195,12 @@ impl Collector<'_> {
             };
             if let Some((worker, code)) = permanent_failure(&allocations) {
                 let stderr = stderr_tail(api, worker).await;
-                api.purge_job(&job.id, PURGE_WITHIN)
-                    .await
-                    .map_err(Failure::environment)?;
+                api.purge_job(&job.id, PURGE_WITHIN).await?;
                 let problem = format!(
                     "worker `{}` ended with exit code {code}: {stderr}",
                     worker.name
                 );
-                return Err(Failure::input(escape::line(&problem)));
+                return Err(Failure::input_line(&problem));
             }
             for allocation in &allocations {
                 self.take_from(allocation).await?;
@@ -248,10 +231,7 @@ impl Collector<'_> {
             .flatten();
         for folder in folders {
             let json = std::fs::read(folder.path().join("result.json"));
-            let report = json
-                .ok()
-                .and_then(|json| serde_json::from_slice(&json).ok());
-            if let Some(report) = report {
+            if let Ok(report) = serde_json::from_slice(&json.unwrap_or_default()) {
                 self.add(report);
             }
         }

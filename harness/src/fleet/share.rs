@@ -22,8 +22,7 @@ pub struct Rest(pub BTreeSet<usize>);
 
 impl fmt::Display for Rest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let numbers: Vec<String> = self.0.iter().map(usize::to_string).collect();
-        f.write_str(&numbers.join(","))
+        f.write_str(&rehearse_plan::lists::joined(&self.0, ","))
     }
 }
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{Finding, Kind};
 
-use super::{Terraform, user_data};
+use super::Terraform;
+use super::user_data::Workbench;
 use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::{
     BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
@@ -22,7 +23,7 @@ use crate::progress::{Event, Progress};
 use crate::runner::AgentFiles;
 use crate::spec::Arch;
 use crate::target::docker::as_written::FilesError;
-use crate::target::docker::{ClusterRequest, DockerCluster, StateRoot, UpError, tear_down};
+use crate::target::docker::{ClusterRequest, DockerCluster, UpError, tear_down};
 
 impl Terraform {
     async fn run_user_data(
@@ -46,36 +47,22 @@ impl Terraform {
         };
         let mut draft = Draft::new(configuration, aws, notes, options)?;
         settings.values.add_downloads(draft.machines())?;
-        let docker = host.connect(request).await?;
-        let mut results = draft.results(
-            settings
-                .boot_image
-                .clone()
-                .filter(|_| !settings.real_packages),
-        );
+        let bench = Workbench {
+            docker: host.connect(request).await?,
+            pull: request.spec.pull,
+            host: *host,
+        };
+        let image = settings.boot_image.clone();
+        let mut results = draft.results(image.filter(|_| !settings.real_packages));
+        let machines = draft.machines();
         if settings.real_packages {
-            user_data::use_real_packages(
-                draft.machines(),
-                settings,
-                &mut results,
-                docker.as_ref(),
-                request,
-                host,
-            )
-            .await?;
-        } else if results.wants_nomad(draft.machines()) {
-            results.image_with_nomad =
-                user_data::image_with_nomad(docker.as_ref(), request, host).await?;
+            bench
+                .use_real_packages(machines, settings, &mut results, request)
+                .await?;
+        } else if results.wants_nomad(machines) {
+            results.image_with_nomad = bench.image_with_nomad(request).await?;
         }
-        let booted = user_data::read_agent_files(
-            draft.machines(),
-            dir,
-            &mut results,
-            docker.as_ref(),
-            request.spec.pull,
-            host,
-        )
-        .await?;
+        let booted = bench.read_agent_files(machines, dir, &mut results).await?;
         Ok((draft, results, booted))
     }
 
@@ -216,14 +203,8 @@ impl ExecutedConfiguration {
 
     async fn remove_kept(&self, request: &ClusterRequest, host: &Host<'_>) -> Result<(), Failure> {
         if request.options.keep && self.has_failed_cluster {
-            let root = StateRoot::new(&host.environment.state_root);
-            tear_down(
-                &request.spec.name,
-                self.docker.as_ref(),
-                &root,
-                &Progress::silent(),
-            )
-            .await?;
+            let (name, docker) = (&request.spec.name, self.docker.as_ref());
+            tear_down(name, docker, &host.root(), &Progress::silent()).await?;
         }
         Ok(())
     }

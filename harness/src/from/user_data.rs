@@ -1,6 +1,7 @@
 //! Executes user data with progress, until it ends or the user interrupts it.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::BootSettings;
@@ -8,9 +9,10 @@ use crate::boot::BootOptions;
 use crate::boot::from_terraform::{self, BootResults, BootSummary};
 use crate::boot::real::NoDistribution;
 use crate::docker::{DockerEngine, labels, remove_labelled};
-use crate::engine::{self, gateway::Gateway};
+use crate::engine::{Supply, gateway::Gateway};
 use crate::failure::Failure;
 use crate::host::Host;
+use crate::progress::Progress;
 use crate::spec::{Arch, Pull};
 use crate::target::docker::ClusterRequest;
 use crate::terraform::aws::AwsCluster;
@@ -19,115 +21,111 @@ use crate::terraform::aws::AwsCluster;
 /// this is for a busy machine.
 const LIMIT: Duration = Duration::from_secs(90);
 
-/// Prepares the image in which user data runs: the named one, or one that is made here.
-pub async fn prepare(
-    image: Option<&str>,
-    docker: &dyn DockerEngine,
-    pull: Pull,
-    host: &Host<'_>,
-) -> Result<BootOptions, Failure> {
-    let arch = Arch::host()
-        .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
-    let (environment, view) = (host.environment, host.printer.view());
-    let mut supply = engine::Supply::new(environment, docker, (*view).as_ref());
-    supply.pull = pull;
-    Ok(BootOptions {
-        image: supply.workbench(image, arch).await?,
-        platform: arch.platform(),
-        limit: LIMIT,
-        run: new_run(),
-        again: false,
-        started_is_enough: false,
-    })
-}
-
 /// Returns a label for the containers of one command.
 fn new_run() -> String {
     format!("boot-{:08x}", rand::random::<u32>())
 }
 
-/// Returns the image in which the real Nomad answers scripts, if there can be one.
-pub(super) async fn image_with_nomad(
-    docker: &dyn DockerEngine,
-    request: &ClusterRequest,
-    host: &Host<'_>,
-) -> Result<Option<String>, Failure> {
-    if Arch::host() != Some(request.spec.arch) {
-        return Ok(None);
+/// Where user data is executed.
+pub struct Workbench<'h> {
+    pub docker: Arc<dyn DockerEngine>,
+    pub pull: Pull,
+    pub host: Host<'h>,
+}
+
+impl Workbench<'_> {
+    fn supply<'s>(&'s self, progress: &'s Progress) -> Supply<'s> {
+        let mut supply = Supply::new(self.host.environment, self.docker.as_ref(), progress);
+        supply.pull = self.pull;
+        supply
     }
-    let view = host.printer.view();
-    let progress = super::brief((*view).as_ref(), false);
-    let mut supply = engine::Supply::new(host.environment, docker, &progress);
-    supply.pull = request.spec.pull;
-    let build = Box::pin(supply.workbench_with_nomad(&request.engine, request.spec.arch));
-    unless_interrupted(docker, &new_run(), host, build).await
-}
 
-/// Makes the images of the machines' own distributions.
-pub(super) async fn use_real_packages(
-    cluster: &AwsCluster,
-    settings: &BootSettings,
-    results: &mut BootResults,
-    docker: &dyn DockerEngine,
-    request: &ClusterRequest,
-    host: &Host<'_>,
-) -> Result<(), Failure> {
-    let run = new_run();
-    let view = host.printer.view();
-    let mut supply = engine::Supply::new(host.environment, docker, (*view).as_ref());
-    supply.pull = request.spec.pull;
-    let gateway = Gateway::new(
-        &settings.allow_host,
-        request.engine.releases.as_deref(),
-        &host.environment.cache_root,
-    )
-    .map_err(Failure::environment)?;
-    let build = results.use_real_packages(
-        cluster,
-        settings.boot_image.as_deref(),
-        &supply,
-        gateway,
-        &run,
-    );
-    match unless_interrupted(docker, &run, host, build).await? {
-        Err(error @ NoDistribution::Unknown(_)) => Err(Failure::input(error)),
-        built => built.map_err(Failure::environment),
+    /// Prepares the image in which user data runs: the named one, or one that is made here.
+    pub async fn prepare(&self, image: Option<&str>) -> Result<BootOptions, Failure> {
+        let arch = Arch::host()
+            .ok_or_else(|| Failure::environment("this machine's architecture is not supported"))?;
+        let view = self.host.printer.view();
+        Ok(BootOptions {
+            image: self.supply((*view).as_ref()).workbench(image, arch).await?,
+            platform: arch.platform(),
+            limit: LIMIT,
+            run: new_run(),
+            again: false,
+            started_is_enough: false,
+        })
     }
-}
 
-/// Gives the machines the agents that their user data sets up. Fails only if it is interrupted.
-pub async fn read_agent_files(
-    cluster: &mut AwsCluster,
-    dir: &Path,
-    results: &mut BootResults,
-    docker: &dyn DockerEngine,
-    pull: Pull,
-    host: &Host<'_>,
-) -> Result<BootSummary, Failure> {
-    let options = match prepare(results.image.as_deref(), docker, pull, host).await {
-        Ok(options) => BootOptions {
-            started_is_enough: true,
-            ..options
-        },
-        Err(failure) => return Ok(BootSummary::not_executed(&failure.one_line())),
-    };
-    let _spinner = host.printer.view();
-    let read = from_terraform::read_agent_files(cluster, dir, results, docker, &options);
-    unless_interrupted(docker, &options.run, host, read).await
-}
+    /// Returns the image in which the real Nomad answers scripts, if there can be one.
+    pub(super) async fn image_with_nomad(
+        &self,
+        request: &ClusterRequest,
+    ) -> Result<Option<String>, Failure> {
+        if Arch::host() != Some(request.spec.arch) {
+            return Ok(None);
+        }
+        let view = self.host.printer.view();
+        let progress = super::brief((*view).as_ref(), false);
+        let supply = self.supply(&progress);
+        let build = Box::pin(supply.workbench_with_nomad(&request.engine, request.spec.arch));
+        self.unless_interrupted(&new_run(), build).await
+    }
 
-/// Runs a future that creates containers. After an interrupt, removes them and returns an error.
-pub async fn unless_interrupted<T>(
-    docker: &dyn DockerEngine,
-    run: &str,
-    host: &Host<'_>,
-    work: impl Future<Output = T>,
-) -> Result<T, Failure> {
-    tokio::select! {
-        done = work => Ok(done),
-        () = (host.interrupted)() => {
-            remove_labelled(docker, labels::RUN, run).await?;
-            Err(Failure::interrupted())
+    /// Makes the images of the machines' own distributions.
+    pub(super) async fn use_real_packages(
+        &self,
+        cluster: &AwsCluster,
+        settings: &BootSettings,
+        results: &mut BootResults,
+        request: &ClusterRequest,
+    ) -> Result<(), Failure> {
+        let run = new_run();
+        let view = self.host.printer.view();
+        let supply = self.supply((*view).as_ref());
+        let gateway = Gateway::new(
+            &settings.allow_host,
+            request.engine.releases.as_deref(),
+            &self.host.environment.cache_root,
+        )
+        .map_err(Failure::environment)?;
+        let image = settings.boot_image.as_deref();
+        let build = results.use_real_packages(cluster, image, &supply, gateway, &run);
+        match self.unless_interrupted(&run, build).await? {
+            Err(error @ NoDistribution::Unknown(_)) => Err(Failure::input(error)),
+            built => built.map_err(Failure::environment),
+        }
+    }
+
+    /// Gives the machines the agents that their user data sets up. Fails only if it is interrupted.
+    pub async fn read_agent_files(
+        &self,
+        cluster: &mut AwsCluster,
+        dir: &Path,
+        results: &mut BootResults,
+    ) -> Result<BootSummary, Failure> {
+        let options = match self.prepare(results.image.as_deref()).await {
+            Ok(options) => BootOptions {
+                started_is_enough: true,
+                ..options
+            },
+            Err(failure) => return Ok(BootSummary::not_executed(&failure.one_line())),
+        };
+        let _spinner = self.host.printer.view();
+        let read = from_terraform::read_agent_files(cluster, dir, results, &*self.docker, &options);
+        self.unless_interrupted(&options.run, read).await
+    }
+
+    /// Runs a future that creates containers. After an interrupt, removes them and returns an error.
+    pub async fn unless_interrupted<T>(
+        &self,
+        run: &str,
+        work: impl Future<Output = T>,
+    ) -> Result<T, Failure> {
+        tokio::select! {
+            done = work => Ok(done),
+            () = (self.host.interrupted)() => {
+                remove_labelled(self.docker.as_ref(), labels::RUN, run).await?;
+                Err(Failure::interrupted())
+            }
         }
     }
 }

@@ -4,6 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::exit::Exit;
+use rehearse_plan::lists::quoted;
+
 use crate::causes::with_causes;
 use crate::escape;
 use crate::excerpt::Excerpts;
@@ -124,9 +127,7 @@ impl TerraformValues {
             environment: terraform_environment(),
             assumptions: self.assumptions.clone(),
             missing_is_unknown,
-            workspace: std::env::var("TF_WORKSPACE")
-                .ok()
-                .filter(|name| !name.is_empty()),
+            workspace: named_workspace(),
             data_dir: data_dir(),
             ..Inputs::default()
         })
@@ -157,8 +158,7 @@ fn read_files(dir: &Path, inputs: Inputs, printer: &dyn Printer) -> Result<Confi
         .into_iter()
         .partition(|name| affects_output(&configuration, name));
     if !others.is_empty() {
-        let others: Vec<String> = others.iter().map(|name| format!("`{name}`")).collect();
-        let others = others.join(", ");
+        let others = quoted(others);
         printer.message(&format!(
             "note: variables without a value, not needed here: {others}"
         ));
@@ -193,10 +193,9 @@ pub fn report_missing(configuration: &Configuration, dir: &Path, printer: &dyn P
     if missing.is_empty() {
         return;
     }
-    let names: Vec<String> = missing.iter().map(|name| format!("`{name}`")).collect();
     printer.message(&format!(
         "warning: not everything is checked, because variables have no value: {}",
-        names.join(", ")
+        quoted(&missing)
     ));
     let hint = example(dir, &missing).unwrap_or_else(|| SET_VALUES.to_owned());
     printer.message(&format!("  hint: {hint}"));
@@ -222,6 +221,12 @@ fn example(dir: &Path, missing: &BTreeSet<String>) -> Option<String> {
         format!("has {has} of {}", missing.len())
     };
     Some(format!("{VAR}-file {}    # {has}", path.display()))
+}
+
+/// Returns the workspace that the environment names.
+pub fn named_workspace() -> Option<String> {
+    let named = std::env::var("TF_WORKSPACE").ok();
+    named.filter(|name| !name.is_empty())
 }
 
 /// Returns Terraform's data folder, if the environment names another one than `.terraform`.
@@ -274,10 +279,15 @@ fn variable_options(words: &[String], dir: &Path) -> Vec<VariableOption> {
 
 /// Returns the values of Terraform variables in the environment (`TF_VAR_NAME`).
 pub fn terraform_environment() -> BTreeMap<String, String> {
+    variables_with("TF_VAR_")
+}
+
+/// Returns the variables of the environment that have a prefix, without it.
+pub(crate) fn variables_with(prefix: &str) -> BTreeMap<String, String> {
     let mut variables = BTreeMap::new();
     // Not `vars`, which panics if any variable is not UTF-8.
     for (name, value) in std::env::vars_os() {
-        if let Some(name) = name.to_str().and_then(|name| name.strip_prefix("TF_VAR_"))
+        if let Some(name) = name.to_str().and_then(|name| name.strip_prefix(prefix))
             && let Ok(value) = value.into_string()
         {
             variables.insert(name.to_owned(), value);
@@ -293,14 +303,7 @@ pub fn read_terraform_output(path: &Path) -> Result<Configuration, Failure> {
     } else {
         terraform::read_plan_json(path)
     };
-    read.map_err(|error| {
-        let hint = error.hint();
-        let failure = Failure::input(error);
-        match hint {
-            Some(hint) => failure.hint(hint),
-            None => failure,
-        }
-    })
+    read.map_err(|error| Failure::new(Exit::WrongInput, error.hint(), error))
 }
 
 /// Returns the error for a configuration that cannot be read, with one line for each problem. `option` is the name of

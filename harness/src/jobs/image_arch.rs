@@ -9,7 +9,6 @@ use crate::finding::Kind;
 use crate::runner::RunRequest;
 use crate::spec::Pull;
 use crate::step::Step;
-use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
 
 enum Mismatch {
@@ -18,17 +17,10 @@ enum Mismatch {
 }
 
 async fn mismatch(cluster: &DockerCluster, Image { name, login }: &Image) -> Option<Mismatch> {
-    let clients: Vec<_> = cluster
-        .agents()
-        .iter()
-        .filter(|agent| cluster.runs_tasks(&agent.name))
-        .collect();
+    let clients = super::nodes(cluster);
     let (client, docker) = (clients.first()?, cluster.docker());
-    let fits = |arch: &String| {
-        clients
-            .iter()
-            .any(|client| client.arch.to_string() == *arch)
-    };
+    let wanted = Vec::from_iter(clients.iter().map(|client| client.arch.to_string()));
+    let fits = |arch: &String| wanted.contains(arch);
     let local = docker.image(name).await.ok()?.map(|image| image.arch);
     if local.as_ref().is_some_and(fits) || docker.processes().is_some() {
         return None;

@@ -2,6 +2,7 @@
 //! until it runs or fails.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,8 @@ use crate::docker::{DockerErrorKind, Login};
 use crate::escape;
 use crate::failure::Failure;
 use crate::grammar::suggest;
-use crate::job_check::{JobText, unrendered};
+use crate::host::lock;
+use crate::job_check::unrendered;
 use crate::nomad::types::{Job, JobRegistered};
 use crate::nomad::{Api, ApiError, Exchange};
 use crate::poll::{self, Look, PollError};
@@ -57,13 +59,8 @@ impl<'c> JobCluster<'c> {
         timeout: Duration,
         progress: &'c (dyn Fn(&str) + Sync),
     ) -> Result<Self, Failure> {
-        let server = running_server(cluster).await;
-        Self::through(
-            cluster,
-            cluster.api(&server.name).timeout(timeout),
-            progress,
-        )
-        .await
+        let api = cluster.api(&running_server(cluster).await.name);
+        Self::through(cluster, api.timeout(timeout), progress).await
     }
 
     /// Like [`Self::look`], with the API of this server.
@@ -78,9 +75,10 @@ impl<'c> JobCluster<'c> {
             ClusterFeatures::look(&api).await
         };
         let wait = TokenWait::new(cluster.engine().slowness);
-        let offer = wait.call(&api, look).await.map_err(|error| {
-            Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
-        })?;
+        let offer = wait
+            .call(&api, look)
+            .await
+            .map_err(cluster_failure(cluster))?;
         Ok(Self {
             target: cluster,
             api,
@@ -145,11 +143,7 @@ impl JobInputs {
         &self,
         site: &JobCluster<'_>,
     ) -> Result<BTreeMap<String, Vec<String>>, Failure> {
-        let clients = site
-            .target
-            .agents()
-            .iter()
-            .filter(|agent| site.target.runs_tasks(&agent.name));
+        let clients = super::nodes(site.target).into_iter();
         let clients: Vec<String> = clients.map(|agent| agent.name.to_string()).collect();
         let mut all = self.production.volume_clients.clone();
         for (volume, named) in &mut all {
@@ -202,11 +196,7 @@ pub(super) async fn fitted(
     let mut lines = user_job.lines();
     let remarks;
     [lines.doubts, remarks] = user_job.check(&site.target.record().version, is_simulated)?;
-    let JobText {
-        name,
-        text: written,
-        ..
-    } = source;
+    let (name, written) = (&source.name, &source.text);
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
     let Prepared {
         text, values, job, ..
@@ -249,10 +239,7 @@ pub(super) async fn fitted(
 /// Asks Nomad whether it would accept a job without our changes.
 async fn validate(site: &JobCluster<'_>, file: &str, job: &ParsedJob) -> Result<(), Failure> {
     let body = serde_json::json!({ "Job": job.to_validate(&site.offer) });
-    let answer = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, file, || async {
-        settled(site.api.post_value("validate/job", &body).await)
-    });
-    let answer = answer
+    let answer = retried(file, || site.api.post_value("validate/job", &body))
         .await
         .map_err(Failure::environment)?
         .map_err(|error| unregistered(file, site.target.name(), error))?;
@@ -271,21 +258,11 @@ pub(super) async fn attach_policies(
     fitted: &mut FittedJob,
     offer: &ClusterFeatures,
 ) -> Result<(), Failure> {
-    let id = fitted.id().to_owned();
-    let policies: Vec<_> = offer
-        .production
-        .policies
-        .iter()
-        .filter(|[job, ..]| *job == id)
-        .collect();
+    let mut policies = offer.production.policies.clone();
+    policies.retain(|[job, ..]| job == fitted.id());
     for (number, [_, file, rules]) in (0..).zip(policies) {
-        let written = adapt::write_policy(
-            &site.api,
-            &mut fitted.job,
-            number,
-            &for_default_namespace(rules, &fitted.written),
-        )
-        .await;
+        let rules = for_default_namespace(&rules, &fitted.written);
+        let written = adapt::write_policy(&site.api, &mut fitted.job, number, &rules).await;
         written.map_err(|error| {
             if error.is_retryable() {
                 Failure::environment(error)
@@ -312,16 +289,14 @@ pub(super) async fn provide(
             .iter()
             .all(|name| site.target.api(name).addr() == site.api.addr())
     });
-    failed(
-        site,
-        Ok(adapt::fill_companions(fitted, &companions, &offer.production).await),
-    )?;
+    let filled = adapt::fill_companions(fitted, &companions, &offer.production).await;
+    filled.map_err(cluster_failure(site.target))?;
     let fitted = tokio::sync::Mutex::new(fitted);
-    let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, &id, || async {
-        let mut fitted = fitted.lock().await;
-        settled(adapt::provide_variables(&site.api, &mut fitted, offer).await)
+    let provided = retried(&id, || async {
+        adapt::provide_variables(&site.api, *fitted.lock().await, offer).await
     });
-    failed(site, provided.await)
+    let provided = provided.await.map_err(cluster_failure(site.target))?;
+    provided.map_err(cluster_failure(site.target))
 }
 
 /// Every job runs in `default` here, so that namespace and the job's own change places in its policy.
@@ -336,31 +311,31 @@ pub(super) async fn provide_given(
     site: &JobCluster<'_>,
     variables: &Variables,
 ) -> Result<(), Failure> {
-    let what = "Nomad variables";
-    let provided = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, what, || async {
-        settled(adapt::create_given_variables(&site.api, variables).await)
-    });
-    failed(site, provided.await)
+    let create = || adapt::create_given_variables(&site.api, variables);
+    let provided = retried("Nomad variables", create);
+    let provided = provided.await.map_err(cluster_failure(site.target))?;
+    provided.map_err(cluster_failure(site.target))
 }
 
 /// Tries again if the servers have no leader.
-fn settled<T>(answer: Result<T, ApiError>) -> Look<Result<T, ApiError>> {
-    match answer {
-        Err(error) if ApiError::is_retryable(&error) => Look::Silent(error.to_string()),
-        settled => Look::Done(settled),
-    }
+async fn retried<T, F: Future<Output = Result<T, ApiError>>>(
+    what: &str,
+    call: impl Fn() -> F,
+) -> Result<Result<T, ApiError>, PollError> {
+    let look = || async {
+        match call().await {
+            Err(error) if error.is_retryable() => Look::Silent(error.to_string()),
+            settled => Look::Done(settled),
+        }
+    };
+    poll::eventually(REGISTER_WITHIN, RETRY_AFTER, what, look).await
 }
 
-fn failed(
-    site: &JobCluster<'_>,
-    answer: Result<Result<(), ApiError>, PollError>,
-) -> Result<(), Failure> {
-    let failure = match answer {
-        Ok(Ok(())) => return Ok(()),
-        Ok(Err(error)) => Failure::environment(error),
-        Err(error) => Failure::environment(error),
-    };
-    Err(failure.hint(format!("rehearse status {}", site.target.name())))
+/// Returns what turns an error of a cluster into a failure.
+fn cluster_failure<E: Error + Send + Sync + 'static>(
+    cluster: &DockerCluster,
+) -> impl Fn(E) -> Failure {
+    |error| Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
 }
 
 /// Pulls the images that are missing. Records those that could not be pulled, with the reason. Fails if a
@@ -397,7 +372,7 @@ async fn pull_images(
         (site.progress)(&format!("pulling `{name}`"));
         let last_message = Mutex::new(Instant::now());
         let progress = |received: u64, total: u64| {
-            let mut last = last_message.lock().expect("no panic while it is locked");
+            let mut last = lock(&last_message);
             if last.elapsed() >= PULL_MESSAGE_EVERY {
                 *last = Instant::now();
                 (site.progress)(&format!(
@@ -444,9 +419,8 @@ async fn missing_programs(site: &JobCluster<'_>, programs: BTreeSet<String>) -> 
     }
     let command = ["sh", "-c", CHECK, "sh"].map(str::to_owned).into_iter();
     let command: Vec<String> = command.chain(programs).collect();
-    let clients = site.target.agents().iter();
     // Tries all clients, because some may be stopped.
-    for client in clients.filter(|agent| site.target.runs_tasks(&agent.name)) {
+    for client in super::nodes(site.target) {
         if let Ok(output) = site.target.exec(&client.name, &command).await {
             return output.text.lines().map(str::to_owned).collect();
         }
@@ -463,13 +437,10 @@ pub async fn register(
     let id = fitted.id();
     let body = serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });
     // A retry is harmless: registering the same job twice creates only one version.
-    let registered = poll::eventually(REGISTER_WITHIN, RETRY_AFTER, name, || async {
-        let registered = async {
-            let reply = site.api.register_at(body.clone(), None).await?;
-            let job = site.api.job(id).await?;
-            Ok(Launched { job, reply })
-        };
-        settled(registered.await)
+    let registered = retried(name, || async {
+        let reply = site.api.register_at(body.clone(), None).await?;
+        let job = site.api.job(id).await?;
+        Ok(Launched { job, reply })
     });
     let registered = registered.await.map_err(Failure::environment)?;
     registered.map_err(|error| unregistered(name, site.target.name(), error))
@@ -486,15 +457,9 @@ pub async fn follow(
     let progress = Mutex::new(JobProgress::of(&launched.job, &launched.reply));
     let followed = follow_events(&site.api, &launched.job.id, &progress, print);
     match tokio::time::timeout(within, followed).await {
-        Ok(ending) => {
-            let progress = progress.into_inner().expect("no panic while it is locked");
-            Ok((ending?, progress.into_cause()))
-        }
+        Ok(ending) => Ok((ending?, lock(&progress).cause.take())),
         Err(_) => {
-            let last_seen = {
-                let progress = progress.lock().expect("no panic while it is locked");
-                progress.last_seen().unwrap_or_default()
-            };
+            let last_seen = lock(&progress).last_seen().unwrap_or_default();
             let checks = site.api.failing_checks(&launched.job.id).await;
             // The lines only explain the problem, so an error here is not reported.
             let checks = checks.unwrap_or_default();
@@ -510,13 +475,15 @@ async fn follow_events(
     progress: &Mutex<JobProgress>,
     print: impl Fn(&str) + Send + Sync,
 ) -> Result<Ending, String> {
-    let lock = || progress.lock().expect("no panic while it is locked");
-    let path = path(id, lock().since());
+    let topics =
+        ["Evaluation", "Allocation", "Deployment"].map(|topic| format!("topic={topic}:{id}"));
+    let index = lock(progress).since;
+    let path = format!("event/stream?{}&index={index}", topics.join("&"));
     loop {
         let request = Exchange::new("GET", &path);
         let streamed = api
             .exchange_until(&request, |body| {
-                let mut progress = lock();
+                let mut progress = lock(progress);
                 for line in progress.read(body) {
                     print(&line);
                 }
@@ -524,16 +491,16 @@ async fn follow_events(
             })
             .await;
         // The events that were received count, even if the stream failed afterwards.
-        if let Some(ending) = lock().ending() {
+        if let Some(ending) = lock(progress).ending() {
             return Ok(ending);
         }
-        if !lock().has_started_nothing() {
+        if !lock(progress).has_started_nothing() {
             match streamed {
                 Err(error) if !error.is_retryable() => return Err(error.to_string()),
                 // The server or the leader was lost. The next stream begins at the same event.
                 _ => {
                     poll::rest(RETRY_AFTER).await;
-                    lock().restart_stream();
+                    lock(progress).restart_stream();
                     continue;
                 }
             }
@@ -544,7 +511,7 @@ async fn follow_events(
             (Ok(deployment), Ok(allocs)) => (deployment, allocs),
             (Err(error), _) | (_, Err(error)) => return Err(error.to_string()),
         };
-        let mut progress = lock();
+        let mut progress = lock(progress);
         for line in progress.add_existing(deployment, &allocs) {
             print(&line);
         }
@@ -555,31 +522,19 @@ async fn follow_events(
     }
 }
 
-fn path(id: &str, index: u64) -> String {
-    let topics = ["Evaluation", "Allocation", "Deployment"];
-    let topics: Vec<_> = topics
-        .iter()
-        .map(|topic| format!("topic={topic}:{id}"))
-        .collect();
-    format!("event/stream?{}&index={index}", topics.join("&"))
-}
-
 /// Returns the error for a job that could not be registered. It is an error of the file only if a server refused the
 /// job.
 fn unregistered(file: &str, cluster: &str, error: ApiError) -> Failure {
-    let was_refused = error.status().is_some() && !error.is_retryable();
-    let problem = match &error {
-        ApiError::TimedOut { .. } => {
-            format!("{file}: {error}: the job may or may not be registered")
-        }
-        _ => format!("{file}: {error}"),
-    };
-    match (was_refused, &error) {
-        (true, _) => Failure::input(problem).hint(format!("rehearse job check {file}")),
-        (false, ApiError::TimedOut { .. }) => Failure::environment(problem).hint(format!(
+    let problem = format!("{file}: {error}");
+    if let ApiError::TimedOut { .. } = error {
+        let problem = format!("{problem}: the job may or may not be registered");
+        Failure::environment(problem).hint(format!(
             "rehearse job run {file} --cluster {cluster} --timeout TIME    # a large job takes longer"
-        )),
-        (false, _) => Failure::environment(problem).hint(format!("rehearse status {cluster}")),
+        ))
+    } else if error.status().is_some() && !error.is_retryable() {
+        Failure::input(problem).hint(format!("rehearse job check {file}"))
+    } else {
+        Failure::environment(problem).hint(format!("rehearse status {cluster}"))
     }
 }
 

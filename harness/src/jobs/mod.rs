@@ -18,19 +18,26 @@ use agent::jobspec::{JobspecError, Problem};
 
 pub use self::candidate::{Candidate, flaws};
 pub use self::files::Files;
-pub use self::progress::Ending;
+pub use self::progress::{Ending, has_canaries};
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
 pub use self::watched::{Watched, WithJobs};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
+use crate::target::{AgentInfo, Target};
 
 /// Why `--strict` refuses jobs with assumptions.
 pub const ASSUMED: &str = "the jobs work only if the assumptions above are true";
 
 /// How long the scheduler may take to see that a job was stopped, before it is purged.
 pub const PURGE_WITHIN: Duration = Duration::from_secs(60);
+
+/// Returns the agents that run tasks. Servers may be among them.
+pub(crate) fn nodes(target: &dyn Target) -> Vec<&AgentInfo> {
+    let agents = target.agents().iter();
+    Vec::from_iter(agents.filter(|agent| target.runs_tasks(&agent.name)))
+}
 
 /// Returns an error with all problems of a file, each with its position. Give no `text` for a file with values: they
 /// may be secrets.

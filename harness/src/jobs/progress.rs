@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use crate::adapt::json::list;
 use crate::nomad::cause;
 use crate::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 
@@ -19,12 +20,12 @@ pub enum Ending {
 }
 
 /// The state of a job, as known from the events so far.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct JobProgress {
     version: u64,
     eval: String,
     /// The index of the registration: older events do not matter.
-    since: u64,
+    pub(super) since: u64,
     /// Number of allocations that the file asks for. For a system job, on each node.
     count: u32,
     /// Whether it is a batch job, which finishes.
@@ -41,7 +42,7 @@ pub struct JobProgress {
     /// The last line about each object, by ID, so that none is repeated.
     lines: BTreeMap<String, String>,
     /// The last line about a task group that no node can run, or about something that failed.
-    cause: Option<String>,
+    pub(super) cause: Option<String>,
     /// Whether a task group could not be placed.
     unplaced: bool,
     /// Whether existing allocations were added, because the registration started nothing.
@@ -62,20 +63,8 @@ impl JobProgress {
             since: reply.eval_create_index,
             count: job.task_groups.iter().map(|group| group.count).sum(),
             is_batch: job.job_type.ends_with("batch"),
-            read: 0,
-            evals: BTreeMap::new(),
-            allocs: BTreeMap::new(),
-            deployment: None,
-            lines: BTreeMap::new(),
-            cause: None,
-            unplaced: false,
-            added_existing: false,
+            ..Self::default()
         }
-    }
-
-    /// Returns the index of the first event that matters.
-    pub fn since(&self) -> u64 {
-        self.since
     }
 
     /// Must be called before a new stream is read. It repeats the events of the last one.
@@ -129,10 +118,7 @@ impl JobProgress {
             .lines()
             .filter_map(|line| serde_json::from_str(line).ok())
             .filter(|frame: &Value| frame["Index"].as_u64() >= since);
-        let events = frames.flat_map(|frame| match &frame["Events"] {
-            Value::Array(events) => events.clone(),
-            _ => Vec::new(),
-        });
+        let events = frames.flat_map(|frame| list(&frame, "Events").to_vec());
         events.filter_map(|event| self.event(&event)).collect()
     }
 
@@ -213,11 +199,6 @@ impl JobProgress {
         (id, line)
     }
 
-    /// Returns the last line that names the cause of a failure, if there was one.
-    pub fn into_cause(self) -> Option<String> {
-        self.cause
-    }
-
     fn is_evaluated(&self) -> bool {
         self.evals.get(&self.eval).is_some_and(|s| s == "complete")
     }
@@ -275,32 +256,25 @@ impl JobProgress {
                 return None;
             }
         }
-        if self.allocs.is_empty() && self.count > 0 {
+        let failed = self.allocs.values().any(|status| status == "failed");
+        if failed || self.allocs.is_empty() && self.count > 0 {
             return Some(Ending::Failed);
         }
-        let failed = self.allocs.values().any(|status| status == "failed");
-        Some(if failed {
-            Ending::Failed
-        } else {
-            Ending::Succeeded
-        })
+        Some(Ending::Succeeded)
     }
 }
 
 /// Returns whether the new version has only canaries, and the old one still runs.
-fn has_canaries(deployment: &Deployment) -> bool {
+pub fn has_canaries(deployment: &Deployment) -> bool {
     let mut groups = deployment.task_groups.values();
     groups.any(|group| group.desired_canaries > 0 && !group.promoted)
 }
 
 /// Returns whether all canaries are healthy and wait to be promoted.
 fn waits_for_promotion(deployment: &Deployment) -> bool {
-    let with_canaries = deployment
-        .task_groups
-        .values()
-        .filter(|g| g.desired_canaries > 0);
-    let mut with_canaries = with_canaries.peekable();
-    with_canaries.peek().is_some()
+    let groups = deployment.task_groups.values();
+    let mut with_canaries = groups.filter(|g| g.desired_canaries > 0);
+    has_canaries(deployment)
         && with_canaries.all(|g| !g.promoted && g.healthy_allocs >= g.desired_canaries)
         && deployment
             .status_description
@@ -390,7 +364,7 @@ mod tests {
             let mut progress = progress("service");
             let stream: String = statuses.iter().map(|status| placed(status)).collect();
             progress.read((stream + &evaluated()).as_bytes());
-            progress.into_cause()
+            progress.cause
         };
         assert_eq!(cause(&["running"]), None);
         let line = cause(&["running", "failed"]).unwrap();

@@ -124,12 +124,9 @@ impl Watched {
         for path in paths.iter().filter_map(|path| tree.find(path)) {
             // If there were no jobs to read, all are new.
             let sources = JobText::read_all(&path, &values, &given.terraform_environment);
-            old.extend(
-                sources
-                    .into_iter()
-                    .flatten()
-                    .map(|source| tree.detach(source, &values, commit)),
-            );
+            for source in sources.unwrap_or_default() {
+                old.push(tree.detach(source, &values, commit));
+            }
         }
         let mut changed = Vec::from_iter(self.files.jobs.iter().zip(self.profiles()));
         changed.retain(|(job, _)| {

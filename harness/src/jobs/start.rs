@@ -1,6 +1,6 @@
 //! `rehearse up --job`: runs the user's own jobs on the new cluster, all at the same time.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
@@ -14,10 +14,11 @@ use super::{Candidate, UserJob};
 use crate::adapt::Difference;
 use crate::escape;
 use crate::failure::Failure;
+use crate::host::lock;
 use crate::target::docker::DockerCluster;
 
 /// The result for a job.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum State {
     /// It runs, or has finished.
@@ -25,13 +26,14 @@ pub enum State {
     /// It waits for its schedule, or to be dispatched.
     Registered,
     /// It failed, or was refused.
+    #[default]
     Failed,
     /// There was no result in time.
     NotSettled,
 }
 
 /// The result for a job file.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct Outcome {
     pub file: String,
     /// The job's ID, if its file could be read.
@@ -84,23 +86,15 @@ impl Jobs {
     ) -> Outcome {
         let mut outcome = Outcome {
             file: file.name().to_owned(),
-            job: None,
-            state: State::Failed,
-            after_ms: 0,
-            reason: None,
-            stand_ins: Vec::new(),
-            differences: Vec::new(),
-            assumptions: Vec::new(),
-            details: Vec::new(),
+            ..Outcome::default()
         };
         let ended = match job {
             Ok(job) => self.run_job(site, file, job, &mut outcome).await,
             Err(failure) => Err(failure),
         };
-        outcome.reason = ended
-            .err()
-            .map(|failure| failure.one_line())
-            .or(outcome.reason);
+        if let Err(failure) = ended {
+            outcome.reason = Some(failure.one_line());
+        }
         outcome
     }
 
@@ -117,12 +111,9 @@ impl Jobs {
         outcome.differences = adapted.changes.differences();
         let assumptions = candidate.assumptions(given).into_iter();
         outcome.assumptions = assumptions.map(|assumed| assumed.text).collect();
-        outcome.details.extend(
-            candidate
-                .warnings()
-                .iter()
-                .map(|warning| format!("  {warning}")),
-        );
+        for warning in candidate.warnings() {
+            outcome.details.push(format!("  {warning}"));
+        }
         if !candidate.mistakes().is_empty() {
             outcome.explain(candidate.explain(site, given, Duration::ZERO).await);
             return Ok(());
@@ -162,10 +153,6 @@ fn healthy_time(job: &serde_json::Value) -> Duration {
     Duration::from_nanos(times.max().unwrap_or(0))
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Outcome {
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
         if let Some((cause, details)) = explanation {
@@ -192,17 +179,13 @@ impl Outcome {
         let reason = self.reason.as_ref().map(|why| format!(": {why}"));
         let mut lines = vec![format!("{name}: {state}{}", reason.unwrap_or_default())];
         lines.extend_from_slice(&self.details);
-        lines.extend(
-            self.assumptions
-                .iter()
-                .map(|text| format!("  assumed: {text}")),
-        );
+        for text in &self.assumptions {
+            lines.push(format!("  assumed: {text}"));
+        }
         if with_changes {
-            lines.extend(
-                self.differences
-                    .iter()
-                    .map(|change| format!("  changed here: {change}")),
-            );
+            for change in &self.differences {
+                lines.push(format!("  changed here: {change}"));
+            }
         }
         escape::joined(&lines)
     }
@@ -210,15 +193,10 @@ impl Outcome {
 
 /// Returns the exit code of a successful `up`, which depends on its jobs.
 pub fn exit_code(outcomes: &[Outcome]) -> Exit {
-    if outcomes
-        .iter()
-        .any(|outcome| outcome.state == State::Failed)
-    {
+    let has = |state| outcomes.iter().any(|outcome| outcome.state == state);
+    if has(State::Failed) {
         Exit::Failed
-    } else if outcomes
-        .iter()
-        .any(|outcome| outcome.state == State::NotSettled)
-    {
+    } else if has(State::NotSettled) {
         Exit::Inconclusive
     } else {
         Exit::Passed

@@ -32,6 +32,17 @@ pub enum ValuesFor {
     SeveralJobs,
 }
 
+impl ValuesFor {
+    /// A folder has several jobs.
+    pub fn at(path: &Path) -> Self {
+        if path.is_dir() {
+            Self::SeveralJobs
+        } else {
+            Self::OneJob
+        }
+    }
+}
+
 impl UserJob {
     /// Reads the jobs at a path.
     pub fn read(
@@ -147,13 +158,8 @@ impl UserJob {
                     let excerpt = excerpts
                         .of_text(text, place.line, place.column)
                         .filter(|_| in_text == finding.place);
-                    errors.push((
-                        crate::escape::line(&format!(
-                            "{file}:{}:{}: {message}",
-                            place.line, place.column
-                        )),
-                        excerpt,
-                    ));
+                    let line = format!("{file}:{}:{}: {message}", place.line, place.column);
+                    errors.push((crate::escape::line(&line), excerpt));
                 }
                 (Severity::Warning, about, Some(place)) => {
                     let place = format!("{file}:{}", place.line);
@@ -215,22 +221,16 @@ pub fn read_values(
     arguments: BTreeMap<String, String>,
     var_files: &[PathBuf],
 ) -> Result<Values, Failure> {
-    let environment = std::env::vars_os().filter_map(|(name, value)| {
-        let name = name.to_str()?.strip_prefix("NOMAD_VAR_")?.to_owned();
-        Some((name, value.into_string().ok()?))
-    });
-    Ok(Values {
-        arguments,
-        files: files(var_files)?,
-        environment: environment.collect(),
-    })
-}
-
-fn files(paths: &[PathBuf]) -> Result<Vec<ValuesFile>, Failure> {
-    let files = paths.iter().map(|path| {
+    let mut files = Vec::new();
+    for path in var_files {
         let name = path.display().to_string();
         let text = job_check::read(path).map_err(Failure::input)?;
-        ValuesFile::read(&name, &text).map_err(|errors| super::wrong(&name, None, &errors))
-    });
-    files.collect()
+        let file = ValuesFile::read(&name, &text);
+        files.push(file.map_err(|errors| super::wrong(&name, None, &errors))?);
+    }
+    Ok(Values {
+        arguments,
+        files,
+        environment: crate::from::values::variables_with("NOMAD_VAR_"),
+    })
 }

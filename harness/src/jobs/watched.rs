@@ -13,7 +13,7 @@ use super::{Candidate, UserJob, ValuesFor};
 use crate::adapt::{FittedJob, Profile};
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
-use crate::nomad::{Api, ApiError};
+use crate::nomad::Api;
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::RunRequest;
 use crate::scenario::{JOB_START, Scenario};
@@ -56,36 +56,27 @@ impl WithJobs {
     /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
-        mut application: Option<Application>,
+        application: Option<Application>,
         findings: Vec<Finding>,
     ) -> Self {
-        if let Some(application) = &mut application {
+        let mut scenario = scenario.clone();
+        let mut request = RunRequest {
+            may_be_secret: crate::excerpt::may_be_secret,
+            findings,
+            ..RunRequest::default()
+        };
+        if let Some(mut application) = application {
             application.judges_each |= scenario.name == JOB_START;
             application.judges_each &= application.jobs.len() > 1;
-        }
-        let mut with_jobs = Self {
-            scenario: scenario.clone(),
-            request: RunRequest {
-                may_be_secret: crate::excerpt::may_be_secret,
-                findings,
-                ..RunRequest::default()
-            },
-        };
-        match application
-            .as_ref()
-            .map(|application| application.put_into(scenario))
-        {
-            Some(Ok(scenario)) => {
-                with_jobs.scenario = scenario;
-                with_jobs.request.application = application;
+            match application.put_into(&scenario) {
+                Ok(changed) => (scenario, request.application) = (changed, Some(application)),
+                Err(why) => {
+                    request.ignores_jobs = true;
+                    request.findings = vec![Kind::Note.with(why)];
+                }
             }
-            Some(Err(why)) => {
-                with_jobs.request.ignores_jobs = true;
-                with_jobs.request.findings = vec![Kind::Note.with(why)];
-            }
-            None => {}
         }
-        with_jobs
+        Self { scenario, request }
     }
 }
 
@@ -97,6 +88,21 @@ pub(super) struct Versions {
 }
 
 impl Versions {
+    /// Adds jobs that run on the cluster, as they are registered.
+    pub(super) async fn add_running(&mut self, api: &Api, ids: &[String]) -> Result<(), Failure> {
+        for id in ids {
+            match api.job_whole(id).await {
+                Err(error) if error.status() == Some(404) => {
+                    let problem =
+                        format!("`--job {id}`: no such file, and no such job on the cluster");
+                    return Err(Failure::input(problem).hint("rehearse job status"));
+                }
+                job => self.first.push((job?, Lines::default())),
+            }
+        }
+        Ok(())
+    }
+
     pub(super) fn add_next(&mut self, file: &str, job: Value, lines: Lines) -> Result<(), Failure> {
         if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
             let id = job["ID"].as_str().unwrap_or_default();
@@ -121,11 +127,7 @@ impl Versions {
         tests: &Application,
         target: &dyn Target,
     ) -> Result<Application, Failure> {
-        let clients = target
-            .agents()
-            .iter()
-            .filter(|agent| target.runs_tasks(&agent.name))
-            .count();
+        let clients = super::nodes(target).len();
         let mut application = tests.clone();
         for (job, lines) in self.first {
             let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
@@ -257,11 +259,10 @@ impl Watched {
             Some(since) => start_with_old(&mut first, since.old_ids.iter().zip(others)),
             None => others.into_iter().collect::<Result<_, _>>()?,
         };
-        for new in next
-            .iter_mut()
-            .filter(|_| cluster.record().spec.pull == Pull::Never)
-        {
-            if let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id()) {
+        for new in &mut next {
+            if cluster.record().spec.pull == Pull::Never
+                && let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id())
+            {
                 new.check_image_after(&old.fitted);
             }
         }
@@ -289,11 +290,7 @@ impl Watched {
         versions
             .first
             .extend(first.into_iter().map(|job| (job.fitted.job, job.lines)));
-        for id in &self.ids {
-            versions
-                .first
-                .push((running(&site.api, id).await?, Lines::default()));
-        }
+        versions.add_running(&site.api, &self.ids).await?;
         for (index, job) in next.into_iter().enumerate() {
             versions.add_next(
                 self.next_versions.get(index).map_or("", UserJob::name),
@@ -369,17 +366,4 @@ fn start_with_old<'i>(
 /// Returns whether this is a pattern, standard input or a path, and so cannot be the ID of a job.
 fn names_files(name: &str) -> bool {
     name.contains(['*', '?', '/']) || name == "-" || Path::new(name).exists()
-}
-
-/// Returns the registered specification of a job that runs on the cluster.
-pub(super) async fn running(api: &Api, id: &str) -> Result<Value, Failure> {
-    api.job_whole(id)
-        .await
-        .map_err(|error: ApiError| match error.status() {
-            Some(404) => Failure::input(format!(
-                "`--job {id}`: no such file, and no such job on the cluster"
-            ))
-            .hint("rehearse job status"),
-            _ => Failure::environment(error),
-        })
 }

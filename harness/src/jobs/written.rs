@@ -5,13 +5,13 @@ use rehearse_live::attach::AttachError;
 use serde_json::{Value, json};
 
 use super::UserJob;
-use super::watched::{Versions, Watched, running};
+use super::watched::{Versions, Watched};
 use crate::adapt;
 use crate::escape;
 use crate::failure::Failure;
 use crate::job_check::JobText;
 use crate::nomad::{Api, ApiError};
-use crate::own_job::{Application, Lines};
+use crate::own_job::Application;
 use crate::target::Target;
 
 /// Jobs as the cluster itself has parsed them.
@@ -43,11 +43,7 @@ impl Watched {
                 .first
                 .push((Self::parse(&api, job, namespace).await?, job.lines()));
         }
-        for id in &self.ids {
-            versions
-                .first
-                .push((running(&api, id).await?, Lines::default()));
-        }
+        versions.add_running(&api, &self.ids).await?;
         for job in &self.next_versions {
             versions.add_next(
                 job.name(),
@@ -65,7 +61,7 @@ impl Watched {
             let problem = format!(
                 "the jobs of one live run must share a namespace, and these are in `{first}` and `{second}`"
             );
-            return Err(Failure::input(escape::line(&problem)));
+            return Err(Failure::input_line(&problem));
         }
         let namespace = namespaces.pop().unwrap_or_else(|| namespace.to_owned());
         Ok(WrittenJobs {
@@ -75,28 +71,18 @@ impl Watched {
         })
     }
 
-    async fn parse(
-        api: &Api,
-        job @ UserJob { source, file, .. }: &UserJob,
-        namespace: &str,
-    ) -> Result<Value, Failure> {
+    async fn parse(api: &Api, job: &UserJob, namespace: &str) -> Result<Value, Failure> {
         job.check_rendered()?;
-        let JobText { name, text, .. } = source;
+        let JobText { name, text, .. } = &job.source;
         let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
             let named = job["Namespace"].clone();
             (job, named)
         } else {
-            let whole = jobspec::complete(text, &file.given);
+            let whole = jobspec::complete(text, &job.file.given);
             let whole = whole.map_err(|errors| super::wrong(name, Some(text), &errors))?;
-            let named = named_namespace(api, &whole)
-                .await
-                .map_err(|error| refused(name, error))?;
-            (
-                api.parse_job(&whole)
-                    .await
-                    .map_err(|error| refused(name, error))?,
-                named,
-            )
+            let refusal = |error| refused(name, error);
+            let named = named_namespace(api, &whole).await.map_err(refusal)?;
+            (api.parse_job(&whole).await.map_err(refusal)?, named)
         };
         if let Some(job) = job.as_object_mut() {
             let named = named.as_str().filter(|named| !named.is_empty());
@@ -125,7 +111,7 @@ pub fn check_region(id: &str, job: &Value, region: &str) -> Result<(), Failure> 
         }
         _ => return Ok(()),
     };
-    Err(Failure::input(escape::line(&problem)))
+    Err(Failure::input_line(&problem))
 }
 
 /// Returns the error for a job that Nomad has not accepted. `name` is its file or its ID.

@@ -34,6 +34,16 @@ pub struct Healed {
 }
 
 impl Healed {
+    fn add_left(&mut self, what: &str, why: &str) {
+        self.left.push(format!("{what}: {why}"));
+    }
+
+    fn add_forgotten(&mut self, entries: &[impl std::fmt::Display]) {
+        for entry in entries {
+            self.healed.push(format!("forget: {entry}"));
+        }
+    }
+
     pub fn add_undone(&mut self, undone: UndoOutcome) {
         self.healed
             .extend(undone.undone.iter().map(ToString::to_string));
@@ -84,12 +94,8 @@ async fn to_undo(
     }
     let mut more = own_changes(folder)?.unwrap_or_default().to_undo();
     if let Some(survey) = survey {
-        more.extend(
-            Lease::check(&survey.api, Purpose::Heal)
-                .await
-                .map_err(lease_failure)?
-                .to_undo(),
-        );
+        let stored = Lease::check(&survey.api, Purpose::Heal).await;
+        more.extend(stored.map_err(lease_failure)?.to_undo());
     }
     for line in more {
         if !lines.contains(&line) {
@@ -124,11 +130,7 @@ pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Fa
     for (agent, done) in &found {
         match machines.undo_unrecorded(agent, done).await {
             Ok(()) => outcome.healed.push(unrecorded(agent, done)),
-            Err(error) => outcome.left.push(format!(
-                "{}: {}",
-                unrecorded(agent, done),
-                with_hint(&error)
-            )),
+            Err(error) => outcome.add_left(&unrecorded(agent, done), &with_hint(&error)),
         }
     }
     if !unsearched.is_empty() {
@@ -164,9 +166,7 @@ pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Fa
         }
     };
     if let Err(failure) = healed {
-        outcome
-            .left
-            .push(format!("the run's drains and jobs: {}", failure.one_line()));
+        outcome.add_left("the run's drains and jobs", &failure.one_line());
     }
     Ok(outcome)
 }
@@ -196,11 +196,9 @@ async fn undo_journal(
             Ok(()) => outcome.healed.push(description(&entry)),
             Err(_) if forget && is_machine_gone(attached, &entry).await? => {
                 machines.forget(&entry)?;
-                outcome
-                    .healed
-                    .push(format!("forget: {}", description(&entry)));
+                outcome.add_forgotten(&[description(&entry)]);
             }
-            Err(why) => outcome.left.push(format!("{}: {why}", description(&entry))),
+            Err(why) => outcome.add_left(&description(&entry), &why),
         }
     }
     Ok(drains)
@@ -242,13 +240,8 @@ async fn heal_in_nomad(
     outcome: &mut Healed,
 ) -> Result<(), Failure> {
     let cluster = survey.connect(&survey.recorded_namespace()?).await?;
-    let lease = Lease::take(
-        &survey.api,
-        &Directory::of(&cluster),
-        &super::who("heal"),
-        Purpose::Heal,
-    )
-    .await;
+    let (agents, who) = (Directory::of(&cluster), super::who("heal"));
+    let lease = Lease::take(&survey.api, &agents, &who, Purpose::Heal).await;
     let lease = lease.map_err(lease_failure)?;
     let mut healer = Healer {
         survey,
@@ -297,11 +290,8 @@ impl Healer<'_> {
             for entry in entries {
                 if own.is_none() {
                     if let Err(error) = Fault::Drain.heal(&self.cluster, &entry.agent).await {
-                        self.outcome.left.push(format!(
-                            "{}: {}",
-                            description(entry),
-                            with_causes(&error)
-                        ));
+                        self.outcome
+                            .add_left(&description(entry), &with_causes(&error));
                         continue;
                     }
                     self.outcome.healed.push(description(entry));
@@ -309,7 +299,25 @@ impl Healer<'_> {
                 machines.forget(entry)?;
             }
         }
-        undo_run(&self.cluster, folder, self.forget, self.outcome).await
+        self.undo_run().await
+    }
+
+    async fn undo_run(&mut self) -> Result<(), Failure> {
+        let mut undone = runner::undo_leftovers(&self.cluster, UndoScope::All).await?;
+        if self.forget && !undone.left.is_empty() {
+            let api = self.cluster.api(&self.cluster.agents()[0].name);
+            let nodes = api.nodes().await.map_err(AttachError::from)?;
+            let forgotten = strike(&self.survey.folder, |change| match change {
+                RunChange::Inject { agent, .. } => {
+                    nodes.iter().all(|node| node.name != agent.as_str())
+                }
+                _ => true,
+            })?;
+            undone.left.retain(|change| !forgotten.contains(change));
+            self.outcome.add_forgotten(&forgotten);
+        }
+        self.outcome.add_undone(undone);
+        Ok(())
     }
 
     /// Undoes the changes in the lease. Returns whether none is left.
@@ -337,9 +345,7 @@ impl Healer<'_> {
         let left = self.lease.changes().to_undo();
         if self.forget {
             self.lease.record(Changes::forget_jobs).await;
-            self.outcome
-                .healed
-                .extend(left.iter().map(|line| format!("forget: {line}")));
+            self.outcome.add_forgotten(&left);
         } else {
             self.outcome.left.extend(left);
         }
@@ -372,32 +378,6 @@ fn unrecorded(agent: &AgentName, done: &Done) -> String {
         done.verb(),
         done.undoing().unwrap_or_default()
     )
-}
-
-async fn undo_run(
-    cluster: &NomadCluster,
-    folder: &Folder,
-    forget: bool,
-    outcome: &mut Healed,
-) -> Result<(), Failure> {
-    let mut undone = runner::undo_leftovers(cluster, UndoScope::All).await?;
-    if forget && !undone.left.is_empty() {
-        let nodes = cluster
-            .api(&cluster.agents()[0].name)
-            .nodes()
-            .await
-            .map_err(AttachError::from)?;
-        let forgotten = strike(folder, |change| match change {
-            RunChange::Inject { agent, .. } => nodes.iter().all(|node| node.name != agent.as_str()),
-            _ => true,
-        })?;
-        undone.left.retain(|change| !forgotten.contains(change));
-        outcome
-            .healed
-            .extend(forgotten.iter().map(|change| format!("forget: {change}")));
-    }
-    outcome.add_undone(undone);
-    Ok(())
 }
 
 /// On AWS, faults are also in the journal of the machines, which alone knows whether they were undone.

@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, TaskPorts};
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::{PlannedRun, Session, needs};
+use crate::adapt::json::list;
 use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::{check_region, named_namespace, refused};
@@ -27,7 +29,7 @@ struct Submitted {
 }
 
 /// Why a scenario does not run.
-enum Stop {
+pub(super) enum Stop {
     Skip(String),
     Error(Failure),
 }
@@ -39,45 +41,23 @@ impl From<ApiError> for Stop {
 }
 
 impl Session<'_> {
-    /// Returns why the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
-    pub(super) async fn check_jobs(
-        &mut self,
-        PlannedRun {
-            scenario,
-            notes,
-            others,
-            ..
-        }: &mut PlannedRun,
-    ) -> Result<Option<String>, Failure> {
-        match self.try_jobs(&scenario.all_steps(), notes).await {
-            Ok(replacing) => {
-                for submitted in replacing {
-                    let namespace = self.cluster.nomad().namespace();
-                    others
-                        .jobs
-                        .retain(|job, _| job.id != submitted.id || job.namespace != namespace);
-                    if !scenario.steps.contains(&submitted.step) {
-                        return Ok(Some(format!(
-                            "the job `{}` exists, and only a `submit` outside of other steps can replace it",
-                            submitted.id
-                        )));
-                    }
-                    let plan = self
-                        .api()
-                        .plan(&submitted.job)
-                        .await
-                        .map_err(AttachError::from)?;
-                    notes.extend(begin_with_update(
-                        &mut scenario.steps,
-                        &submitted,
-                        plan.diff["Type"] == "None",
-                    ));
-                }
-                Ok(None)
+    /// Fails if the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
+    pub(super) async fn check_jobs(&mut self, plan: &mut PlannedRun) -> Result<(), Stop> {
+        let (scenario, notes) = (&mut plan.scenario, &mut plan.notes);
+        for submitted in self.try_jobs(&scenario.all_steps(), notes).await? {
+            let (id, namespace) = (&submitted.id, self.cluster.nomad().namespace());
+            plan.others
+                .jobs
+                .retain(|job, _| job.id != *id || job.namespace != namespace);
+            if !scenario.steps.contains(&submitted.step) {
+                return Err(Stop::Skip(format!(
+                    "the job `{id}` exists, and only a `submit` outside of other steps can replace it"
+                )));
             }
-            Err(Stop::Skip(why)) => Ok(Some(why)),
-            Err(Stop::Error(failure)) => Err(failure),
+            let is_same = self.api().plan(&submitted.job).await?.diff["Type"] == "None";
+            notes.extend(begin_with_update(&mut scenario.steps, &submitted, is_same));
         }
+        Ok(())
     }
 
     /// Returns the jobs that replace one of the user.
@@ -244,8 +224,7 @@ fn begin_with_update(
             "the job `{id}` is registered like this already, so its first deployment is not tested"
         ));
     }
-    let mut updates = submitted.job["TaskGroups"]
-        .as_array()?
+    let mut updates = list(&submitted.job, "TaskGroups")
         .iter()
         .map(|group| &group["Update"]);
     if updates.any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true) {
@@ -262,15 +241,11 @@ fn begin_with_update(
 
 fn add_ports(submitted: &Submitted, ports: &mut TaskPorts) {
     ports.on_any_client |= !submitted.is_sample;
-    for group in submitted.job["TaskGroups"].as_array().into_iter().flatten() {
+    for group in list(&submitted.job, "TaskGroups") {
         let network = &group["Networks"][0];
         ports.dynamic |= !network["DynamicPorts"][0].is_null();
-        for port in network["ReservedPorts"].as_array().into_iter().flatten() {
-            ports.fixed.extend(
-                port["Value"]
-                    .as_u64()
-                    .and_then(|number| u16::try_from(number).ok()),
-            );
+        for port in list(network, "ReservedPorts") {
+            ports.fixed.extend(u16::deserialize(&port["Value"]).ok());
         }
     }
 }

@@ -61,12 +61,7 @@ impl Health {
         let (mut health, api) = (Self::default(), &survey.api);
         let mut voters = api.autopilot_health().await?.servers;
         voters.retain(|server| server.voter);
-        let healthy = Vec::from_iter(
-            voters
-                .iter()
-                .filter(|server| server.healthy)
-                .map(|server| server.id.as_str()),
-        );
+        let healthy = Vec::from_iter(voters.iter().filter(|server| server.healthy));
         // Autopilot removes a dead server, and calls the rest healthy.
         let members = api.members().await?;
         let expected = members
@@ -81,7 +76,7 @@ impl Health {
         }
         if survey
             .server_on(&agent.instance_id)
-            .is_some_and(|id| healthy.contains(&id))
+            .is_some_and(|id| healthy.iter().any(|server| server.id == id))
             && 2 * (healthy.len() - 1) <= voters.len()
         {
             health.costs_majority = true;
@@ -90,15 +85,11 @@ impl Health {
                 agent.name
             ));
         }
-        for node in api
-            .nodes()
-            .await?
-            .iter()
-            .filter(|node| node.status != "ready")
-        {
-            health
-                .problems
-                .push(format!("the node `{}` is {}", node.name, node.status));
+        for node in api.nodes().await? {
+            if node.status != "ready" {
+                let problem = format!("the node `{}` is {}", node.name, node.status);
+                health.problems.push(problem);
+            }
         }
         Ok(health)
     }

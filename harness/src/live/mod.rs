@@ -9,7 +9,6 @@ mod plan;
 mod reach;
 mod risk;
 
-use std::path::Path;
 use std::sync::Arc;
 
 use rehearse_live::attach::{AttachError, Folder, Live, refuse_production};
@@ -53,7 +52,6 @@ pub struct Request<'a> {
 /// Where the results go.
 pub struct Reporting<'a> {
     pub reporter: &'a Reporter,
-    pub reports: &'a Path,
     pub repeat_options: &'a str,
     pub keep_failed: bool,
     pub interrupt: Interrupt,
@@ -283,7 +281,7 @@ impl<'a> Session<'a> {
         let (target, reporter) = (self.target(), reporting.reporter);
         let request = runner::RunRequest {
             seed: run.seed,
-            folder: Some(run.folder(reporting.reports, reporting.repeat_options)?),
+            folder: Some(run.folder(&reporter.folder, reporting.repeat_options)?),
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),

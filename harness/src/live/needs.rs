@@ -26,9 +26,10 @@ pub(super) struct Facts {
 /// Returns why a scenario cannot work here.
 pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) -> Option<String> {
     let steps = scenario.all_steps();
-    if let Some(why) = steps
-        .iter()
-        .find_map(|step| missing_for(call(step)?, facts.has_acls))
+    let mut calls = steps.iter().copied().filter_map(call);
+    if let Some(why) = calls
+        .clone()
+        .find_map(|call| missing_for(call, facts.has_acls))
     {
         return Some(why.to_owned());
     }
@@ -40,10 +41,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
         return Some(why);
     }
     let has_faults = !scenario.all_needs().is_empty();
-    let needs_servers = has_faults
-        || steps
-            .iter()
-            .any(|step| call(step).is_some_and(|call| call.at.is_some()));
+    let needs_servers = has_faults || calls.any(|call| call.at.is_some());
     let disturbs = has_faults
         || steps
             .iter()
@@ -78,12 +76,8 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
             "it would start {times} jobs beside yours, and the limit on a live cluster is {DISPATCHES_MAX}"
         ));
     }
-    if matches!(
-        step,
-        Step::Restart {
-            on: Pick::All(Role::Client)
-        }
-    ) && !facts.restarts_services
+    if matches!(step, Step::Restart { on } if *on == Pick::All(Role::Client))
+        && !facts.restarts_services
     {
         return Some(
             "only EC2 could restart the clients, and their nodes would be down by then".to_owned(),

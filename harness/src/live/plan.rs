@@ -1,9 +1,12 @@
 //! Works out, without changing anything, what a scenario would do to a live cluster, or why it cannot run there. The
 //! dry run prints this, and the real run follows it.
 
+use std::collections::BTreeSet;
+
 use rehearse_live::attach::Abilities;
 use rehearse_scenario::guard::Census;
 
+use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
 use super::reach::{Agents, Reach};
 use super::risk::{OnStop, Risk};
@@ -12,7 +15,7 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::fault::Fault;
 use crate::finding::Kind;
-use crate::jobs::WithJobs;
+use crate::jobs::{Watched, WithJobs};
 use crate::nomad::segment;
 use crate::runner::RunRequest;
 use crate::runs::ScenarioRun;
@@ -62,10 +65,11 @@ impl Session<'_> {
             .or_else(|| plan.scenario.missing_on(self.target()))
             .or_else(|| needs::obstacle(&plan.scenario, is_built_in, &self.facts()));
         if plan.skipped.is_none() {
-            plan.skipped = self.check_jobs(&mut plan).await?;
-        }
-        if plan.skipped.is_none() {
-            plan.skipped = self.weigh(&mut plan, run);
+            plan.skipped = match self.check_jobs(&mut plan).await {
+                Ok(()) => self.weigh(&mut plan, run),
+                Err(Stop::Skip(why)) => Some(why),
+                Err(Stop::Error(failure)) => return Err(failure),
+            };
         }
         if plan.skipped.is_some() {
             plan.request.findings.clear();
@@ -74,14 +78,10 @@ impl Session<'_> {
         for step in plan.scenario.all_steps() {
             plan.notes.extend(self.note_on(step));
         }
-        let mut seen = std::collections::BTreeSet::new();
-        let notes = plan
-            .notes
-            .drain(..)
-            .filter(|note| seen.insert(note.clone()));
-        plan.request
-            .findings
-            .extend(notes.map(|note| Kind::Note.with(note)));
+        let mut seen = BTreeSet::new();
+        for note in plan.notes.iter().filter(|note| seen.insert(*note)) {
+            plan.request.findings.push(Kind::Note.with(note));
+        }
         Ok(plan)
     }
 
@@ -118,15 +118,11 @@ impl Session<'_> {
         }
         plan.effects = risk.sentences();
         for step in steps {
-            match step {
-                Step::TransferLeadership { to } => {
-                    plan.effects.push(format!("It makes {to} the leader."))
-                }
-                Step::Exec { on, .. } => plan
-                    .effects
-                    .push(format!("It runs a command as root on {on}.")),
-                _ => {}
-            }
+            plan.effects.push(match step {
+                Step::TransferLeadership { to } => format!("It makes {to} the leader."),
+                Step::Exec { on, .. } => format!("It runs a command as root on {on}."),
+                _ => continue,
+            });
         }
         if plan.effects.is_empty() {
             plan.effects
@@ -161,11 +157,7 @@ impl Session<'_> {
     fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> PlannedRun {
         let mut application = self.application.clone();
         if let Some(application) = &mut application {
-            run.part.apply(
-                application,
-                &std::collections::BTreeSet::new(),
-                self.target(),
-            );
+            run.part.apply(application, &BTreeSet::new(), self.target());
         }
         let WithJobs {
             mut scenario,
@@ -175,12 +167,7 @@ impl Session<'_> {
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
-        if self.request.allow_commands
-            || self
-                .request
-                .watched
-                .is_some_and(|watched| watched.has_check())
-        {
+        if self.request.allow_commands || self.request.watched.is_some_and(Watched::has_check) {
             request.command_variables = Some(variables);
         }
         if needs::fits_any_size(&scenario) {
@@ -260,12 +247,7 @@ impl Session<'_> {
                 "`kill` and `pause` hit only the agent, so a client's tasks keep running until Nomad gives up its node"
                     .to_owned(),
             )
-        } else if restarts
-            && self
-                .target()
-                .capabilities()
-                .contains(&Capability::KeepTasks)
-        {
+        } else if restarts && self.facts().restarts_services {
             Some("`restart` restarts the service `nomad`, not the machine".to_owned())
         } else if injects(step, Fault::Stop) && self.facts().restarts_services {
             let why = self.cluster.abilities()?.why_machines_stay_on.as_ref()?;

@@ -9,6 +9,7 @@ use crate::spec::{AgentName, Role};
 use crate::step::Step;
 
 /// The agents of a cluster.
+#[derive(Default)]
 pub(super) struct Agents {
     pub(super) servers: Vec<AgentName>,
     pub(super) clients: Vec<AgentName>,
@@ -30,13 +31,6 @@ pub(super) struct Choice {
     is_in_turn: bool,
 }
 
-impl Choice {
-    fn at_most_of(&self, agents: &[AgentName]) -> usize {
-        let possible = self.among.iter().filter(|agent| agents.contains(agent));
-        possible.count().min(self.count)
-    }
-}
-
 #[derive(Clone)]
 pub(super) struct Hit {
     pub(super) fault: AnyFault,
@@ -55,6 +49,7 @@ impl Hit {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Reach {
     pub(super) agents: Agents,
     pub(super) hits: Vec<Hit>,
@@ -69,12 +64,7 @@ impl Reach {
     pub(super) fn of(steps: &[Step], agents: Agents) -> Self {
         let mut reach = Self {
             agents,
-            hits: Vec::new(),
-            loses_majority: false,
-            active: Vec::new(),
-            last: Choice::default(),
-            each: Choice::default(),
-            choices: 0,
+            ..Self::default()
         };
         reach.follow_in_order(steps);
         reach
@@ -155,22 +145,13 @@ impl Reach {
     }
 
     fn choose(&mut self, pick: &Pick) -> Choice {
-        let Agents {
-            servers,
-            clients,
-            own_nodes,
-            ..
-        } = &self.agents;
+        let (servers, clients) = (&self.agents.servers, &self.agents.clients);
         let (among, count) = match pick {
             Pick::Each => return self.each.clone(),
             Pick::Last => {
+                let plural = if self.last.count == 1 { "" } else { "s" };
                 return Choice {
-                    words: if self.last.count == 1 {
-                        "the same machine"
-                    } else {
-                        "the same machines"
-                    }
-                    .to_owned(),
+                    words: format!("the same machine{plural}"),
                     ..self.last.clone()
                 };
             }
@@ -186,7 +167,7 @@ impl Reach {
                 servers.len() + clients.len(),
             ),
             Pick::Named(names) => (names.clone(), names.len()),
-            Pick::NodeRunning { .. } => (own_nodes.clone(), 1),
+            Pick::NodeRunning { .. } => (self.agents.own_nodes.clone(), 1),
         };
         let names = ranges(among.iter().map(AgentName::as_str));
         let words = match pick {
@@ -214,13 +195,11 @@ fn count<'h>(
 ) -> usize {
     let (mut choices, mut possible, mut sum) = (BTreeSet::new(), BTreeSet::new(), 0);
     for Hit { on, .. } in hits.filter(|hit| choices.insert(hit.on.number)) {
-        let limit = if on.is_in_turn && !over_all_turns {
-            1
-        } else {
-            usize::MAX
-        };
-        sum += on.at_most_of(agents).min(limit);
-        possible.extend(on.among.iter().filter(|agent| agents.contains(agent)));
+        let among = on.among.iter().filter(|agent| agents.contains(agent));
+        let reached = among.clone().count().min(on.count);
+        let is_single = on.is_in_turn && !over_all_turns;
+        sum += if is_single { reached.min(1) } else { reached };
+        possible.extend(among);
     }
     sum.min(possible.len())
 }

@@ -34,17 +34,14 @@ pub(super) async fn read_settings(target: &dyn Target) -> Vec<(AgentName, OnStop
     for (agent, answer) in target.agents().iter().zip(join_all(answers).await) {
         let config = &answer.unwrap_or_default()["config"];
         let leaves = config["LeaveOnInt"] == true || config["LeaveOnTerm"] == true;
-        for (applies, effect) in [
-            (config.is_null(), OnStop::Unknown),
-            (
-                leaves && config["Client"]["Drain"].is_object(),
-                OnStop::Drains,
-            ),
-            (leaves && agent.role == Role::Server, OnStop::LeavesRaft),
-        ] {
-            if applies {
-                settings.push((agent.name.clone(), effect));
-            }
+        if config.is_null() {
+            settings.push((agent.name.clone(), OnStop::Unknown));
+        }
+        if leaves && config["Client"]["Drain"].is_object() {
+            settings.push((agent.name.clone(), OnStop::Drains));
+        }
+        if leaves && agent.role == Role::Server {
+            settings.push((agent.name.clone(), OnStop::LeavesRaft));
         }
     }
     settings
@@ -63,15 +60,10 @@ impl Risk<'_> {
     pub(super) fn obstacle(&self) -> Option<String> {
         for hit in &self.reach.hits {
             let needs = hit.fault.released().and_then(|fault| fault.needs());
-            for capability in needs
-                .into_iter()
-                .chain(hit.keeps_tasks.then_some(Capability::KeepTasks))
-            {
-                if let Some(why) = hit
-                    .on
-                    .among
-                    .iter()
-                    .find_map(|agent| self.abilities.lacks(agent, capability))
+            let for_tasks = hit.keeps_tasks.then_some(Capability::KeepTasks);
+            for capability in needs.into_iter().chain(for_tasks) {
+                let mut agents = hit.on.among.iter();
+                if let Some(why) = agents.find_map(|agent| self.abilities.lacks(agent, capability))
                 {
                     return Some(format!("it needs `{}`: {why}", capability.word()));
                 }
@@ -116,12 +108,8 @@ impl Risk<'_> {
         }
         sentences.extend(self.on_stopped_machines());
         sentences.extend(self.on_settings());
-        for Group {
-            name,
-            follows_balancer,
-        } in self.groups().into_values()
-        {
-            match follows_balancer {
+        for (name, group) in self.groups() {
+            match group.follows_balancer {
                 Some(true) => sentences.push(format!(
                     "The autoscaling group `{name}` uses a load balancer's health check, so it may replace a machine whose agent is down."
                 )),
@@ -270,17 +258,13 @@ impl Risk<'_> {
         }
         let mut counts = Vec::from_iter(by_node.into_values());
         counts.sort_unstable();
-        match counts.iter().rev().take(at_most).sum::<usize>() {
-            0 => "No allocation of another job would stop or move.".to_owned(),
-            1 => format!(
-                "One allocation would stop or move, of these other jobs: {}.",
-                listed(jobs)
-            ),
-            count => format!(
-                "Up to {count} allocations would stop or move, of these other jobs: {}.",
-                listed(jobs)
-            ),
-        }
+        let moved = match counts.iter().rev().take(at_most).sum::<usize>() {
+            0 => return "No allocation of another job would stop or move.".to_owned(),
+            1 => "One allocation".to_owned(),
+            count => format!("Up to {count} allocations"),
+        };
+        let jobs = listed(jobs);
+        format!("{moved} would stop or move, of these other jobs: {jobs}.")
     }
 }
 

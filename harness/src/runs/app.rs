@@ -170,19 +170,13 @@ impl RunningJobs {
         for job in self.application.jobs.iter().filter(|job| job.is_service()) {
             for (group, running) in running_by_group(&agents, &job.id).await? {
                 let key = (job.id.clone(), group);
-                if running
+                let is_spread = running
                     .iter()
-                    .any(|alloc| alloc.node_id != running[0].node_id)
-                    || !is_known
-                {
+                    .any(|alloc| alloc.node_id != running[0].node_id);
+                if is_spread || !is_known {
                     self.spread.insert(key.clone());
                 }
-                if self.spread.contains(&key)
-                    && running.len() > 1
-                    && running
-                        .iter()
-                        .all(|alloc| alloc.node_id == running[0].node_id)
-                {
+                if self.spread.contains(&key) && running.len() > 1 && !is_spread {
                     move_one(&agents, &running).await?;
                 }
             }
@@ -196,29 +190,19 @@ async fn running_by_group(
     job: &str,
 ) -> Option<BTreeMap<String, Vec<AllocStub>>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
-    for alloc in agents
-        .job_allocations(job)
-        .await
-        .ok()?
-        .into_iter()
-        .filter(AllocStub::is_running)
-    {
-        groups
-            .entry(alloc.task_group.clone())
-            .or_default()
-            .push(alloc);
+    for alloc in agents.job_allocations(job).await.ok()? {
+        if alloc.is_running() {
+            let group = alloc.task_group.clone();
+            groups.entry(group).or_default().push(alloc);
+        }
     }
     Some(groups)
 }
 
 /// Nomad moves nothing back to a node that has returned. So the next fault would hit all instances, and blame the job.
 async fn move_one(agents: &Directory, running: &[AllocStub]) -> Option<()> {
-    let AllocStub {
-        id,
-        job_id,
-        task_group,
-        ..
-    } = running.last()?;
+    let moved = running.last()?;
+    let (id, job_id, task_group) = (&moved.id, &moved.job_id, &moved.task_group);
     let path = &format!("allocation/{id}/stop");
     agents
         .ask(|api| async move { api.post_value(path, &json!({})).await })

@@ -59,11 +59,7 @@ impl Part {
         if *self == Self::Alone {
             return;
         }
-        let clients = target
-            .agents()
-            .iter()
-            .filter(|agent| target.runs_tasks(&agent.name))
-            .count();
+        let clients = crate::jobs::nodes(target).len();
         (application.aim, application.aims) = (None, self.aims().to_vec());
         application.is_app = true;
         // The user's tests judge all jobs together. A live cluster gets no fault after a failure.

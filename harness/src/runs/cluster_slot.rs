@@ -1,57 +1,31 @@
 //! The cluster of one worker. It is either an existing one, or created when a scenario needs it, and removed if it
 //! was not fully restored or does not fit the next scenario.
 
-use std::sync::Arc;
-
-use super::Size;
 use super::app::RunningJobs;
 use super::workers::{ClusterSource, RunOptions};
-use crate::docker::DockerEngine;
+use super::{NewClusters, Size};
 use crate::failure::Failure;
 use crate::target::Target as _;
 use crate::target::docker::as_written::FilesError;
 use crate::target::docker::companions::CompanionError;
-use crate::target::docker::{ClusterRequest, DockerCluster, Lock, StateRoot, UpError, tear_down};
+use crate::target::docker::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,
-    docker: Arc<dyn DockerEngine>,
     cluster: Option<(Size, DockerCluster)>,
     /// Prevents other commands from using a new cluster. An existing one is already locked.
     lock: Option<Lock>,
     pub(super) jobs: Option<RunningJobs>,
 }
 
-/// Why there is no cluster.
-pub enum NoCluster {
-    /// The command was interrupted while the cluster started.
-    Interrupted,
-    /// The cluster did not start.
-    Failed(Failure),
-}
-
-impl From<UpError> for NoCluster {
-    fn from(error: UpError) -> Self {
-        match error {
-            UpError::Interrupted { .. } => Self::Interrupted,
-            error => Self::Failed(error.into()),
-        }
-    }
-}
-
 impl<'o> ClusterSlot<'o> {
-    pub fn new(options: &'o RunOptions<'o>, docker: Arc<dyn DockerEngine>) -> Self {
+    pub fn new(options: &'o RunOptions<'o>) -> Self {
         Self {
             options,
-            docker,
             cluster: None,
             lock: None,
             jobs: None,
         }
-    }
-
-    fn root(&self) -> StateRoot {
-        StateRoot::new(&self.options.environment.state_root)
     }
 
     /// Returns the size for which the current cluster was created.
@@ -60,33 +34,30 @@ impl<'o> ClusterSlot<'o> {
     }
 
     /// Returns a cluster of this size, and creates it if needed. An existing cluster is used whatever its size.
-    pub async fn cluster(&mut self, size: &Size) -> Result<&DockerCluster, NoCluster> {
+    pub async fn cluster(&mut self, size: &Size) -> Result<&DockerCluster, Failure> {
         if self.size().is_some_and(|current| current != size) {
-            self.remove().await.map_err(NoCluster::Failed)?;
+            self.remove().await?;
         }
         if self.cluster.is_none() {
+            let root = self.options.host.root();
+            let is_new = self.options.clusters.is_new();
             let mut cluster = match self.options.clusters {
-                ClusterSource::Existing { name, .. } => {
-                    let opened = DockerCluster::open(name, &self.root(), self.docker.clone()).await;
-                    opened.map_err(|error| NoCluster::Failed(error.into()))?
+                ClusterSource::Existing { name, engine, .. } => {
+                    DockerCluster::open(name, &root, engine.clone()).await?
                 }
-                ClusterSource::New { .. } => self.create(size).await?,
+                ClusterSource::New { new, .. } => self.create(new, size).await?,
             };
             if let Some(command) = self.options.restart_engine_with {
                 cluster.allow_engine_restart(command.to_owned());
             }
-            let outlives_run = match self.options.clusters {
-                ClusterSource::Existing { .. } => true,
-                ClusterSource::New { .. } => self.options.keep_failed,
-            };
+            let outlives_run = !is_new || self.options.keep_failed;
             if outlives_run {
                 cluster.keep_journal();
             }
             let name = cluster.name().to_owned();
             self.cluster = Some((size.clone(), cluster));
-            if let ClusterSource::New { .. } = self.options.clusters {
-                let lock = self.root().lock(&name);
-                self.lock = Some(lock.map_err(|error| NoCluster::Failed(error.into()))?);
+            if is_new {
+                self.lock = Some(root.lock(&name)?);
             }
         }
         Ok(&self.cluster.as_ref().expect("it was just set").1)
@@ -94,19 +65,14 @@ impl<'o> ClusterSlot<'o> {
 
     /// Creates a cluster. If the Nomad program cannot federate regions, the cluster gets only one: scenarios that
     /// need several are then skipped with a reason.
-    async fn create(&self, size: &Size) -> Result<DockerCluster, NoCluster> {
-        let ClusterSource::New { new, .. } = self.options.clusters else {
-            unreachable!("an existing cluster is not created");
-        };
+    async fn create(&self, new: &NewClusters, size: &Size) -> Result<DockerCluster, Failure> {
         let mut request = new.of_size(size, self.options.keep_failed);
-        if let Some(watched) = self
-            .options
-            .watched
-            .filter(|_| size.clients > 0 || size.is_adopted)
+        if let Some(watched) = self.options.watched
+            && (size.clients > 0 || size.is_adopted)
         {
             watched.files.adapt_cluster(&mut request);
         }
-        if let Some(processes) = self.docker.processes()
+        if let Some(processes) = self.options.clusters.engine().processes()
             && new.request.spec.data_size.is_none()
             && processes.lacks_namespaces().await.is_some()
         {
@@ -135,19 +101,16 @@ impl<'o> ClusterSlot<'o> {
     async fn start(&self, request: &ClusterRequest) -> Result<DockerCluster, UpError> {
         let view = self.options.reporter.printer().view();
         let interrupt = Box::pin(self.options.interrupt.raised());
+        let environment = self.options.host.environment;
+        let docker = self.options.clusters.engine().clone();
         request
-            .start(
-                self.options.environment,
-                self.docker.clone(),
-                (*view).as_ref(),
-                interrupt,
-            )
+            .start(environment, docker, (*view).as_ref(), interrupt)
             .await
     }
 
     /// Removes the cluster, unless it existed before.
     pub async fn remove(&mut self) -> Result<(), Failure> {
-        if let ClusterSource::New { .. } = self.options.clusters
+        if let ClusterSource::New { engine, .. } = self.options.clusters
             && let Some((_, cluster)) = self.cluster.take()
         {
             let name = cluster.name().to_owned();
@@ -156,8 +119,8 @@ impl<'o> ClusterSlot<'o> {
             self.lock = None;
             self.jobs = None;
             let view = self.options.reporter.printer().view();
-            let root = self.root();
-            tear_down(&name, self.docker.as_ref(), &root, (*view).as_ref()).await?;
+            let root = self.options.host.root();
+            tear_down(&name, engine.as_ref(), &root, (*view).as_ref()).await?;
         }
         Ok(())
     }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_plan::lists::joined;
+
 use crate::boot::from_terraform::Coverage;
 use crate::boot::verdict::BootFinding as _;
 use crate::escape;
@@ -18,12 +20,8 @@ pub fn tested(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String
         lines.push(Kind::Warning.with(problem.verdict()).to_string());
     }
     lines.push(Kind::Tested.with(coverage.tested.join("; ")).to_string());
-    let mut gaps = Vec::from_iter(
-        coverage
-            .not_tested
-            .iter()
-            .map(|gap| cut(&gap.text, verbose)),
-    );
+    let gaps = coverage.not_tested.iter();
+    let mut gaps = Vec::from_iter(gaps.map(|gap| cut(&gap.text, verbose)));
     gaps.push("`terraform validate` (`rehearse lint --validate` runs it)".to_owned());
     lines.push(Kind::NotTested.with(gaps.join("; ")).to_string());
     let assumed = Vec::from_iter(coverage.assumed.iter().map(|finding| finding.text.clone()));
@@ -33,17 +31,13 @@ pub fn tested(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String
         ("assumed", &assumed),
         ("note", &adoption.reading),
     ] {
-        let shown = if verbose {
-            texts.len()
-        } else {
-            texts.len().min(LINES_OF_A_KIND)
-        };
-        more += texts.len() - shown;
-        lines.extend(
-            texts[..shown]
-                .iter()
-                .map(|text| format!("{label}: {}", cut(text, verbose))),
-        );
+        for (index, text) in texts.iter().enumerate() {
+            if verbose || index < LINES_OF_A_KIND {
+                lines.push(format!("{label}: {}", cut(text, verbose)));
+            } else {
+                more += 1;
+            }
+        }
     }
     lines.push(match more {
         _ if verbose => text(adoption, coverage),
@@ -100,10 +94,9 @@ fn text(adoption: &Adoption, coverage: &Coverage) -> String {
         text.push_str(&format!("\n  {}", difference(version)));
     }
     if !coverage.forced.is_empty() {
-        let keys: Vec<&str> = coverage.forced.iter().map(String::as_str).collect();
         text.push_str(&format!(
             "\n  booted as written, without root, and with other values only for: {}",
-            keys.join(", ")
+            joined(&coverage.forced, ", ")
         ));
     }
     text + &changed_keys(adoption)

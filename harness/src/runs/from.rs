@@ -17,7 +17,7 @@ use crate::runner::AgentFiles;
 use crate::scenario::Scenario;
 use crate::spec::ClusterSpec;
 use crate::step::Step;
-use crate::target::docker::{DockerCluster, StateRoot};
+use crate::target::docker::DockerCluster;
 
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {
@@ -51,12 +51,7 @@ impl NewClusters {
         let mut source = ExecutedConfiguration::read(terraform, &mut request, host).await?;
         let booted = source.boot(terraform, &request, host).await;
         let name = &request.spec.name;
-        if booted.is_err()
-            && keep_failed
-            && StateRoot::new(&host.environment.state_root)
-                .cluster(name)
-                .exists()
-        {
+        if booted.is_err() && keep_failed && host.root().cluster(name).exists() {
             host.printer.message(&format!(
                 "kept: cluster `{name}` (rehearse logs {name}; rehearse down {name})"
             ));

@@ -22,7 +22,7 @@ pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configurat
 pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, Summary};
-pub use self::selection::Selection;
+pub use self::selection::{Scripts, Selection};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
 use crate::companion::Product;
 use crate::escape;
@@ -77,6 +77,16 @@ pub struct ScenarioRun {
 }
 
 impl ScenarioRun {
+    /// Returns a run that is not one of `app`.
+    pub fn alone(scenario: Scenario, argument: String, seed: u64) -> Self {
+        Self {
+            scenario,
+            argument,
+            seed,
+            part: Part::Alone,
+        }
+    }
+
     /// Returns whether its script is a built-in one. A file of the user may have the same name.
     pub fn is_built_in(&self) -> bool {
         let folder = std::path::Path::new(SCENARIO_FOLDER);
@@ -105,11 +115,11 @@ impl ScenarioRun {
             scenario::APP
         };
         let mut command = repeat_command(name, self.seed, options);
-        let aim = match self.part.aims() {
-            [job] if !options.contains(" --aim ") => Some(escape::shell(job)),
-            _ => None,
-        };
-        command.extend(aim.map(|job| format!(" --aim {job}")));
+        if let [job] = self.part.aims()
+            && !options.contains(" --aim ")
+        {
+            command += &format!(" --aim {}", escape::shell(job));
+        }
         Ok(folder.with_repeat_command(command))
     }
 }
@@ -162,20 +172,14 @@ pub fn nomad_variables(
         .iter()
         .filter(|companion| companion.machine.iter().all(|name| *name == agent.name))
     {
-        let names = match companion.product {
+        let [address, token, authority] = match companion.product {
             Product::Consul => ["CONSUL_HTTP_ADDR", "CONSUL_HTTP_TOKEN", "CONSUL_CACERT"],
             Product::Vault => ["VAULT_ADDR", "VAULT_TOKEN", "VAULT_CACERT"],
         };
-        let authority = cluster
-            .folder()
-            .companions_authority()
-            .display()
-            .to_string();
-        all.extend(names.into_iter().zip([
-            companion.api_addr(),
-            companion.token.secret().to_owned(),
-            authority,
-        ]));
+        let file = cluster.folder().companions_authority();
+        all.insert(address, companion.api_addr());
+        all.insert(token, companion.token.secret().to_owned());
+        all.insert(authority, file.display().to_string());
     }
     let name = cluster
         .as_written()
@@ -196,11 +200,9 @@ pub async fn check_fault(cluster: &DockerCluster, fault: AnyFault) -> Result<(),
     let name = cluster.name();
     for needed in fault.needs() {
         if !needed.is_met_by(cluster) {
-            let failure = Failure::input(format!("cluster `{name}` does not support `{fault}`"));
-            return Err(needed
-                .how_to_enable()
-                .into_iter()
-                .fold(failure, Failure::hint));
+            let problem = format!("cluster `{name}` does not support `{fault}`");
+            let hint = needed.how_to_enable().map(str::to_owned);
+            return Err(Failure::new(Exit::WrongInput, hint, problem));
         }
         if let Some(needed) = needed.released()
             && let Some(why) = cluster.why_unavailable(needed).await
@@ -233,13 +235,6 @@ fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
 /// Why a run has not tested the user's services, although their health checks have passed.
 pub const ONLY_CHECKS: &str =
     "a health check can pass while real requests fail: add `--request URL` or `--check COMMAND`";
-
-/// Returns the error of `--strict` for a result that has passed, but has not tested everything.
-pub fn refused_by_strict(exit: Exit, weaknesses: &[String]) -> Option<Failure> {
-    let why = format!("`--strict` was given, but {}", weaknesses.join(", and "));
-    (exit == Exit::Passed && !weaknesses.is_empty())
-        .then(|| Failure::not_passed(Exit::Inconclusive, why))
-}
 
 fn code(verdict: Verdict, complete: bool, written: bool) -> Exit {
     let verdict = match (verdict, complete) {

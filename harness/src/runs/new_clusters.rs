@@ -78,14 +78,12 @@ impl NewClusters {
 
     /// Returns the size of a cluster for a scenario. Options on the command line win over what the scenario needs.
     pub fn size_for(&self, scenario: &Scenario) -> Size {
-        let max_time_scale = scenario
-            .max_time_scale
-            .unwrap_or(self.request.engine.time_scale);
-        let size = self.size_of(
-            scenario.servers,
-            scenario.clients,
-            self.request.engine.time_scale.min(max_time_scale),
-        );
+        let scale = self.time_scale();
+        let mut size = Size {
+            time_scale: scale.min(scenario.max_time_scale.unwrap_or(scale)),
+            data_size: self.request.spec.data_size.or_else(|| scenario.data_size()),
+            ..Size::default()
+        };
         if let Some(from) = &self.from
             && runs_on_configuration(scenario, self.snapshot.is_some())
         {
@@ -93,7 +91,6 @@ impl NewClusters {
             return Size {
                 servers: from.spec.servers,
                 clients: from.spec.clients,
-                data_size: size.data_size.or_else(|| scenario.data_size()),
                 is_adopted: true,
                 ..size
             };
@@ -102,32 +99,26 @@ impl NewClusters {
         if self.snapshot.is_some() && scenario.clients == 0 {
             exact.clients = Some(0);
         }
-        let servers = self.request.fixed_count(Role::Server);
-        let clients = match exact.clients {
-            Some(0) => None,
-            _ => self.request.fixed_count(Role::Client),
+        let usual = if scenario.servers > 3 {
+            5
+        } else {
+            size.servers
         };
-        let size = Size {
-            servers: servers
-                .or(exact.servers.map(agent_count))
-                .unwrap_or(size.servers),
-            clients: clients
-                .or(exact.clients.map(agent_count))
-                .unwrap_or(size.clients),
-            set: exact.set,
-            data_size: size.data_size.or_else(|| scenario.data_size()),
-            ..size
-        };
-        if scenario.regions.is_empty() || !self.request.spec.further_regions.is_empty() {
-            return size;
-        }
+        let servers = exact.servers.map_or(usual, agent_count);
+        size.servers = self.request.fixed_count(Role::Server).unwrap_or(servers);
+        let fixed = self.request.fixed_count(Role::Client);
         let needed = agent_count(scenario.clients);
-        Size {
+        size.clients = match exact.clients {
+            Some(0) => 0,
+            exact => fixed.unwrap_or(exact.map_or(size.clients.max(needed), agent_count)),
+        };
+        size.set = exact.set;
+        if !scenario.regions.is_empty() && self.request.spec.further_regions.is_empty() {
             // Only as many as needed, because every region gets them.
-            clients: self.request.fixed_count(Role::Client).unwrap_or(needed),
-            regions: scenario.regions.clone(),
-            ..size
+            size.clients = fixed.unwrap_or(needed);
+            size.regions.clone_from(&scenario.regions);
         }
+        size
     }
 
     /// Returns why a cluster of this size would have too few agents for a scenario, or the wrong version.
@@ -165,25 +156,6 @@ impl NewClusters {
             Capability::Upgrade => is_real && request.upgrade_to.is_none(),
             Capability::Clock => is_real,
             _ => false,
-        }
-    }
-
-    fn size_of(&self, servers: usize, clients: usize, time_scale: TimeScale) -> Size {
-        let default = Size::default();
-        let needed = if servers > 3 { 5 } else { default.servers };
-        let clients = u16::try_from(clients).unwrap_or(u16::MAX);
-        Size {
-            servers: self.request.fixed_count(Role::Server).unwrap_or(needed),
-            clients: self
-                .request
-                .fixed_count(Role::Client)
-                .unwrap_or_else(|| default.clients.max(clients)),
-            regions: default.regions,
-            time_scale,
-            data_size: self.request.spec.data_size,
-            all_faults: false,
-            set: BTreeMap::new(),
-            is_adopted: false,
         }
     }
 
@@ -225,11 +197,7 @@ impl NewClusters {
             && !size.is_adopted
         {
             for (key, value) in &self.snapshot_settings {
-                request
-                    .spec
-                    .set
-                    .entry(key.clone())
-                    .or_insert_with(|| value.clone());
+                spec.set.entry(key.clone()).or_insert_with(|| value.clone());
             }
             request.restore(snapshot.clone());
         }

@@ -5,16 +5,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_plan::lists::{grouped, joined};
 
 use super::{Printer, ScenarioRun};
 use crate::escape;
 use crate::failure::Failure;
 use crate::finding::Kind;
+use crate::host::lock;
 use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::{self, PAGE};
 use crate::timeline::Recorder;
@@ -46,7 +48,7 @@ pub fn clear(folder: &Path) -> Result<(), Failure> {
 
 /// Collects the reports, and writes them.
 pub struct Reporter {
-    pub(super) folder: PathBuf,
+    pub(crate) folder: PathBuf,
     printer: Box<dyn Printer>,
     planned: Vec<ScenarioRun>,
     secrets: RunSecrets,
@@ -151,23 +153,19 @@ impl Reporter {
             let json = escape::json(&report::to_json(&report));
             json.lines().for_each(|line| self.message(line));
         }
-        self.lock().insert(number, report);
+        lock(&self.reports).insert(number, report);
         self.update_files();
     }
 
     pub(super) fn cancelled(&self) -> MutexGuard<'_, BTreeSet<usize>> {
-        self.cancelled
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
+        lock(&self.cancelled)
     }
 
     /// Says which run begins, and how many there can still be.
     pub(super) fn announce(&self, number: usize, run: &ScenarioRun) {
         let cancelled = self.cancelled();
-        let (number, total) = (
-            number + 1 - cancelled.range(..number).count(),
-            self.planned.len() - cancelled.len(),
-        );
+        let number = number + 1 - cancelled.range(..number).count();
+        let total = self.planned.len() - cancelled.len();
         let jobs = match run.part.aims() {
             [] => "all jobs".to_owned(),
             jobs if jobs.len() > 5 => format!("{} jobs", jobs.len()),
@@ -181,12 +179,12 @@ impl Reporter {
 
     /// Returns the report of the first run that has ended.
     pub fn first(&self) -> Option<Report> {
-        Some(self.lock().values().next()?.report.clone())
+        Some(lock(&self.reports).values().next()?.report.clone())
     }
 
     /// Returns the folder of the first run that failed.
     pub fn first_failed(&self) -> Option<String> {
-        let reports = self.lock();
+        let reports = lock(&self.reports);
         let failed = reports
             .values()
             .find(|report| report.verdict == Verdict::Failed);
@@ -195,7 +193,7 @@ impl Reporter {
 
     /// Writes the files with the reports so far, unless they were written a moment ago.
     fn update_files(&self) {
-        let mut written = self.written.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut written = lock(&self.written);
         if written.is_some_and(|(at, took)| at.elapsed() < took * PAUSE_FACTOR) {
             return;
         }
@@ -209,7 +207,7 @@ impl Reporter {
 
     /// Returns a report for every planned run. `failure` is the reason for those that did not run.
     fn all_reports(&self, failure: Option<&str>) -> Vec<FullReport> {
-        let finished = self.lock();
+        let finished = lock(&self.reports);
         let mut reports = Vec::new();
         for (number, run) in self.planned.iter().enumerate() {
             reports.push(match finished.get(&number) {
@@ -286,24 +284,14 @@ impl Reporter {
         let inside = folder.strip_prefix(&self.folder).ok()?;
         (!inside.as_os_str().is_empty()).then(|| inside.join(PAGE).display().to_string())
     }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<usize, FullReport>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
-    }
 }
 
 /// Lists each name once, with its count if there are several.
 fn counted(names: &[String]) -> String {
-    let mut counts: Vec<(&String, usize)> = Vec::new();
-    for name in names {
-        match counts.iter_mut().find(|(known, _)| *known == name) {
-            Some((_, count)) => *count += 1,
-            None => counts.push((name, 1)),
-        }
-    }
-    let words = counts.iter().map(|(name, count)| match count {
+    let groups = grouped(names.iter().map(|name| (name, ())));
+    let words = groups.iter().map(|(name, all)| match all.len() {
         1 => (*name).clone(),
         count => format!("{name} ({count} times)"),
     });
-    words.collect::<Vec<_>>().join(", ")
+    joined(words, ", ")
 }

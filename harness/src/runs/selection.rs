@@ -7,7 +7,7 @@ use super::SCENARIO_FOLDER;
 use crate::causes::with_causes;
 use crate::escape;
 use crate::failure::Failure;
-use crate::scenario::{self, Problem, Scenario, Script};
+use crate::scenario::{self, ParsedScript, Problem, Scenario, Script};
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
 #[derive(Clone, Default)]
@@ -18,54 +18,72 @@ pub struct Selection {
     pub has_jobs: bool,
 }
 
-fn refusal(problems: &[Problem], scripts: &[Script]) -> Failure {
-    Failure::of_problems(problems, |file| {
-        let script = scripts.iter().find(|script| script.file == file)?;
-        Some(script.text.as_str())
-    })
-    .hint("rehearse scenario new NAME    # writes an example that works")
+/// Scripts, each with what reading it has found.
+pub struct Scripts {
+    pub all: Vec<(Script, ParsedScript)>,
 }
 
-impl Selection {
-    /// Returns each scenario with the argument that names it on the command line. Reports all problems at once. The
-    /// values may also set the variables `of_terraform`.
-    pub fn read(&self, of_terraform: &[String]) -> Result<Vec<(String, Scenario)>, Failure> {
-        let scripts = self.find()?;
-        let mut scenarios = Vec::new();
-        let mut problems: Vec<Problem> = Vec::new();
-        for script in &scripts {
-            match script.read(&self.values) {
+impl Scripts {
+    /// Fails if a script has a setting that no agent takes, and then reports all other problems, too.
+    pub fn refuse_wrong_settings(&self) -> Result<(), Failure> {
+        let all = self.all.iter();
+        let mut problems = Vec::from_iter(all.flat_map(|(_, read)| read.wrong_settings.clone()));
+        if problems.is_empty() {
+            return Ok(());
+        }
+        problems.extend(self.split().1);
+        problems.sort();
+        problems.dedup();
+        Err(self.refusal(&problems))
+    }
+
+    /// Returns the valid scenarios, and the problems of the others.
+    fn split(&self) -> (Vec<Scenario>, Vec<Problem>) {
+        let (mut scenarios, mut problems) = (Vec::new(), Vec::new());
+        for (_, read) in &self.all {
+            match read.scenario.clone() {
                 Ok(scenario) => scenarios.push(scenario),
                 Err(error) => problems.extend(error.problems),
             }
         }
+        (scenarios, problems)
+    }
+
+    fn refusal(&self, problems: &[Problem]) -> Failure {
+        Failure::of_problems(problems, |file| {
+            let (script, _) = self.all.iter().find(|(script, _)| script.file == file)?;
+            Some(script.text.as_str())
+        })
+        .hint("rehearse scenario new NAME    # writes an example that works")
+    }
+}
+
+impl Selection {
+    /// Finds and reads the scripts.
+    pub fn parse(&self) -> Result<Scripts, Failure> {
+        let mut all = Vec::new();
+        for script in self.find()? {
+            let read = script.parse(&self.values);
+            all.push((script, read));
+        }
+        Ok(Scripts { all })
+    }
+
+    /// Returns each scenario with the argument that names it on the command line. Reports all problems at once. The
+    /// values may also set the variables `of_terraform`.
+    pub fn scenarios(
+        &self,
+        scripts: &Scripts,
+        of_terraform: &[String],
+    ) -> Result<Vec<(String, Scenario)>, Failure> {
+        let (mut scenarios, problems) = scripts.split();
         if !problems.is_empty() {
-            return Err(refusal(&problems, &scripts));
+            return Err(scripts.refusal(&problems));
         }
         self.add_request_rate(&mut scenarios)?;
         self.refuse_unknown(&scenarios, of_terraform)?;
-        Ok(scripts.iter().map(argument).zip(scenarios).collect())
-    }
-
-    /// Fails if a script has a setting that no agent takes, and then reports all other problems, too.
-    pub fn refuse_wrong_settings(&self) -> Result<(), Failure> {
-        // `read` says why scripts are not found.
-        let scripts = self.find().unwrap_or_default();
-        let mut problems = Vec::new();
-        for script in &scripts {
-            problems.extend(script.wrong_settings(&self.values));
-        }
-        if problems.is_empty() {
-            return Ok(());
-        }
-        for script in &scripts {
-            if let Err(error) = script.read(&self.values) {
-                problems.extend(error.problems);
-            }
-        }
-        problems.sort();
-        problems.dedup();
-        Err(refusal(&problems, &scripts))
+        let arguments = scripts.all.iter().map(|(script, _)| argument(script));
+        Ok(arguments.zip(scenarios).collect())
     }
 
     /// Returns whether the group `app` is named, and not a scenario of the user's with that name.
@@ -77,26 +95,21 @@ impl Selection {
     }
 
     fn add_request_rate(&self, scenarios: &mut [Scenario]) -> Result<(), Failure> {
-        let Some((name, text)) = self
-            .values
-            .get_key_value("requests")
-            .filter(|_| self.has_jobs)
-        else {
+        const NAME: &str = "requests";
+        let Some(text) = self.values.get(NAME).filter(|_| self.has_jobs) else {
             return Ok(());
         };
-        for scenario in scenarios.iter_mut().filter(|scenario| {
-            scenario
-                .variables
-                .iter()
-                .all(|variable| variable.name != *name)
-        }) {
+        for Scenario { variables, .. } in scenarios {
+            if variables.iter().any(|variable| variable.name == NAME) {
+                continue;
+            }
             let Ok(rate @ 1..=1000) = text.parse::<u32>() else {
                 return Err(Failure::input(
                     "`--var requests`: expected a number from 1 to 1000",
                 ));
             };
-            scenario.variables.push(scenario::Variable {
-                name: name.clone(),
+            variables.push(scenario::Variable {
+                name: NAME.to_owned(),
                 of: "number".to_owned(),
                 description: "Requests per second to your jobs.".to_owned(),
                 value: Some(rate.into()),
@@ -129,15 +142,13 @@ impl Selection {
         } else {
             "neither the configuration nor a selected scenario"
         };
-        let unknown: Vec<_> = self
-            .values
-            .iter()
-            .filter(|(name, _)| !known.contains(&name.as_str()))
-            .map(|(name, _)| {
+        let mut unknown = Vec::new();
+        for name in self.values.keys() {
+            if !known.contains(&name.as_str()) {
                 let hint = crate::grammar::suggest(name, known.iter().copied());
-                format!("{owners} has a variable `{name}`{hint}")
-            })
-            .collect();
+                unknown.push(format!("{owners} has a variable `{name}`{hint}"));
+            }
+        }
         if unknown.is_empty() {
             return Ok(());
         }

@@ -3,19 +3,19 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use futures::future::join_all;
+use rehearse_nomad::exit::Exit;
 
 use super::app::{self, JobResults, RunningJobs};
-use super::cluster_slot::{ClusterSlot, NoCluster};
+use super::cluster_slot::ClusterSlot;
 use super::{NewClusters, Part, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
-use crate::environment::Environment;
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::host::Host;
+use crate::finding::Kind;
+use crate::host::{Host, lock};
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
 use crate::report::FullReport;
@@ -49,7 +49,7 @@ pub enum ClusterSource {
 
 /// How to run the scenarios.
 pub struct RunOptions<'o> {
-    pub environment: &'o Environment,
+    pub host: Host<'o>,
     /// Returns the options of a scenario for [`repeat_command`](super::repeat_command), if a command can repeat it.
     pub repeat_options: Option<&'o (dyn Fn(&Scenario) -> String + Sync)>,
     pub clusters: &'o ClusterSource,
@@ -71,15 +71,13 @@ pub struct RunOptions<'o> {
     pub allow_commands: bool,
     /// The configurations that an upgrade must accept.
     pub agent_files: &'o [runner::AgentFiles],
-    pub test: &'o runner::TestInputs,
 }
 
 impl<'o> RunOptions<'o> {
     /// Returns the options for runs that follow each other, without jobs or commands of the user.
     pub fn new(host: &Host<'o>, clusters: &'o ClusterSource, reporter: &'o Reporter) -> Self {
         Self {
-            environment: host.environment,
-            test: host.test,
+            host: *host,
             clusters,
             reporter,
             repeat_options: None,
@@ -115,12 +113,11 @@ struct Queue {
 
 impl Queue {
     fn runs(&self) -> MutexGuard<'_, VecDeque<(usize, Size, ScenarioRun)>> {
-        self.runs.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.runs)
     }
 
     fn with_results<T>(&self, run: &ScenarioRun, action: impl FnOnce(&mut JobResults) -> T) -> T {
-        let mut all = self.results.lock().unwrap_or_else(PoisonError::into_inner);
-        action(all.entry(run.seed).or_default())
+        action(lock(&self.results).entry(run.seed).or_default())
     }
 
     /// Takes note of a result of `app`, and cancels the runs that it has made unnecessary.
@@ -171,8 +168,6 @@ pub async fn run_all(
     options: &RunOptions<'_>,
     runs: Vec<ScenarioRun>,
 ) -> Result<Vec<String>, Failure> {
-    let (ClusterSource::Existing { engine: docker, .. }
-    | ClusterSource::New { engine: docker, .. }) = options.clusters;
     let queued: VecDeque<_> = runs
         .into_iter()
         .enumerate()
@@ -180,11 +175,11 @@ pub async fn run_all(
         .collect();
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
-        ClusterSource::New { new, .. } => {
+        ClusterSource::New { new, engine } => {
             if let Some(why) = new.weak_boot() {
                 options.reporter.weak_boot.get_or_init(|| why);
             }
-            let machine = docker.report().await?;
+            let machine = engine.report().await?;
             let largest = queued.iter().map(|(_, size, _)| size.agents()).max();
             let most = max_clusters(&machine, largest.unwrap_or(0), new.is_simulated());
             let jobs = options.jobs.min(most).min(queued.len()).max(1);
@@ -205,57 +200,31 @@ pub async fn run_all(
         closed: AtomicBool::new(false),
         results: Mutex::default(),
     };
-    let workers = (0..jobs).map(|_| {
-        let slot = ClusterSlot::new(options, docker.clone());
-        work(options, &queue, slot)
-    });
-    let outcomes = join_all(workers).await;
-    let left = queue
-        .runs
-        .into_inner()
-        .unwrap_or_else(PoisonError::into_inner);
-    for outcome in outcomes {
+    for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
         outcome?;
     }
-    Ok(left
-        .into_iter()
-        .map(|(_, _, run)| run.scenario.name)
-        .collect())
+    let left = std::mem::take(&mut *queue.runs()).into_iter();
+    Ok(left.map(|(_, _, run)| run.scenario.name).collect())
 }
 
 /// One worker: runs scenarios until the queue is empty or closed, then removes its cluster.
-async fn work(
-    options: &RunOptions<'_>,
-    queue: &Queue,
-    mut slot: ClusterSlot<'_>,
-) -> Result<(), Failure> {
-    let mut kept = false;
-    let outcome = loop {
-        if options.interrupt.is_raised() {
-            break Ok(());
-        }
-        let Some(next) = queue.take(slot.size()) else {
-            break Ok(());
-        };
+async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
+    let mut slot = ClusterSlot::new(options);
+    let mut is_kept = Ok(false);
+    while !options.interrupt.is_raised()
+        && let Some(next) = queue.take(slot.size())
+    {
         let (number, size, run) = &next;
-        let done = match why_skipped(options, &run.scenario, size) {
+        is_kept = match why_skipped(options, &run.scenario, size) {
             Some(why) => skip(options, *number, run, why).await.map(|()| false),
             None => Box::pin(run_one(options, queue, &mut slot, next)).await,
         };
-        match done {
-            Ok(keep) => kept = keep,
-            Err(failure) => {
-                queue.close();
-                break Err(failure);
-            }
-        }
-        if kept {
+        if matches!(is_kept, Ok(true) | Err(_)) {
             queue.close();
-            break Ok(());
         }
-    };
-    let cleared = slot.clear(kept).await;
-    outcome.and(cleared)
+    }
+    let cleared = slot.clear(matches!(is_kept, Ok(true))).await;
+    is_kept.and(cleared)
 }
 
 /// Returns why it is no use to create a cluster for a scenario.
@@ -317,9 +286,7 @@ async fn run_one(
     (number, size, mut run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
     // A scenario of the user's may need its first steps, which would be left out for jobs that run already.
-    let shares_jobs = run.part != Part::Alone
-        && run.is_built_in()
-        && matches!(options.clusters, ClusterSource::New { .. });
+    let shares_jobs = run.part != Part::Alone && run.is_built_in() && options.clusters.is_new();
     if slot.jobs.is_some()
         && (!shares_jobs || run.part == Part::Start || slot.size() != Some(&size))
         || run.scenario.steps.iter().any(crate::step::Step::reads_logs)
@@ -328,13 +295,12 @@ async fn run_one(
     }
     let mut jobs = slot.jobs.take();
     let cluster = match slot.cluster(&size).await {
-        Ok(cluster) => cluster,
-        Err(NoCluster::Interrupted) => {
+        Err(failure) if failure.code() == Exit::Interrupted => {
             // Back into the queue, so that it is reported as not run.
             queue.runs().push_front((number, size, run));
             return Ok(false);
         }
-        Err(NoCluster::Failed(failure)) => return Err(failure),
+        cluster => cluster?,
     };
     if let Some(watched) = options.watched
         && jobs.is_none()
@@ -375,7 +341,14 @@ async fn run_one(
         };
     }
     if !report.cluster_fit || shares_jobs && slot.jobs.is_none() {
-        give_up_cluster(options, queue, slot).await?;
+        // An existing cluster cannot be replaced, and a damaged one would spoil the next results.
+        if let ClusterSource::Existing { name, .. } = options.clusters {
+            options.reporter.message(&format!(
+                "cluster `{name}` was not fully restored: no further scenario runs on it"
+            ));
+            queue.close();
+        }
+        slot.remove().await?;
     }
     Ok(false)
 }
@@ -387,10 +360,8 @@ async fn aim(
     jobs: &mut RunningJobs,
     cluster: &DockerCluster,
 ) -> bool {
-    let (application, results) = (
-        &mut jobs.application,
-        queue.with_results(run, |results| results.clone()),
-    );
+    let application = &mut jobs.application;
+    let results = queue.with_results(run, |results| results.clone());
     results.leave_out_broken(application);
     let mut waiting = Vec::new();
     for (_, _, later) in &*queue.runs() {
@@ -428,9 +399,7 @@ fn must_skip_old_versions(
     jobs: Option<&RunningJobs>,
 ) -> bool {
     let has_old = run.part == Part::Start
-        && options
-            .watched
-            .is_some_and(|watched| watched.since.is_some())
+        && options.watched.and_then(Watched::changed).is_some()
         && !options.interrupt.is_raised();
     let mut must_skip = false;
     for job in jobs.iter().flat_map(|jobs| &jobs.application.jobs) {
@@ -457,58 +426,29 @@ async fn complete(
     size: &Size,
     run: &ScenarioRun,
 ) -> Result<RunRequest, Failure> {
-    let mut findings = findings_on_cluster(options, cluster, size, run).await;
-    findings.extend(request.findings);
-    Ok(RunRequest {
-        seed: run.seed,
-        folder: Some(options.folder_for(run)?),
-        keep_failed: options.keep_failed,
-        interrupt: options.interrupt.clone(),
-        listener: options
-            .reporter
-            .printer()
-            .listener(&run.scenario.name, cluster),
-        until: options.until,
-        is_cluster_disposable: !options.keep_failed
-            && matches!(options.clusters, ClusterSource::New { .. }),
-        is_last_on_cluster: options.is_trial
-            && matches!(options.clusters, ClusterSource::New { .. }),
-        findings,
-        ..request
-    })
-}
-
-async fn give_up_cluster(
-    options: &RunOptions<'_>,
-    queue: &Queue,
-    slot: &mut ClusterSlot<'_>,
-) -> Result<(), Failure> {
-    // An existing cluster cannot be replaced, and a damaged one would spoil the next results.
-    if let ClusterSource::Existing { name, .. } = options.clusters {
-        options.reporter.message(&format!(
-            "cluster `{name}` was not fully restored: no further scenario runs on it"
-        ));
-        queue.close();
-    }
-    slot.remove().await
-}
-
-async fn findings_on_cluster(
-    options: &RunOptions<'_>,
-    cluster: &DockerCluster,
-    size: &Size,
-    run: &ScenarioRun,
-) -> Vec<Finding> {
+    let printer = options.reporter.printer();
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
     let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
     if let ClusterSource::New { new, .. } = options.clusters
         && let Some(from) = &new.from
     {
-        from.describe(cluster, options.reporter.printer());
+        from.describe(cluster, printer);
         findings.extend(from.findings(cluster));
     }
-    findings
+    findings.extend(request.findings);
+    Ok(RunRequest {
+        seed: run.seed,
+        folder: Some(options.folder_for(run)?),
+        keep_failed: options.keep_failed,
+        interrupt: options.interrupt.clone(),
+        listener: printer.listener(&run.scenario.name, cluster),
+        until: options.until,
+        is_cluster_disposable: !options.keep_failed && options.clusters.is_new(),
+        is_last_on_cluster: options.is_trial && options.clusters.is_new(),
+        findings,
+        ..request
+    })
 }
 
 /// Puts the user's jobs into a scenario, if there are any, and allows the commands that the user has allowed.
@@ -522,29 +462,24 @@ async fn with_jobs(
         Some(jobs) => WithJobs::of(scenario, Some(jobs.application), jobs.findings),
         None => WithJobs::of(scenario, None, Vec::new()),
     };
-    if with_jobs.request.application.is_none()
-        && options.watched.is_some_and(|watched| watched.must_run)
-    {
-        let findings = with_jobs.request.findings.iter();
+    let request = &mut with_jobs.request;
+    if request.application.is_none() && options.watched.is_some_and(|watched| watched.must_run) {
+        let findings = request.findings.iter();
         let why: String = findings.map(|finding| format!(": {finding}")).collect();
         return Err(Failure::input(format!(
             "scenario `{}` would not run your jobs{why}",
             scenario.name
         )));
     }
-    crate::jobs::image_arch::check_steps(cluster, &scenario.steps, &mut with_jobs.request).await;
-    with_jobs.request.test = options.test.clone();
-    with_jobs.request.agent_files = options.agent_files.to_vec();
+    crate::jobs::image_arch::check_steps(cluster, &scenario.steps, request).await;
+    request.test = options.host.test.clone();
+    request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
-        with_jobs.request.unsupported =
-            crate::engine::unsupported_upgrade(&cluster.record().version, &next);
+        request.unsupported = crate::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
-    with_jobs
-        .request
-        .secrets
-        .add_all(options.reporter.secrets());
+    request.secrets.add_all(options.reporter.secrets());
     for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {
-        super::secrets::add_from_file(&mut with_jobs.request.secrets, text);
+        super::secrets::add_from_file(&mut request.secrets, text);
     }
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
@@ -553,12 +488,21 @@ async fn with_jobs(
         let variables = variables
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value));
-        with_jobs.request.command_variables = Some(variables.collect());
+        request.command_variables = Some(variables.collect());
     }
     Ok(with_jobs)
 }
 
 impl ClusterSource {
+    pub(super) fn engine(&self) -> &Arc<dyn DockerEngine> {
+        let (Self::Existing { engine, .. } | Self::New { engine, .. }) = self;
+        engine
+    }
+
+    pub(super) fn is_new(&self) -> bool {
+        matches!(self, Self::New { .. })
+    }
+
     /// Returns a note for the report if a scenario does not run with the requested time scale or snapshot.
     fn notes_on(&self, size: &Size, run: &ScenarioRun) -> Option<String> {
         match self {

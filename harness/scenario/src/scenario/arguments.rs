@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
-use hcl_edit::structure::{Attribute, Block};
+use hcl_edit::structure::Block;
 use serde_json::Value as Json;
 
 use super::duration;
@@ -35,27 +35,13 @@ impl Reader<'_> {
             job: None,
             timed: label.is_some_and(|name| name.ends_with("_ms")),
         };
-        let attributes: Vec<&Attribute> = block.body.attributes().collect();
-        for attribute in &attributes {
-            let name = attribute.key.as_str();
-            if !known.iter().any(|arg| arg.name == name) {
-                let names: Vec<_> = known.iter().map(|arg| arg.name).collect();
-                let block_text = block_name(block);
-                let hint = suggest(name, names);
-                self.add_problem(
-                    attribute.key.span(),
-                    format!("unknown argument `{name}` of {block_text}{hint}"),
-                );
-            }
-        }
+        let names: Vec<_> = known.iter().map(|arg| arg.name).collect();
+        self.check_keys(block, &block_name(block), &names);
         // The job comes first, because groups, ports and variables are checked against it.
         let mut ordered: Vec<&'static Arg> = known.to_vec();
         ordered.sort_by_key(|arg| !matches!(arg.of, Type::Job | Type::JobFile));
         for arg in ordered {
-            let given = attributes
-                .iter()
-                .find(|attribute| attribute.key.as_str() == arg.name);
-            match given {
+            match block.body.get_attribute(arg.name) {
                 Some(attribute) if arg.of == Type::JobFile => {
                     if let Some(value) = self.parse_job_argument(&attribute.value, block) {
                         args.put(arg.name, value);
@@ -111,19 +97,10 @@ impl Reader<'_> {
         value: &Json,
         context: &BlockContext,
     ) -> Result<Value, String> {
-        let other = || {
-            format!(
-                "`{}` takes {}, but this is {}",
-                arg.name,
-                arg.of,
-                kind_of(value)
-            )
-        };
+        let other = || wrong_type(arg.name, arg.of, value);
         let text = || value.as_str().map(str::to_owned).ok_or_else(other);
         Ok(match arg.of {
-            Type::Duration => {
-                Value::Duration(parse_duration(arg, value).unwrap_or_else(|| Err(other()))?)
-            }
+            Type::Duration => Value::Duration(parse_duration(arg.name, value)?),
             Type::Count => Value::Count(value.as_u64().ok_or_else(other)?),
             Type::Rate => Value::Count(value.as_u64().filter(|n| *n > 0).ok_or_else(other)?),
             Type::Text => Value::Text(text()?),
@@ -176,25 +153,21 @@ impl Reader<'_> {
     }
 
     fn parse_job_argument(&mut self, expr: &Expression, block: &Block) -> Option<Value> {
-        let variables = block.body.get_attribute("variables").map(|attribute| {
-            let place = attribute.value.span();
+        let (mut variables, mut place) = (serde_json::Map::new(), None);
+        if let Some(attribute) = block.body.get_attribute("variables") {
+            place = attribute.value.span();
             match self.evaluate(&attribute.value) {
-                Some(Json::Object(values)) => (values, place),
+                Some(Json::Object(values)) => variables = values,
                 Some(other) => {
-                    let message = format!(
-                        "`variables` takes {}, but this is {}",
-                        Type::JobVariables,
-                        kind_of(&other)
-                    );
+                    let message = wrong_type("variables", Type::JobVariables, &other);
                     self.add_problem(place.clone(), message);
-                    (serde_json::Map::new(), place)
                 }
-                None => (serde_json::Map::new(), place),
+                None => {}
             }
-        });
+        }
         let file = self.parse_job_file(expr)?;
-        self.jobs.insert(file.id().to_owned(), file.facts.clone());
-        self.set_job_variables(file, variables).map(Value::Job)
+        self.jobs.insert(file.id.clone(), file.facts.clone());
+        Some(Value::Job(self.set_job_variables(file, variables, place)?))
     }
 
     pub(super) fn check_job(&self, job: String) -> Result<String, String> {
@@ -246,18 +219,20 @@ fn block_name(block: &Block) -> String {
     }
 }
 
-/// Parses a duration; `None` if the value has the wrong type.
-fn parse_duration(arg: &Arg, value: &Json) -> Option<Result<Duration, String>> {
-    let name = arg.name;
+fn wrong_type(name: &str, of: Type, value: &Json) -> String {
+    format!("`{name}` takes {of}, but this is {}", kind_of(value))
+}
+
+fn parse_duration(name: &str, value: &Json) -> Result<Duration, String> {
     match value {
-        Json::Number(number) => Some(Err(format!(
+        Json::Number(number) => Err(format!(
             "`{name}` is a duration and needs a unit (did you mean `\"{number}s\"`?)"
-        ))),
-        Json::String(text) => Some(match duration::parse(text) {
+        )),
+        Json::String(text) => match duration::parse(text) {
             Ok(Duration::ZERO) => Err(format!("`{name}` must be longer than 0")),
             read => read,
-        }),
-        _ => None,
+        },
+        _ => Err(wrong_type(name, Type::Duration, value)),
     }
 }
 
@@ -273,11 +248,7 @@ fn parse_limit(arg: &Arg, value: &Json, timed: bool) -> Result<f64, String> {
         (false, Json::String(text)) => Err(format!(
             "the measurement is not a time, so `{name}` takes a number without quotes and unit, not `\"{text}\"`"
         )),
-        _ => Err(format!(
-            "`{name}` takes {}, but this is {}",
-            arg.of,
-            kind_of(value)
-        )),
+        _ => Err(wrong_type(name, arg.of, value)),
     }
 }
 

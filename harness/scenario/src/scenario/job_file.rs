@@ -34,14 +34,14 @@ pub(super) struct JobFile {
     name: String,
     text: String,
     body: Body,
-    id: String,
+    pub(super) id: String,
     pub(super) facts: JobFacts,
 }
 
 impl Reader<'_> {
     /// Finds the job that an expression refers to, and reads its file.
     pub(super) fn parse_job_file(&mut self, expr: &Expression) -> Option<JobFile> {
-        let found = match expr {
+        let read = match expr {
             Expression::Traversal(traversal) if root_is(traversal, "builtin") => {
                 self.find_built_in_job(traversal)
             }
@@ -56,16 +56,14 @@ impl Reader<'_> {
                 }
             },
         };
-        let read = found.and_then(|(file, name, text)| self.parse_job(file, name, text));
         self.jobs_unknown |= read.is_none();
         read
     }
 
-    fn find_built_in_job(&mut self, traversal: &Traversal) -> Option<(String, String, String)> {
+    fn find_built_in_job(&mut self, traversal: &Traversal) -> Option<JobFile> {
         let name = root_and_name(traversal).map_or("", |(_, name)| name);
         if let Some(text) = library::find_job(name) {
-            let file = format!("builtin.{name}");
-            return Some((file, name.to_owned(), text.to_owned()));
+            return self.parse_job(format!("builtin.{name}"), name, text);
         }
         let hint = suggest(name, library::job_names());
         self.refuse(
@@ -74,10 +72,10 @@ impl Reader<'_> {
         )
     }
 
-    fn read_job_file(&mut self, path: &str, place: Span) -> Option<(String, String, String)> {
+    fn read_job_file(&mut self, path: &str, place: Span) -> Option<JobFile> {
         let Some(folder) = self.folder else {
             if let Some((name, text)) = library::find_job_file(path) {
-                return Some((path.to_owned(), name.to_owned(), text.to_owned()));
+                return self.parse_job(path.to_owned(), name, text);
             }
             return self.refuse(place, "a built-in scenario can only use built-in jobs");
         };
@@ -86,30 +84,24 @@ impl Reader<'_> {
             let decoded = jobspec::decode(bytes);
             decoded.map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
         });
-        match read {
+        let shown = at.display().to_string();
+        let message = match read {
             Ok(text) => {
                 let name = at.file_name().unwrap_or_default().to_string_lossy();
-                let name = name.split('.').next().unwrap_or_default().to_owned();
-                let text = rehearse_jobspec::without_mark(&text).to_owned();
-                Some((at.display().to_string(), name, text))
+                let name = name.split('.').next().unwrap_or_default();
+                return self.parse_job(shown, name, rehearse_jobspec::without_mark(&text));
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let hint = suggest_file(&at, path);
-                let shown = at.display();
-                self.refuse(place, format!("job file `{shown}` does not exist{hint}"))
+                format!("job file `{shown}` does not exist{hint}")
             }
-            Err(error) => {
-                let shown = at.display();
-                self.refuse(
-                    place,
-                    format!("cannot read the job file `{shown}`: {error}"),
-                )
-            }
-        }
+            Err(error) => format!("cannot read the job file `{shown}`: {error}"),
+        };
+        self.refuse(place, message)
     }
 
-    fn parse_job(&mut self, file: String, name: String, text: String) -> Option<JobFile> {
-        let body = match hcl_text::parse_job(&text) {
+    fn parse_job(&mut self, file: String, name: &str, text: &str) -> Option<JobFile> {
+        let body = match hcl_text::parse_job(text) {
             Ok(body) => body,
             Err(error) => {
                 self.problems.push(Problem::syntax(&file, error));
@@ -120,15 +112,15 @@ impl Reader<'_> {
         let label = jobs.first().and_then(|job| job.labels.first());
         let (Some(job), Some(id), 1) = (jobs.first(), label, jobs.len()) else {
             let message = "expected one `job \"NAME\" { ... }`";
-            let problem = Problem::at(&file, &text, None, message);
+            let problem = Problem::at(&file, text, None, message);
             self.problems.push(problem);
             return None;
         };
         let (id, facts) = (id.as_str().to_owned(), job_facts(job));
         Some(JobFile {
             file,
-            name,
-            text,
+            name: name.to_owned(),
+            text: text.to_owned(),
             body,
             id,
             facts,
@@ -139,14 +131,10 @@ impl Reader<'_> {
     pub(super) fn set_job_variables(
         &mut self,
         job: JobFile,
-        given: Option<(Map<String, Json>, Span)>,
+        given: Map<String, Json>,
+        place: Span,
     ) -> Option<JobText> {
-        let (given, place) = given.unwrap_or_default();
-        let names: Vec<_> = job
-            .body
-            .get_blocks("variable")
-            .filter_map(|block| Some(block.labels.first()?.as_str().to_owned()))
-            .collect();
+        let names = Vec::from_iter(job.body.get_blocks("variable").filter_map(first_label));
         let mut good = true;
         for name in given.keys().filter(|name| !names.contains(name)) {
             let hint = suggest(name, names.iter().map(String::as_str));
@@ -189,12 +177,6 @@ impl Reader<'_> {
                 None
             }
         }
-    }
-}
-
-impl JobFile {
-    pub(super) fn id(&self) -> &str {
-        &self.id
     }
 }
 

@@ -42,6 +42,8 @@ pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_
 pub use need::ClusterNeed;
 pub use problem::{Problem, ScriptError};
 pub use reference::reference;
+#[doc(hidden)]
+pub use script::ParsedScript;
 pub use script::read;
 pub use variables::Variable;
 
@@ -213,17 +215,11 @@ impl Scenario {
         let mut absent = self.all_needs();
         absent.retain(|need| !need.is_met_by(target));
         if !absent.is_empty() {
-            let words: Vec<_> = absent
-                .iter()
-                .map(|capability| format!("`{}`", capability.word()))
-                .collect();
-            let how_to_enable = absent
-                .iter()
-                .find_map(|capability| capability.how_to_enable());
+            let how_to_enable = absent.iter().find_map(|need| need.how_to_enable());
             return Some(format!(
                 "scenario `{}` needs {}, which cluster `{}` does not support{}",
                 self.name,
-                words.join(", "),
+                reference::quoted_list(absent.iter().map(|need| need.word())),
                 target.name(),
                 how_to_enable.map_or(String::new(), |how| format!(" (to get it: {how})"))
             ));

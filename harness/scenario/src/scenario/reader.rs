@@ -1,29 +1,31 @@
 //! The state that all parts of the parser share: the text, the problems found so far, and what earlier steps
 //! of the script provide for later ones.
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::path::Path;
-use std::sync::Arc;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::Block;
-use rehearse_hcl::source::{Origin, Source};
+use rehearse_hcl::source::Origin;
 
 use super::Variable;
 use super::job_file::JobFacts;
 use super::problem::Problem;
 use crate::fault::AnyFault;
+use crate::grammar::suggest;
 
 /// A position in the text.
 pub(super) type Span = Option<Range<usize>>;
 
 /// A script that is being parsed.
+#[derive(Default)]
 pub(super) struct Reader<'a> {
     pub(super) file: &'a str,
     pub(super) text: &'a str,
     /// The text, for the positions of errors in expressions.
-    pub(super) origin: Origin,
+    pub(super) origin: OnceCell<Origin>,
     /// Where job files are searched; `None` for a built-in script.
     pub(super) folder: Option<&'a Path>,
     pub(super) problems: Vec<Problem>,
@@ -71,36 +73,7 @@ pub(super) struct Started {
     pub(super) takes: Vec<String>,
 }
 
-impl<'a> Reader<'a> {
-    pub(super) fn new(file: &'a str, text: &'a str, folder: Option<&'a Path>) -> Self {
-        Self {
-            file,
-            text,
-            origin: Origin::whole(Arc::new(Source::new(file, text))),
-            folder,
-            problems: Vec::new(),
-            warnings: Vec::new(),
-            wrong_settings: Vec::new(),
-            variables: BTreeMap::new(),
-            servers: 3,
-            clients: 3,
-            regions: Vec::new(),
-            region: None,
-            jobs: BTreeMap::new(),
-            jobs_unknown: false,
-            workload_unknown: false,
-            measures: BTreeSet::new(),
-            running: Vec::new(),
-            injected: Vec::new(),
-            silenced_by: None,
-            saved: Default::default(),
-            has_steps: false,
-            snapshot: false,
-            has_picked: false,
-            for_each_depth: 0,
-        }
-    }
-
+impl Reader<'_> {
     pub(super) fn add_problem(&mut self, place: Span, message: impl Into<String>) {
         let problem = Problem::at(self.file, self.text, place, message);
         self.problems.push(problem);
@@ -110,6 +83,47 @@ impl<'a> Reader<'a> {
     pub(super) fn refuse<T>(&mut self, place: Span, message: impl Into<String>) -> Option<T> {
         self.add_problem(place, message);
         None
+    }
+
+    /// Reports a word that is not among the known ones, with a suggestion.
+    pub(super) fn add_unknown(&mut self, place: Span, what: &str, word: &str, known: &[&str]) {
+        let hint = suggest(word, known.iter().copied());
+        self.add_problem(place, format!("unknown {what} `{word}`{hint}"));
+    }
+
+    /// Reports the unknown arguments of a block. `owner` is its name in messages.
+    pub(super) fn check_keys(&mut self, block: &Block, owner: &str, known: &[&str]) {
+        for attribute in block.body.attributes() {
+            let name = attribute.key.as_str();
+            if !known.contains(&name) {
+                let hint = suggest(name, known.iter().copied());
+                let message = format!("unknown argument `{name}` of {owner}{hint}");
+                self.add_problem(attribute.key.span(), message);
+            }
+        }
+    }
+
+    /// Reports the blocks inside one that takes only arguments.
+    pub(super) fn refuse_blocks(&mut self, block: &Block) {
+        for inner in block.body.blocks() {
+            let message = format!("`{}` cannot contain blocks", block.ident.as_str());
+            self.add_problem(inner.ident.span(), message);
+        }
+    }
+
+    /// Parses a required text. `missing` is the message if the block lacks it.
+    pub(super) fn parse_text(&mut self, block: &Block, name: &str, missing: &str) -> String {
+        let Some(attribute) = block.body.get_attribute(name) else {
+            self.add_problem(block.ident.span(), missing);
+            return String::new();
+        };
+        let value = self.evaluate(&attribute.value).unwrap_or_default();
+        let text = value.as_str().unwrap_or_default().trim();
+        if text.is_empty() {
+            let message = format!("`{name}` takes a quoted string");
+            self.add_problem(attribute.value.span(), message);
+        }
+        text.to_owned()
     }
 
     /// Returns the single label that a block must have.

@@ -645,8 +645,8 @@ fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
     ] {
         // A run may skip the scenario, and must then run the others.
         script(setting).read(&BTreeMap::new()).unwrap();
-        let wrong = script(setting).wrong_settings(&BTreeMap::new());
-        assert_eq!(wrong, script(setting).warnings(&BTreeMap::new()));
+        let wrong = script(setting).parse(&BTreeMap::new()).wrong_settings;
+        assert_eq!(wrong, script(setting).parse(&BTreeMap::new()).warnings);
         let error = wrong[0].to_string();
         assert!(
             error.starts_with("a:6:1: ") && error.contains(expected),
@@ -658,6 +658,9 @@ fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
         (r#""client.node_pool" = "green""#, 1),
     ] {
         script(setting).read(&BTreeMap::new()).unwrap();
-        assert_eq!(script(setting).warnings(&BTreeMap::new()).len(), warnings);
+        assert_eq!(
+            script(setting).parse(&BTreeMap::new()).warnings.len(),
+            warnings
+        );
     }
 }

@@ -3,12 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Object, ObjectKey, Traversal, TraversalOperator};
 use rehearse_hcl::eval::{EvalError, Names, Scope, eval, fault};
+use rehearse_hcl::functions::from_json;
 use rehearse_hcl::language::SCENARIOS;
-use rehearse_hcl::source::Site;
+use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value::{Value, Why};
 use serde_json::{Map, Value as Json};
 
@@ -36,7 +38,8 @@ impl Reader<'_> {
     fn evaluate_expression(&mut self, expr: &Expression) -> Option<Json> {
         let names = Variables(&self.variables, &self.saved);
         let scope = Scope::of(&SCENARIOS, Some(&names), Path::new("."));
-        let error = match eval(expr, &self.origin, &scope) {
+        let whole = || Origin::whole(Arc::new(Source::new(self.file, self.text)));
+        let error = match eval(expr, self.origin.get_or_init(whole), &scope) {
             Ok(value) => match value.unknown("") {
                 None => return Some(value.to_json()),
                 Some(unknown) => {
@@ -118,13 +121,9 @@ impl Names for Variables<'_> {
         if root == "saved" {
             return match self.1 {
                 (_, false) => wrong("only `call` and `exec` can use a saved value".to_owned()),
-                (known, _) if known.contains(name) => Ok((
-                    rehearse_hcl::functions::from_json(
-                        &crate::step::placeholder(name).into(),
-                        site,
-                    ),
-                    1,
-                )),
+                (known, _) if known.contains(name) => {
+                    Ok((from_json(&crate::step::placeholder(name).into(), site), 1))
+                }
                 _ => wrong(format!("no earlier step saves `{name}`")),
             };
         }
@@ -137,7 +136,7 @@ impl Names for Variables<'_> {
             return wrong(format!("unknown variable `{name}`{hint}"));
         };
         match &variable.value {
-            Some(value) => Ok((rehearse_hcl::functions::from_json(value, site), 1)),
+            Some(value) => Ok((from_json(value, site), 1)),
             None => Err(EvalError {
                 why: Why::NoValue,
                 ..fault(site.clone(), format!("`{name}` has no value"))
@@ -150,9 +149,7 @@ impl Names for Variables<'_> {
 
 /// Returns the two words of `root.name`.
 pub(super) fn root_and_name(traversal: &Traversal) -> Option<(&str, &str)> {
-    let Expression::Variable(root) = &traversal.expr else {
-        return None;
-    };
+    let root = traversal.expr.as_variable()?;
     let [operator] = traversal.operators.as_slice() else {
         return None;
     };

@@ -11,7 +11,6 @@ use serde_json::Value as Json;
 use super::duration;
 use super::reader::{Reader, Span};
 use super::value::kind_of;
-use crate::grammar::suggest;
 
 /// A variable of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -37,13 +36,12 @@ impl Reader<'_> {
             return;
         };
         for structure in &block.body {
-            let (key, place) = match structure {
-                Structure::Attribute(attribute) => (&attribute.key, attribute.key.span()),
-                Structure::Block(block) => (&block.ident, block.ident.span()),
+            let key = match structure {
+                Structure::Attribute(attribute) => &attribute.key,
+                Structure::Block(block) => &block.ident,
             };
             if !KEYS.contains(&key.as_str()) {
-                let hint = suggest(key.as_str(), KEYS);
-                self.add_problem(place, format!("unknown argument `{}`{hint}", key.as_str()));
+                self.add_unknown(key.span(), "argument", key.as_str(), &KEYS);
             }
         }
         let description = block.body.get_attribute("description");
@@ -51,9 +49,7 @@ impl Reader<'_> {
         let of = self.parse_type(block);
         let default = block.body.get_attribute("default").map(|attribute| {
             let value = self.evaluate(&attribute.value);
-            let value =
-                value.filter(|value| self.check_type(&name, &of, value, attribute.value.span()));
-            value.map(|value| (value, attribute.value.span()))
+            value.filter(|value| self.check_type(&name, &of, value, attribute.value.span()))
         });
         let value = match (given.get(&name), default) {
             (Some(text), _) => match parse_value(&of, text) {
@@ -63,7 +59,7 @@ impl Reader<'_> {
                     format!("the value given for `{name}`: {why}"),
                 ),
             },
-            (None, Some(default)) => default.map(|(value, _)| value),
+            (None, Some(default)) => default,
             (None, None) => self.refuse(
                 place.clone(),
                 format!("variable `{name}` has no default: give it a value (-var {name}=...)"),
@@ -96,11 +92,7 @@ impl Reader<'_> {
         if TYPES.contains(&word) {
             return word.to_owned();
         }
-        let hint = suggest(word, TYPES);
-        self.add_problem(
-            attribute.value.span(),
-            format!("unknown type `{word}`{hint}"),
-        );
+        self.add_unknown(attribute.value.span(), "type", word, &TYPES);
         fallback
     }
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use nomad_harness::docker::{self, Docker};
 use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
+use nomad_harness::from::user_data::Workbench;
 use nomad_harness::host::Host;
 use nomad_harness::runner::{TestInputs, UndoScope};
 use nomad_harness::runs::{ClusterSource, NewClusters};
-use nomad_harness::spec::Pull;
 use nomad_harness::target::docker::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
@@ -30,8 +30,6 @@ pub struct Context {
     pub invocation: crate::command_line::effect::Invocation,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,
-    pub pull: Pull,
-    pub strict: bool,
     pub test: TestInputs,
 }
 
@@ -54,6 +52,14 @@ impl Context {
             interrupted: || Box::pin(crate::signals::interrupted()),
             test: &self.test,
         }
+    }
+
+    pub async fn workbench(&self) -> Result<Workbench<'_>, Failure> {
+        Ok(Workbench {
+            docker: self.docker().await?,
+            pull: self.invocation.get("pull").unwrap_or_default(),
+            host: self.host(),
+        })
     }
 
     /// Returns the secrets in the options of the command.

@@ -3,7 +3,7 @@
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::{self, UndoOutcome, UndoScope};
+use nomad_harness::runner::{self, UndoScope};
 use nomad_harness::step::journal::{Change, RunChange, left_by_dead_runs};
 use nomad_harness::target::Target;
 use nomad_harness::target::docker::Folder;
@@ -14,13 +14,10 @@ use crate::print::output;
 pub fn warn(folder: &Folder) {
     let warning = match left_by_dead_runs(&folder.journal()) {
         Ok(left) if left.is_empty() => return,
-        Ok(left) => warning(
-            folder.name(),
-            &left
-                .into_iter()
-                .map(|entry| entry.change)
-                .collect::<Vec<_>>(),
-        ),
+        Ok(left) => {
+            let changes = Vec::from_iter(left.into_iter().map(|entry| entry.change));
+            warning(folder.name(), &changes)
+        }
         Err(error) => format!("warning: {}", with_causes(&error)),
     };
     output::message(&warning);
@@ -49,12 +46,11 @@ pub fn list(left: &[RunChange]) -> String {
     let things = left
         .iter()
         .filter(|change| !matches!(change, RunChange::Other(Change::Begin { .. })));
-    let things: Vec<String> = things.map(ToString::to_string).collect();
-    things.join(", ")
+    rehearse_plan::lists::joined(things, ", ")
 }
 
 /// Undoes what earlier runs left, and prints what was undone.
-pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<UndoOutcome, Failure> {
+pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<(), Failure> {
     let outcome = runner::undo_leftovers(cluster, extent).await?;
     if !outcome.undone.is_empty() {
         let things = list(&outcome.undone);
@@ -69,7 +65,7 @@ pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<UndoOut
     for note in &outcome.notes {
         output::message(&format!("  {note}"));
     }
-    Ok(outcome)
+    Ok(())
 }
 
 #[cfg(test)]

@@ -7,8 +7,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::from::values::data_dir;
-use nomad_harness::jobs::Watched;
+use nomad_harness::from::values::{data_dir, named_workspace};
 use nomad_harness::live::{
     Attached, Description, MachineSearch, Operator, PlannedRun, Reporting, Request, Session, Survey,
 };
@@ -100,12 +99,8 @@ impl AttachArgs {
         };
         let attached = Attached::find(&source, &self.operator(context)).await?;
         let used = &attached.attachment.aws_region;
-        if let Some(region) = context
-            .environment
-            .aws
-            .region
-            .as_ref()
-            .filter(|region| *region != used)
+        if let Some(region) = &context.environment.aws.region
+            && region != used
         {
             output::message(&format!(
                 "note: using the region `{used}` of the cluster, not `{region}` from AWS_REGION"
@@ -116,7 +111,7 @@ impl AttachArgs {
 }
 
 /// Returns the command that heals the cluster of a run.
-fn heal_command(invocation: &Invocation) -> String {
+pub fn heal_command(invocation: &Invocation) -> String {
     let mut options = repeat::changed_options(invocation);
     options.retain(|(name, _)| {
         is_in("target attach attach-tag ssh-config", name) && invocation.has_effect(name)
@@ -170,9 +165,7 @@ fn cluster_name(file: &Path) -> String {
 
 /// Returns the state file of the workspace that is selected in a folder.
 fn state_in(dir: &Path) -> Result<PathBuf, Failure> {
-    let named = std::env::var("TF_WORKSPACE").ok();
-    let named = named.filter(|name| !name.is_empty());
-    let data_dir = data_dir();
+    let (named, data_dir) = (named_workspace(), data_dir());
     let name = workspace::selected(dir, data_dir.as_deref(), named.as_deref());
     let file = workspace::state_file(dir, data_dir.as_deref(), &name).map_err(|error| {
         let hint = error.hint();
@@ -233,11 +226,9 @@ impl Listing {
         self.json["would"] = plans.iter().map(description).collect();
         for plan in plans {
             self.lines.push(format!("would    {}", description(plan)));
-            self.lines.extend(
-                plan.effects
-                    .iter()
-                    .map(|effect| format!("           {effect}")),
-            );
+            for effect in &plan.effects {
+                self.lines.push(format!("           {effect}"));
+            }
         }
         let mut notes: Vec<String> = plans.iter().flat_map(PlannedRun::notes).collect();
         notes.sort();
@@ -266,12 +257,7 @@ impl Listing {
 /// Returns a line about what a scenario would do.
 fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
-    let faults: Vec<String> = plan
-        .scenario
-        .all_needs()
-        .iter()
-        .map(|need| need.word())
-        .collect();
+    let faults = Vec::from_iter(plan.scenario.all_needs().iter().map(|need| need.word()));
     match &plan.skipped {
         Some(why) => format!("skip `{name}`: {why}"),
         None if faults.is_empty() => format!("run `{name}` (only through Nomad's API)"),
@@ -283,11 +269,7 @@ fn description(plan: &PlannedRun) -> String {
 pub struct LiveRun<'a> {
     pub target: Where,
     pub attach: &'a AttachArgs,
-    pub watched: Option<&'a Watched>,
-    pub replaceable: &'a [String],
-    pub has_names: bool,
-    pub stop_machines: bool,
-    pub allow_commands: bool,
+    pub request: Request<'a>,
     pub reports: &'a Path,
     pub keep_failed: bool,
     pub steps: StepArgs,
@@ -295,22 +277,8 @@ pub struct LiveRun<'a> {
 
 impl LiveRun<'_> {
     /// Runs scenarios one after the other, or shows what they would do.
-    pub async fn run(
-        &self,
-        runs: Vec<ScenarioRun>,
-        context: &Context,
-    ) -> Result<ExitCode, Failure> {
-        let heal_command = heal_command(&context.invocation);
-        let mut request = Request {
-            watched: self.watched,
-            replaceable: self.replaceable,
-            allow_commands: self.allow_commands,
-            has_names: self.has_names,
-            stop_machines: self.stop_machines,
-            is_dry_run: !self.attach.yes,
-            heal_command: &heal_command,
-            local_program: None,
-        };
+    pub async fn run(self, runs: Vec<ScenarioRun>, context: &Context) -> Result<ExitCode, Failure> {
+        let (watched, mut request) = (self.request.watched, self.request);
         let (session, mut listing) = if self.target == Where::Aws {
             let mut attached = self.attach.discover(context).await?;
             (
@@ -341,15 +309,11 @@ impl LiveRun<'_> {
         listing.add("nomad", &session.agent_lines());
         listing.add("safety", &session.safety_lines());
         listing.lines.iter().for_each(|line| output::progress(line));
-        let reporter = Reporter::open(
-            self.reports,
-            &runs,
-            secrets::with_jobs(context.secrets(), self.watched),
-            Terminal::new(context.format, self.steps),
-        );
+        let secrets = secrets::with_jobs(context.secrets(), watched);
+        let terminal = Terminal::new(context.format, self.steps);
+        let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
         let reporting = Reporting {
             reporter: &reporter,
-            reports: self.reports,
             repeat_options: &context.repeat_options,
             keep_failed: self.keep_failed,
             interrupt: signals::interrupt(),

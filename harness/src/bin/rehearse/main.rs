@@ -100,23 +100,17 @@ fn run() -> Result<ExitCode, Failure> {
         settings,
         repeat_options: repeat::options(&invocation),
         test: nomad_harness::host::test_inputs(),
-        strict: invocation.has("strict"),
-        pull: invocation.get("pull").unwrap_or_default(),
         invocation,
     };
     let code = execute(cli.command, &context).unwrap_or_else(|failure| output::failure(&failure));
     if code == Exit::WrongInput.into() {
-        for note in hints::notes(&context.invocation, &context.settings) {
-            output::message(&note);
-        }
+        output::each_message(&hints::notes(&context.invocation, &context.settings));
     }
     Ok(code)
 }
 
 fn execute(command: Command, context: &Context) -> Result<ExitCode, Failure> {
-    for warning in context.invocation.check()? {
-        output::message(&warning);
-    }
+    output::each_message(&context.invocation.check()?);
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
     let outcome = runtime.block_on(dispatch(command, context));
     // Not `drop`, which waits: `logs --follow` may have started a read that never ends.

@@ -44,46 +44,51 @@ pub fn read(
     folder: Option<&Path>,
     given: &BTreeMap<String, String>,
 ) -> Result<Scenario, ScriptError> {
-    let text = rehearse_jobspec::without_mark(text);
-    let body = hcl_text::parse_body(text).map_err(|error| ScriptError {
-        problems: vec![Problem::syntax(file, error)],
-    })?;
-    let mut reader = Reader::new(file, text, folder);
-    let scenario = reader.parse_file(&body, given);
-    let Reader { mut problems, .. } = reader;
-    match scenario {
-        Some(scenario) if problems.is_empty() => Ok(scenario),
-        _ => {
-            problems.sort();
-            problems.dedup();
-            Err(ScriptError { problems })
-        }
+    parse(file, text, folder, given).scenario
+}
+
+/// All that reading a script finds.
+#[doc(hidden)]
+pub struct ParsedScript {
+    pub scenario: Result<Scenario, ScriptError>,
+    /// What looks wrong, but can run.
+    pub warnings: Vec<Problem>,
+    /// The warnings about settings that no agent takes.
+    pub wrong_settings: Vec<Problem>,
+}
+
+fn parse(
+    file: &str,
+    text: &str,
+    folder: Option<&Path>,
+    given: &BTreeMap<String, String>,
+) -> ParsedScript {
+    let mut reader = Reader {
+        file,
+        text: rehearse_jobspec::without_mark(text),
+        folder,
+        ..Reader::default()
+    };
+    let (scenario, mut problems) = match hcl_text::parse_body(reader.text) {
+        Ok(body) => (reader.parse_file(&body, given), reader.problems),
+        Err(error) => (None, vec![Problem::syntax(file, error)]),
+    };
+    problems.sort();
+    problems.dedup();
+    let scenario = scenario.filter(|_| problems.is_empty());
+    ParsedScript {
+        scenario: scenario.ok_or(ScriptError { problems }),
+        warnings: [reader.wrong_settings.clone(), reader.warnings].concat(),
+        wrong_settings: reader.wrong_settings,
     }
 }
 
 impl super::Script {
-    /// Returns what looks wrong in the script, but can run.
+    /// Like [`Self::read`], with the warnings.
     #[doc(hidden)]
     #[must_use]
-    pub fn warnings(&self, given: &BTreeMap<String, String>) -> Vec<Problem> {
-        let reader = self.reader_at_end(given);
-        [reader.wrong_settings, reader.warnings].concat()
-    }
-
-    /// Returns the warnings about settings that no agent takes.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn wrong_settings(&self, given: &BTreeMap<String, String>) -> Vec<Problem> {
-        self.reader_at_end(given).wrong_settings
-    }
-
-    fn reader_at_end(&self, given: &BTreeMap<String, String>) -> Reader<'_> {
-        let text = rehearse_jobspec::without_mark(&self.text);
-        let mut reader = Reader::new(&self.file, text, self.folder.as_deref());
-        if let Ok(body) = hcl_text::parse_body(text) {
-            reader.parse_file(&body, given);
-        }
-        reader
+    pub fn parse(&self, given: &BTreeMap<String, String>) -> ParsedScript {
+        parse(&self.file, &self.text, self.folder.as_deref(), given)
     }
 }
 
@@ -102,8 +107,7 @@ impl Reader<'_> {
                 }
                 Structure::Block(block) => {
                     let name = block.ident.as_str();
-                    let hint = suggest(name, ["scenario", "variable"]);
-                    self.add_problem(block.ident.span(), format!("unknown block `{name}`{hint}"));
+                    self.add_unknown(block.ident.span(), "block", name, &["scenario", "variable"]);
                 }
                 Structure::Attribute(attribute) => {
                     let name = attribute.key.as_str();
@@ -150,7 +154,8 @@ impl Reader<'_> {
             }
         }
         let mut scenario = Scenario::new(name.map(|(name, _)| name).unwrap_or_default(), "");
-        scenario.description = self.parse_description(block);
+        let missing = "`scenario` needs a `description`: what it shows, in a sentence";
+        scenario.description = self.parse_text(block, "description", missing);
         let incidents = block.body.get_blocks("incident");
         scenario.incidents = incidents.map(|block| self.parse_incident(block)).collect();
         for needs in block.body.get_blocks("needs") {
@@ -158,14 +163,7 @@ impl Reader<'_> {
         }
         (self.servers, self.clients) = (scenario.servers, scenario.clients);
         self.regions.clone_from(&scenario.regions);
-        for attribute in block.body.attributes() {
-            let name = attribute.key.as_str();
-            if !SCENARIO_KEYS.contains(&name) {
-                let hint = suggest(name, SCENARIO_KEYS);
-                let message = format!("unknown argument `{name}` of `scenario`{hint}");
-                self.add_problem(attribute.key.span(), message);
-            }
-        }
+        self.check_keys(block, "`scenario`", &SCENARIO_KEYS);
         scenario.steps = self.parse_steps(&block.body, &OTHER_BLOCKS);
         let exact = scenario.exact_cluster();
         scenario.servers = exact.servers.unwrap_or(scenario.servers);
@@ -185,26 +183,9 @@ impl Reader<'_> {
         Some(scenario)
     }
 
-    fn parse_description(&mut self, block: &Block) -> String {
-        let Some(attribute) = block.body.get_attribute("description") else {
-            let message = "`scenario` needs a `description`: what it shows, in a sentence";
-            self.add_problem(block.ident.span(), message);
-            return String::new();
-        };
-        let text = self.evaluate(&attribute.value);
-        let text = text.as_ref().and_then(|value| value.as_str());
-        match text.map(str::trim).filter(|text| !text.is_empty()) {
-            Some(text) => text.to_owned(),
-            None => {
-                let message = "`description` takes a quoted string";
-                self.add_problem(attribute.value.span(), message);
-                String::new()
-            }
-        }
-    }
-
     fn parse_needs(&mut self, block: &Block, scenario: &mut Scenario) {
         self.refuse_label(block);
+        self.check_keys(block, "`needs`", &NEEDS_KEYS);
         for structure in &block.body {
             let Structure::Attribute(attribute) = structure else {
                 self.add_problem(structure.span(), "`needs` cannot contain blocks");
@@ -217,11 +198,7 @@ impl Reader<'_> {
                 "capabilities" => scenario.capabilities = self.parse_capabilities(attribute),
                 "nomad" => scenario.nomad = self.parse_nomad_version(attribute),
                 "max_time_scale" => scenario.max_time_scale = self.parse_time_scale(attribute),
-                name => {
-                    let hint = suggest(name, NEEDS_KEYS);
-                    let message = format!("unknown argument `{name}` of `needs`{hint}");
-                    self.add_problem(attribute.key.span(), message);
-                }
+                _ => {}
             }
         }
     }
@@ -255,13 +232,10 @@ impl Reader<'_> {
         let mut spec = ClusterSpec::new("regions", Arch::Amd64);
         (spec.clients, spec.region) = (0, first.clone());
         spec.further_regions = further.to_vec();
-        for problem in spec
-            .validate()
-            .err()
-            .into_iter()
-            .flat_map(|all| all.problems)
-        {
-            self.add_problem(place.clone(), problem.to_string());
+        if let Err(invalid) = spec.validate() {
+            for problem in invalid.problems {
+                self.add_problem(place.clone(), problem.to_string());
+            }
         }
         names
     }
@@ -277,9 +251,8 @@ impl Reader<'_> {
             .map(|capability| capability.word())
             .collect();
         for item in items {
-            let word = self.evaluate(item);
-            let word = word.as_ref().and_then(|value| value.as_str());
-            let word = word.unwrap_or_default();
+            let value = self.evaluate(item).unwrap_or_default();
+            let word = value.as_str().unwrap_or_default();
             match Capability::all().find(|capability| capability.word() == word) {
                 Some(capability) => drop(found.insert(capability)),
                 None => {

@@ -4,7 +4,7 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Arg, Args, Value, Word, suggest};
+use crate::grammar::{Args, Value, Word, suggest};
 use crate::pick::{self, Pick, has_role};
 use crate::probe::{PROBES, probe_words};
 use crate::scenario::reader::{Reader, Span, Started};
@@ -12,6 +12,18 @@ use crate::scenario::reference::quoted_list;
 use crate::spec::Role;
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
 use crate::workload::{WORKLOADS, load};
+
+/// Returns what the label of a step names, if it has one.
+fn label_meaning(form: &Form) -> Option<&'static str> {
+    match form.label {
+        Label::None => None,
+        Label::Probe => Some("the probe"),
+        Label::Fault => Some("the fault"),
+        Label::Workload => Some("the workload"),
+        Label::Measure => Some("the number's name"),
+        Label::Region => Some("the region"),
+    }
+}
 
 impl Reader<'_> {
     /// Parses the steps of a body. It skips blocks whose names are in `others`.
@@ -31,19 +43,14 @@ impl Reader<'_> {
             self.add_problem(block.ident.span(), "`cluster` must be the first step");
         }
         self.saved.1 = ["call", "exec"].contains(&name);
-        let mut known: Vec<&'static Arg> = form.args.iter().collect();
-        let label = self.parse_object_label(form, block);
         let mut statement = Statement::default();
-        match label {
-            Some((text, place)) => {
-                let (object, args) = self.parse_object(form, block, &mut known, &text, place)?;
-                (statement.object, statement.args) = (object, args);
-                statement.args.put(Statement::LABEL, Value::Text(text));
-            }
-            None if form.label == Label::None => {
-                statement.args = self.parse_arguments(block, &known, None);
-            }
-            None => return None,
+        if let Some(what) = label_meaning(form) {
+            let (text, place) = self.parse_label(block, what)?;
+            (statement.object, statement.args) = self.parse_object(form, block, &text, place)?;
+            statement.args.put(Statement::LABEL, Value::Text(text));
+        } else {
+            self.refuse_label(block);
+            statement.args = self.parse_arguments(block, &Vec::from_iter(form.args), None);
         }
         self.check_choice(form, block);
         self.check_settings(block, &statement.args);
@@ -61,28 +68,11 @@ impl Reader<'_> {
             statement.steps = self.parse_inner_steps(form, block);
             self.region = around;
         } else {
-            for inner in block.body.blocks() {
-                let message = format!("`{name}` cannot contain blocks");
-                self.add_problem(inner.ident.span(), message);
-            }
+            self.refuse_blocks(block);
         }
         self.check_step_order(form, block, &statement);
         // The step is only created if there is no problem, because values may be missing otherwise.
         self.problems.is_empty().then(|| (form.build)(statement))
-    }
-
-    fn parse_object_label(&mut self, form: &Form, block: &Block) -> Option<(String, Span)> {
-        match form.label {
-            Label::None => {
-                self.refuse_label(block);
-                None
-            }
-            Label::Probe => self.parse_label(block, "the probe"),
-            Label::Fault => self.parse_label(block, "the fault"),
-            Label::Workload => self.parse_label(block, "the workload"),
-            Label::Measure => self.parse_label(block, "the number's name"),
-            Label::Region => self.parse_label(block, "the region"),
-        }
     }
 
     /// Parses a label and all arguments of the block; `None` if the label is unknown.
@@ -90,15 +80,15 @@ impl Reader<'_> {
         &mut self,
         form: &Form,
         block: &Block,
-        known: &mut Vec<&'static Arg>,
         text: &str,
         place: Span,
     ) -> Option<(Option<Object>, Args)> {
+        let mut known = Vec::from_iter(form.args);
         match form.label {
             Label::Probe => {
                 let words: Vec<_> = probe_words().collect();
                 known.extend(self.find_word("probe", &words, text, place)?.args);
-                let args = self.parse_arguments(block, known, Some(text));
+                let args = self.parse_arguments(block, &known, Some(text));
                 let released = PROBES.iter().find(|word| word.name == text);
                 let good = released.filter(|_| self.problems.is_empty());
                 let object = good.map(|word| Object::Probe((word.build)(&args)));
@@ -110,7 +100,7 @@ impl Reader<'_> {
                     return None;
                 };
                 known.extend(word.args);
-                let args = self.parse_arguments(block, known, Some(text));
+                let args = self.parse_arguments(block, &known, Some(text));
                 self.running.push(Started {
                     place,
                     takes: (word.takes.iter())
@@ -129,17 +119,17 @@ impl Reader<'_> {
                 if !fault.is_one_of(&[Fault::Stop, Fault::Restart]) {
                     known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
                 }
-                let args = self.parse_arguments(block, known, Some(text));
+                let args = self.parse_arguments(block, &known, Some(text));
                 Some((fault.released().map(Object::Fault), args))
             }
             Label::Measure => {
                 self.check_measure(text, place);
-                let args = self.parse_arguments(block, known, Some(text));
+                let args = self.parse_arguments(block, &known, Some(text));
                 Some((Some(Object::Measure(text.to_owned())), args))
             }
             Label::Region => match self.check_region(text.to_owned()) {
                 Ok(region) => {
-                    let args = self.parse_arguments(block, known, Some(text));
+                    let args = self.parse_arguments(block, &known, Some(text));
                     Some((Some(Object::Region(region)), args))
                 }
                 Err(message) => self.refuse(place, message),
@@ -328,10 +318,7 @@ impl Reader<'_> {
     }
 
     fn check_call(&mut self, block: &Block, args: &Args) {
-        let span = |name: &str| {
-            let attribute = block.body.get_attribute(name);
-            attribute.and_then(|attribute| attribute.value.span())
-        };
+        let span = |name: &str| block.body.get_attribute(name)?.value.span();
         if args
             .opt_text("path")
             .is_some_and(|path| !path.starts_with("/v1/"))

@@ -79,21 +79,17 @@ pub fn with_examples(command: clap::Command) -> clap::Command {
     EXAMPLES
         .iter()
         .fold(command.after_help(FIRST), |command, (name, example)| {
-            at(command, name, &|sub| {
-                sub.after_help(format!("Example:\n  {example}"))
-            })
+            with_example(command, name, example)
         })
 }
 
-/// Changes a subcommand. `path` is its name after `rehearse`, e.g. `job run`.
-fn at(
-    command: clap::Command,
-    path: &str,
-    change: &dyn Fn(clap::Command) -> clap::Command,
-) -> clap::Command {
+/// Adds the example of a subcommand. `path` is its name after `rehearse`, e.g. `job run`.
+fn with_example(command: clap::Command, path: &str, example: &str) -> clap::Command {
     match path.split_once(' ') {
-        Some((name, rest)) => command.mut_subcommand(name, |sub| at(sub, rest, change)),
-        None => command.mut_subcommand(path, change),
+        Some((name, rest)) => command.mut_subcommand(name, |sub| with_example(sub, rest, example)),
+        None => {
+            command.mut_subcommand(path, |sub| sub.after_help(format!("Example:\n  {example}")))
+        }
     }
 }
 

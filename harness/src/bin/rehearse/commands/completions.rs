@@ -1,6 +1,7 @@
 //! `rehearse completions`: a script for the shell. It completes commands and options itself, and asks this program
 //! for the names of clusters, agents and scenarios.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -138,20 +139,14 @@ impl Known {
 
     /// Returns the agents of the cluster that is already typed, or of all clusters.
     fn agents(&self, typed: &[String]) -> Vec<String> {
-        let named = self
-            .clusters
-            .iter()
-            .filter(|(name, _)| typed.contains(name));
-        let named: Vec<_> = named.collect();
-        let all: Vec<_> = self.clusters.iter().collect();
-        let clusters = if named.is_empty() { all } else { named };
-        let mut agents: Vec<String> = clusters
-            .into_iter()
-            .flat_map(|(_, agents)| agents.clone())
-            .collect();
-        agents.sort();
-        agents.dedup();
-        agents
+        let is_named = self.clusters.iter().any(|(name, _)| typed.contains(name));
+        let mut all = BTreeSet::new();
+        for (name, agents) in &self.clusters {
+            if !is_named || typed.contains(name) {
+                all.extend(agents.clone());
+            }
+        }
+        Vec::from_iter(all)
     }
 }
 

@@ -240,16 +240,10 @@ fn list(cases: &[Case], filter: &[String], format: Format) {
         output::json(&listed);
         return;
     }
-    let rows: Vec<_> = listed
-        .iter()
-        .map(|law| {
-            vec![
-                law.section.to_owned(),
-                law.name.to_owned(),
-                law.versions.clone(),
-            ]
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for law in listed {
+        rows.push(vec![law.section.into(), law.name.into(), law.versions]);
+    }
     output::text(&output::table(&["Facts", "Law", "Versions"], &rows));
 }
 

@@ -49,11 +49,8 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Json => output::json(&as_json(&findings)),
         Format::Text => output::text(&as_table(&findings)),
     }
-    Ok(if doctor::can_start(&findings) {
-        ExitCode::SUCCESS
-    } else {
-        Exit::MachineProblem.into()
-    })
+    let can_start = doctor::can_start(&findings);
+    Ok(output::exit_if(!can_start, Exit::MachineProblem))
 }
 
 fn as_json(findings: &[Finding]) -> serde_json::Value {

@@ -47,15 +47,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Where::Docker | Where::Process => heal_local(&args, context).await?,
     };
     report(context.format, &outcome);
-    for note in &outcome.notes {
-        output::message(note);
-    }
-    Ok(if outcome.left.is_empty() {
-        Exit::Passed
-    } else {
-        Exit::Inconclusive
-    }
-    .into())
+    output::each_message(&outcome.notes);
+    let is_done = outcome.left.is_empty();
+    Ok(output::exit_if(!is_done, Exit::Inconclusive))
 }
 
 async fn dry_run(args: &Args, context: &Context) -> Result<Listing, Failure> {
@@ -84,25 +78,17 @@ async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
     Ok(outcome)
 }
 
-fn report(
-    format: Format,
-    Healed {
-        healed, left, kept, ..
-    }: &Healed,
-) {
+fn report(format: Format, outcome: &Healed) {
+    let (healed, left, kept) = (&outcome.healed, &outcome.left, &outcome.kept);
     match format {
         Format::Json => {
             output::json(&serde_json::json!({ "healed": healed, "left": left, "kept": kept }))
         }
         Format::Text => {
-            for line in healed {
-                output::line(&format!("healed   {line}"));
-            }
-            for line in left {
-                output::line(&format!("left     {line}"));
-            }
-            for line in kept {
-                output::line(&format!("kept     {line}"));
+            for (word, lines) in [("healed", healed), ("left", left), ("kept", kept)] {
+                for line in lines {
+                    output::line(&format!("{word:<8} {line}"));
+                }
             }
             if healed.is_empty() && left.is_empty() && kept.is_empty() {
                 output::text("no faults to undo: the heal journal is empty");

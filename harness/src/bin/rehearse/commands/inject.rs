@@ -10,10 +10,10 @@ use nomad_harness::runner;
 use nomad_harness::spec::Role;
 use nomad_harness::target::Target as _;
 use rehearse_nomad::exit::Exit;
+use rehearse_plan::lists::quoted;
 
 use crate::context::Context;
 use crate::options::names;
-use crate::print::lists;
 use crate::print::output::{self, Format};
 
 /// Break agents of a running cluster. `heal` undoes it.
@@ -55,12 +55,8 @@ fn group(word: &str) -> Option<Pick> {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let Args {
-        fault,
-        mut agents,
-        by_option,
-    } = args;
-    let name = context.cluster_name_from(None, by_option.cluster.as_ref())?;
+    let (fault, mut agents) = (args.fault, args.agents);
+    let name = context.cluster_name_from(None, args.by_option.cluster.as_ref())?;
     let cluster = context.open_complete(&name).await?;
     // A scenario that is running would blame the cluster for this fault.
     let _lock = context.root().lock(&name)?;
@@ -85,7 +81,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             &serde_json::json!({ "fault": fault, "agents": picked, "simulated": engine.simulated }),
         ),
         Format::Text => {
-            let (agents, engine) = (lists::agents(&picked), engine.label());
+            let (agents, engine) = (quoted(&picked), engine.label());
             output::line(&format!(
                 "injected `{fault}` into {agents} of cluster `{name}` ({engine})"
             ));

@@ -8,6 +8,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::live::Health;
 use nomad_harness::spec::AgentName;
 use nomad_harness::target::aws::{LeverError, Machines};
+use rehearse_plan::lists::joined;
 
 use crate::context::Context;
 use crate::live::{AttachArgs, Listing, Where};
@@ -77,22 +78,14 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let attached = args.attach.discover(context).await?;
     let agent = AgentName(args.agent.clone());
     let Some(machine) = attached.attachment.agent(&agent) else {
-        let known: Vec<&str> = attached
-            .attachment
-            .agents
-            .iter()
-            .map(|machine| machine.name.as_str())
-            .collect();
-        let known = known.join(", ");
+        let machines = attached.attachment.agents.iter();
+        let known = joined(machines.map(|machine| &machine.name), ", ");
         return Err(Failure::input(format!(
             "no agent `{agent}` (expected one of {known})"
         )));
     };
     let possible = args.lever.to_possible_value();
-    let verb = possible
-        .as_ref()
-        .map_or("", |value| value.get_name())
-        .to_owned();
+    let verb = possible.as_ref().map_or("", |value| value.get_name());
     let without_scripts = attached.without_scripts(&agent);
     let has_scripts = without_scripts.is_none();
     let unavailable = without_scripts.filter(|_| args.lever.needs_scripts());
@@ -133,7 +126,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 fn check_health(args: &Args, health: &Health) -> Result<(), Failure> {
     if args.require_healthy && !health.problems.is_empty() {
         let problem = format!("nothing was changed: {}", health.problems.join("; "));
-        return Err(Failure::input(nomad_harness::escape::line(&problem))
+        return Err(Failure::input_line(&problem)
             .hint("nomad operator autopilot health; nomad node status"));
     }
     for problem in &health.problems {

@@ -33,17 +33,15 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         output::json(&clusters);
         return Ok(ExitCode::SUCCESS);
     }
-    let rows: Vec<Vec<String>> = clusters
-        .iter()
-        .map(|cluster| {
-            vec![
-                cluster.name.clone(),
-                cluster.health.to_string(),
-                cluster.agents.to_string(),
-                cluster.engine.clone().unwrap_or_default(),
-            ]
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for cluster in &clusters {
+        rows.push(vec![
+            cluster.name.clone(),
+            cluster.health.to_string(),
+            cluster.agents.to_string(),
+            cluster.engine.clone().unwrap_or_default(),
+        ]);
+    }
     if rows.is_empty() {
         output::text("no clusters");
     } else {

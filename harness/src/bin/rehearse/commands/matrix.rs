@@ -143,7 +143,7 @@ async fn run_cells(
         .find(|cell| names.clone().all(|name| name != *cell))
     {
         let problem = format!("there is no cell `{unknown}`{}", suggest(unknown, names));
-        return Err(Failure::input(escape::line(&problem)).hint("rehearse matrix"));
+        return Err(Failure::input_line(&problem).hint("rehearse matrix"));
     }
     for option in &args.options {
         matrix::run::check_typed_option(option).map_err(Failure::input)?;
@@ -155,10 +155,8 @@ async fn run_cells(
         plan.options.extend_from_slice(&args.options);
         plan.forget_results(reports)?;
     }
-    let (seed, interrupt) = (
-        args.seed.unwrap_or_else(runs::random_seed),
-        signals::interrupt(),
-    );
+    let seed = args.seed.unwrap_or_else(runs::random_seed);
+    let interrupt = signals::interrupt();
     for plan in plans.iter().take_while(|_| !interrupt.is_raised()) {
         output::progress(&format!("cell `{}`", plan.cell.name));
         plan.run(reports, seed, &interrupt, &|line| {
@@ -186,28 +184,19 @@ fn finish(
 }
 
 fn table(cells: &[&Cell]) -> String {
-    let rows: Vec<Vec<String>> = cells
-        .iter()
-        .map(|cell| {
-            let version = cell
-                .version
-                .as_ref()
-                .map_or("-".to_owned(), ToString::to_string);
-            let arch = if cell.emulated {
-                format!("{} (emulated)", cell.arch)
-            } else {
-                cell.arch.to_string()
-            };
-            vec![
-                cell.name.clone(),
-                arch,
-                cell.engine.clone(),
-                version,
-                cell.runner.clone(),
-                cell.scenarios.join(" "),
-            ]
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for cell in cells {
+        let version = cell.version.as_ref().map(ToString::to_string);
+        let emulated = if cell.emulated { " (emulated)" } else { "" };
+        rows.push(vec![
+            cell.name.clone(),
+            format!("{}{emulated}", cell.arch),
+            cell.engine.clone(),
+            version.unwrap_or("-".to_owned()),
+            cell.runner.clone(),
+            cell.scenarios.join(" "),
+        ]);
+    }
     let head = [
         "Cell",
         "Architecture",

@@ -105,7 +105,7 @@ fn create(args: &CreateArgs) -> Result<ExitCode, Failure> {
     if let Some(tfvars) = &args.tfvars {
         // With the same version, Terraform would not upload the new authority.
         let next = version.map_or(1, |version| version + 1);
-        set_variables(tfvars, dir, region, next, &args.operator_cidrs)?;
+        set_variables(tfvars, next, args)?;
         output::line(&format!("set the variables in {}", tfvars.display()));
     }
     Ok(ExitCode::SUCCESS)
@@ -125,16 +125,11 @@ fn check_networks(networks: &[String]) -> Result<(), Failure> {
     }
 }
 
-fn set_variables(
-    tfvars: &Path,
-    dir: &Path,
-    region: &str,
-    version: u64,
-    operators: &[String],
-) -> Result<(), Failure> {
+fn set_variables(tfvars: &Path, version: u64, args: &CreateArgs) -> Result<(), Failure> {
+    let (FolderArgs { dir, region }, operators) = (&args.folder, &args.operator_cidrs);
     let mut values = vec![
         ("pki_version", version.into()),
-        ("nomad_region", region.into()),
+        ("nomad_region", region.as_str().into()),
     ];
     // The default is `pki` beside the configuration. Any other path must be absolute, because Terraform may run in
     // another folder.
@@ -216,18 +211,15 @@ fn show(args: &FolderArgs, context: &Context) -> ExitCode {
         output::json(&report);
         return ExitCode::SUCCESS;
     }
-    let rows: Vec<Vec<String>> = report
-        .certificates
-        .iter()
-        .map(|certificate| {
-            vec![
-                certificate.file.display().to_string(),
-                certificate.names.join(" "),
-                certificate.not_after.clone(),
-                certificate.algorithm.clone(),
-            ]
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for certificate in &report.certificates {
+        rows.push(vec![
+            certificate.file.display().to_string(),
+            certificate.names.join(" "),
+            certificate.not_after.clone(),
+            certificate.algorithm.clone(),
+        ]);
+    }
     output::text(&output::table(
         &["File", "Names", "Valid until", "Key"],
         &rows,
@@ -245,11 +237,7 @@ fn verify(args: &FolderArgs, context: &Context) -> ExitCode {
         }
         Format::Text => print_findings(&report),
     }
-    if report.is_sound() {
-        ExitCode::SUCCESS
-    } else {
-        Exit::Failed.into()
-    }
+    output::exit_if(!report.is_sound(), Exit::Failed)
 }
 
 fn print_findings(report: &Report) {

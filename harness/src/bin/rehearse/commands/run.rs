@@ -9,8 +9,8 @@ use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::from::values;
 use nomad_harness::jobs::Watched;
+use nomad_harness::live::Request;
 use nomad_harness::runner::AgentFiles;
-use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{JOB_TEMPLATE, Scenario, built_in};
 use rehearse_nomad::exit::Exit;
@@ -18,7 +18,7 @@ use rehearse_nomad::exit::Exit;
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::fleet::{self, FleetArgs};
-use crate::live::{AttachArgs, LiveRun, Where};
+use crate::live::{AttachArgs, LiveRun, Where, heal_command};
 use crate::options::cluster::ClusterArgs;
 use crate::options::from::BootArgs;
 use crate::options::jobs::WatchArgs;
@@ -115,8 +115,7 @@ fn cluster_count(text: &str) -> Result<u16, &'static str> {
 /// Runs the command.
 pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let live = args.target.is_some_and(Where::is_live);
-    let fleet = args.fleet.clone();
-    let dry_run = args.list || ((live || fleet.fleet) && !args.attach.yes);
+    let dry_run = args.list || ((live || args.fleet.fleet) && !args.attach.yes);
     if !dry_run {
         runs::prepare_folder(&args.report)?;
     }
@@ -137,23 +136,24 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
         }
         runs = runs::plan_app(runs, watched, live);
     }
-    if fleet.fleet {
-        if watched.is_some() || args.on.is_some() {
-            let problem = "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
-            return Err(Failure::input(problem));
-        }
+    if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
     }
-    let runs = fleet.part_of(runs);
+    let runs = args.fleet.part_of(runs);
     if let Some(target) = args.target.filter(|target| target.is_live()) {
         let live = LiveRun {
             target,
             attach: &args.attach,
-            watched: watched.as_ref(),
-            replaceable: &args.replace_job,
-            has_names: !args.which.is_all(),
-            stop_machines: args.stop_machines,
-            allow_commands: args.allow_commands,
+            request: Request {
+                watched: watched.as_ref(),
+                replaceable: &args.replace_job,
+                has_names: !args.which.is_all(),
+                stop_machines: args.stop_machines,
+                allow_commands: args.allow_commands,
+                is_dry_run: dry_run,
+                heal_command: &heal_command(&context.invocation),
+                local_program: None,
+            },
             reports: &args.report,
             keep_failed: args.keep_failed,
             steps: args.steps,
@@ -184,10 +184,8 @@ fn read_jobs(
     scenarios: &mut Vec<(String, Scenario)>,
     live: bool,
 ) -> Result<Option<Watched>, Failure> {
-    let (is_app, exists) = (
-        args.which.selection(true).has_app(),
-        args.on.is_some() || live,
-    );
+    let is_app = args.which.selection(true).has_app();
+    let exists = args.on.is_some() || live;
     let has = |name| {
         scenarios
             .iter()
@@ -218,17 +216,18 @@ fn nothing_changed(args: &Args, context: &Context) -> ExitCode {
 
 /// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
 fn read_scenarios(args: &mut Args, context: &Context) -> Result<Vec<(String, Scenario)>, Failure> {
-    let Some(dir) = context.invocation.chosen_configuration() else {
+    let mut declared = Vec::new();
+    if let Some(dir) = context.invocation.chosen_configuration() {
+        declared = values::declared_variables(dir)?;
+        // `which` has taken the values of `--var` out of the matches from which `args` was made.
+        args.boot =
+            BootArgs::from_arg_matches(&context.invocation.matches).map_err(Failure::input)?;
+        args.boot.values.keep_variables(&declared);
+    } else {
         args.boot = BootArgs::default();
-        return args.which.selection(args.watched.has_jobs()).read(&[]);
-    };
-    let declared = values::declared_variables(dir)?;
-    // `which` has taken the values of `--var` out of the matches from which `args` was made.
-    args.boot = BootArgs::from_arg_matches(&context.invocation.matches).map_err(Failure::input)?;
-    args.boot.values.keep_variables(&declared);
-    args.which
-        .selection(args.watched.has_jobs())
-        .read(&declared)
+    }
+    let selection = args.which.selection(args.watched.has_jobs());
+    selection.scenarios(&args.which.scripts()?, &declared)
 }
 
 /// With the user's jobs, `cluster-upgrade` goes on with the clients. That takes a cluster without the snapshot.
@@ -246,13 +245,9 @@ fn add_client_upgrade(scenarios: &mut Vec<(String, Scenario)>) {
 fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Vec<ScenarioRun> {
     let mut runs = Vec::new();
     for repetition in 0..times {
+        let seed = first_seed.wrapping_add(repetition);
         for (argument, scenario) in scenarios {
-            runs.push(ScenarioRun {
-                part: Part::Alone,
-                scenario: scenario.clone(),
-                argument: argument.clone(),
-                seed: first_seed.wrapping_add(repetition),
-            });
+            runs.push(ScenarioRun::alone(scenario.clone(), argument.clone(), seed));
         }
     }
     runs
@@ -316,8 +311,7 @@ fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), F
     match all.find_map(|(file, scenario)| Some((file, scenario.first_command()?))) {
         Some((file, command)) if !args.allow_commands => {
             let problem = format!("`{file}` would run a command on this machine: {command}");
-            Err(Failure::input(escape::line(&problem))
-                .hint("--allow-commands    # if you trust the file"))
+            Err(Failure::input_line(&problem).hint("--allow-commands    # if you trust the file"))
         }
         _ => Ok(()),
     }
@@ -330,6 +324,11 @@ async fn spread(
     first_seed: u64,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
+    if args.watched.has_jobs() || args.on.is_some() {
+        let problem =
+            "`--fleet` cannot be combined with `--job` or `--on`: its workers create new clusters";
+        return Err(Failure::input(problem));
+    }
     if let Some(file) = runs
         .iter()
         .find(|run| run.seed == first_seed && !run.is_built_in())
@@ -338,7 +337,7 @@ async fn spread(
             "`--fleet` runs only built-in scenarios, and `{}` is a file",
             file.argument
         );
-        return Err(Failure::input(escape::line(&problem)).hint("rehearse scenario list"));
+        return Err(Failure::input_line(&problem).hint("rehearse scenario list"));
     }
     let mut command = fleet::command(
         "run",
@@ -380,7 +379,7 @@ async fn run_here(
     let secrets = runs::secrets::with_jobs(context.secrets(), watched);
     let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
     let interrupt = signals::interrupt();
-    let mut prepared = match prepare(args, &runs, context).await {
+    let (mut clusters, agent_files) = match prepare(args, &runs, context).await {
         Ok(prepared) => prepared,
         Err(failure) if failure.code() == Exit::Interrupted => {
             let not_run = runs.into_iter().map(|run| run.scenario.name).collect();
@@ -388,19 +387,15 @@ async fn run_here(
         }
         Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
     };
-    if let ClusterSource::New { new, .. } = &mut prepared.clusters {
+    if let ClusterSource::New { new, .. } = &mut clusters {
         if let Some(watched) = watched {
             watched.files.add_companions(&new.request);
         }
-        new.snapshot_settings.extend(
-            prepared
-                .agent_files
-                .iter()
-                .flat_map(AgentFiles::settings_for_jobs),
-        );
+        new.snapshot_settings
+            .extend(agent_files.iter().flat_map(AgentFiles::settings_for_jobs));
     }
     let options = RunOptions {
-        agent_files: &prepared.agent_files,
+        agent_files: &agent_files,
         repeat_options: Some(&|scenario| {
             if is_app {
                 repeat::options(&context.invocation)
@@ -414,7 +409,7 @@ async fn run_here(
         restart_engine_with: args.restart_engine_with.as_deref(),
         watched,
         allow_commands: args.allow_commands,
-        ..RunOptions::new(&context.host(), &prepared.clusters, &reporter)
+        ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
     let outcome = runs::run_all(&options, runs).await;
     let code = args.fleet.finish(reporter, outcome, context)?;
@@ -424,33 +419,25 @@ async fn run_here(
     Ok(code)
 }
 
-/// What runs on this machine need.
-struct Prepared {
-    clusters: ClusterSource,
-    agent_files: Vec<AgentFiles>,
-}
-
+/// Returns the clusters for runs on this machine, and the agents' files that they check.
 async fn prepare(
     args: &Args,
     runs: &[ScenarioRun],
     context: &Context,
-) -> Result<Prepared, Failure> {
+) -> Result<(ClusterSource, Vec<AgentFiles>), Failure> {
     let snapshot = args
         .upgrade
         .snapshot
         .as_deref()
         .map(read_snapshot)
         .transpose()?;
-    let checks_files = runs
-        .iter()
-        .any(|run| runs::checks_agent_files(&run.scenario));
+    let scenarios = || runs.iter().map(|run| &run.scenario);
+    let checks_files = scenarios().any(runs::checks_agent_files);
     let mut agent_files = Vec::new();
     if checks_files {
         agent_files = args.upgrade.agent_files()?;
     }
-    let boots = runs
-        .iter()
-        .any(|run| context.invocation.boots_for(&run.scenario));
+    let boots = scenarios().any(|scenario| context.invocation.boots_for(scenario));
     let target = args.target.or(boots.then_some(Where::Docker));
     let mut clusters = context
         .cluster_source(args.on.clone(), &args.cluster, target)
@@ -464,9 +451,8 @@ async fn prepare(
                     .await?
             }
             Some(dir)
-                if runs
-                    .iter()
-                    .any(|run| runs::runs_on_configuration(&run.scenario, snapshot.is_some())) =>
+                if scenarios()
+                    .any(|scenario| runs::runs_on_configuration(scenario, snapshot.is_some())) =>
             {
                 let dir = escape::shell(&dir.to_string_lossy());
                 output::message(&format!(
@@ -496,8 +482,5 @@ async fn prepare(
         }
         agent_files.extend(written);
     }
-    Ok(Prepared {
-        clusters,
-        agent_files,
-    })
+    Ok((clusters, agent_files))
 }

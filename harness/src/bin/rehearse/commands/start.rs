@@ -6,14 +6,12 @@ use std::time::{Duration, Instant};
 use nomad_harness::failure::Failure;
 use nomad_harness::runner::UndoScope;
 use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::spec::AgentName;
-use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::target::{AgentState, Target as _};
+use rehearse_plan::lists::quoted;
 
 use crate::context::Context;
 use crate::leftovers;
 use crate::options::names;
-use crate::print::lists;
 use crate::print::output::{self, Format};
 use crate::print::view::View;
 
@@ -48,7 +46,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let agents = cluster.named_with_companions(&selected.agents)?;
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock_if_possible(&selected.cluster)?;
-    let (running, mut started) = by_state(&cluster, agents.clone()).await?;
+    let (mut running, mut started) = (Vec::new(), Vec::new());
+    for agent in agents.clone() {
+        match cluster.state(&agent).await.map_err(Failure::environment)? {
+            AgentState::Running => running.push(agent),
+            _ => started.push(agent),
+        }
+    }
     leftovers::undo(&cluster, UndoScope::ToStart(&agents)).await?;
     let silent = cluster.start_agents(&agents).await?;
     if args.add_client {
@@ -76,13 +80,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             if !started.is_empty() {
                 output::line(&format!(
                     "started {} of cluster `{}` in {:.1} s",
-                    lists::agents(&started),
+                    quoted(&started),
                     selected.cluster,
                     start.elapsed().as_secs_f64()
                 ));
             }
             if !running.is_empty() {
-                let (agents, name) = (lists::agents(&running), &selected.cluster);
+                let (agents, name) = (quoted(&running), &selected.cluster);
                 output::line(&format!("already running in cluster `{name}`: {agents}"));
             }
             for agent in &silent {
@@ -95,19 +99,4 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// Returns the running agents, and the others.
-async fn by_state(
-    cluster: &DockerCluster,
-    agents: Vec<AgentName>,
-) -> Result<(Vec<AgentName>, Vec<AgentName>), Failure> {
-    let (mut running, mut others) = (Vec::new(), Vec::new());
-    for agent in agents {
-        match cluster.state(&agent).await.map_err(Failure::environment)? {
-            AgentState::Running => running.push(agent),
-            _ => others.push(agent),
-        }
-    }
-    Ok((running, others))
 }

@@ -128,9 +128,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
     let broken = context.check_complete(&name).await.err();
-    let cluster = match (context.open(&name).await, broken.is_some()) {
-        (Err(_), true) => return Err(broken.expect("there is an error")),
-        (opened, _) => opened?,
+    let cluster = match context.open(&name).await {
+        Ok(cluster) => cluster,
+        Err(failure) => return Err(broken.unwrap_or(failure)),
     };
     let mut agents = Vec::new();
     for info in cluster.agents() {
@@ -203,10 +203,7 @@ async fn query(name: &str, api: &Api) -> Result<Nomad, ApiError> {
         jobs
     );
     // A server without a leader or without the token still answers some requests.
-    let mut trouble = None;
-    if let Err(error) = &nodes {
-        trouble = Some(error.to_string());
-    }
+    let trouble = nodes.as_ref().err().map(ToString::to_string);
     let leader = match (leader, &members) {
         (Err(error), Err(_)) => return Err(error),
         (leader, _) => leader.ok().flatten(),
@@ -345,23 +342,16 @@ impl Nomad {
 
     fn member(&self, member: &nomad_harness::nomad::types::Member) -> Vec<String> {
         let tag = |key: &str| member.tags.get(key).cloned().unwrap_or_default();
-        let raft = self.raft.as_ref().and_then(|raft| {
-            raft.servers
-                .iter()
-                .find(|server| server.address.split(':').next() == Some(member.addr.as_str()))
-        });
+        let mut peers = self.raft.iter().flat_map(|raft| &raft.servers);
+        let raft = peers.find(|peer| peer.address.split(':').next() == Some(member.addr.as_str()));
         let role = match raft {
             None => "not a peer",
             Some(peer) if peer.leader => "leader",
             Some(peer) if peer.voter => "follower",
             Some(_) => "non-voter",
         };
-        let healthy = self.autopilot.as_ref().and_then(|health| {
-            health
-                .servers
-                .iter()
-                .find(|server| server.name == member.name)
-        });
+        let mut servers = self.autopilot.iter().flat_map(|health| &health.servers);
+        let healthy = servers.find(|server| server.name == member.name);
         vec![
             member.name.clone(),
             member.status.clone(),
@@ -387,18 +377,11 @@ fn node_cells(node: &NodeStub, agents: &[AgentRow]) -> Vec<String> {
     } else {
         node.status.clone()
     };
-    let drivers: Vec<String> = node
-        .drivers
-        .iter()
-        .filter(|(_, driver)| driver.detected)
-        .map(|(name, driver)| {
-            if driver.healthy {
-                name.clone()
-            } else {
-                format!("{name} (unhealthy)")
-            }
-        })
-        .collect();
+    let mut drivers = Vec::new();
+    for (name, driver) in node.drivers.iter().filter(|(_, driver)| driver.detected) {
+        let health = if driver.healthy { "" } else { " (unhealthy)" };
+        drivers.push(format!("{name}{health}"));
+    }
     vec![
         node.name.clone(),
         node.id.chars().take(8).collect(),

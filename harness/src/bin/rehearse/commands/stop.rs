@@ -4,10 +4,10 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::FolderError;
+use rehearse_plan::lists::quoted;
 
 use crate::context::Context;
 use crate::options::names;
-use crate::print::lists;
 use crate::print::output::{self, Format};
 
 /// Stop a cluster, or some of its agents. `start` starts them again with the same addresses and
@@ -44,7 +44,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Json => output::json(&serde_json::json!({ "stopped": agents })),
         Format::Text => output::line(&format!(
             "stopped {} of cluster `{}`",
-            lists::agents(&agents),
+            quoted(&agents),
             selected.cluster
         )),
     }

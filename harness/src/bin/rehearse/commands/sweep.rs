@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use nomad_harness::docker::{DockerEngine, DockerErrorKind, labels};
 use nomad_harness::failure::Failure;
-use nomad_harness::target::docker::{StateRoot, Sweep, sweep};
+use nomad_harness::target::docker::{StateRoot, sweep};
 
 use crate::context::Context;
 use crate::print::output::{self, Format};
@@ -20,11 +20,7 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let Sweep {
-        mut swept,
-        mut stays,
-    } = Sweep::default();
-    let mut images = Vec::new();
+    let (mut swept, mut stays, mut images) = (Vec::new(), Vec::new(), Vec::new());
     for engine in context.engines().await? {
         let found = sweep(engine.as_ref(), &context.root()).await?;
         swept.extend(found.swept);

@@ -1,7 +1,7 @@
 //! `rehearse tour`: a tutorial in which each step runs a normal `rehearse` command.
 
 use std::io::IsTerminal as _;
-use std::path::Path;
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
@@ -89,7 +89,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let tour = Tour {
         args: &args,
         context,
-        folder: &folder,
+        job_file: folder.join(format!("{JOB}.nomad.hcl")),
     };
     let outcome = tour.run().await;
     // An error here does not matter: it is only one file in the temporary folder.
@@ -100,13 +100,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 struct Tour<'a> {
     args: &'a Args,
     context: &'a Context,
-    folder: &'a Path,
+    job_file: PathBuf,
 }
 
 impl Tour<'_> {
     async fn run(&self) -> Result<ExitCode, Failure> {
-        let job = self.folder.join(format!("{JOB}.nomad.hcl"));
-        std::fs::write(&job, JOB_TEXT).map_err(Failure::environment)?;
+        std::fs::write(&self.job_file, JOB_TEXT).map_err(Failure::environment)?;
         let (first, rest) = STEPS.split_first().expect("there are steps");
         output::text(&format!(
             "{} steps. Press Ctrl-C to end the tour at any time.",
@@ -114,76 +113,56 @@ impl Tour<'_> {
         ));
         // If `up` fails, it removes its cluster itself. Do not run `down` then: the name may belong to an older
         // cluster.
-        match self.step(1, first, true).await? {
-            Some(code) if code == ExitCode::SUCCESS => {}
-            Some(code) => return Ok(code),
-            None => return Ok(Exit::Interrupted.into()),
+        let code = self.step(1, first).await?;
+        if code != ExitCode::SUCCESS {
+            return Ok(code);
         }
-        let mut outcome = Ok(Some(ExitCode::SUCCESS));
+        let mut outcome = Ok(code);
         for (number, step) in rest.iter().enumerate() {
-            outcome = self.step(number + 2, step, false).await;
-            if !matches!(&outcome, Ok(Some(code)) if *code == ExitCode::SUCCESS) {
+            outcome = self.step(number + 2, step).await;
+            if !matches!(&outcome, Ok(code) if *code == ExitCode::SUCCESS) {
                 break;
             }
         }
-        let removed = self.run_now(STEPS.len() + 1, &LAST).await;
-        match outcome? {
-            None => {
-                removed?;
-                Ok(Exit::Interrupted.into())
-            }
-            Some(code) if code != ExitCode::SUCCESS => {
-                removed?;
-                Ok(code)
-            }
-            Some(_) => {
-                output::text(
-                    "\nThat was the tour. To see the report of the run, type `rehearse report open`.\n\
-                     Next: `rehearse up`, and the chapters in docs/nomad-101.",
-                );
-                removed
-            }
+        self.print(STEPS.len() + 1, &LAST);
+        let removed = self.run_command(&LAST).await;
+        let code = outcome?;
+        if code != ExitCode::SUCCESS {
+            return removed.and(Ok(code));
         }
+        output::text(
+            "\nThat was the tour. To see the report of the run, type `rehearse report open`.\n\
+             Next: `rehearse up`, and the chapters in docs/nomad-101.",
+        );
+        removed
     }
 
-    /// Waits for Enter, and runs the step. Returns `None` if the user interrupted it. A step that handles interrupts
-    /// itself is not cancelled.
-    async fn step(
-        &self,
-        number: usize,
-        step: &Step,
-        handles_interrupts: bool,
-    ) -> Result<Option<ExitCode>, Failure> {
+    /// Waits for Enter, and runs the step, unless the user interrupts it.
+    async fn step(&self, number: usize, step: &Step) -> Result<ExitCode, Failure> {
         self.print(number, step);
         if !self.args.yes {
             tokio::select! {
                 () = enter() => {}
-                () = signals::interrupted() => return Ok(None),
+                () = signals::interrupted() => return Ok(Exit::Interrupted.into()),
             }
         }
         let command = self.run_command(step);
-        if handles_interrupts {
-            return command.await.map(Some);
+        // `up` handles interrupts itself, so it is not cancelled.
+        if step.command[0] == "up" {
+            return command.await;
         }
         tokio::select! {
-            outcome = command => outcome.map(Some),
-            () = signals::interrupted() => Ok(None),
+            outcome = command => outcome,
+            () = signals::interrupted() => Ok(Exit::Interrupted.into()),
         }
-    }
-
-    /// Runs the step without waiting for Enter.
-    async fn run_now(&self, number: usize, step: &Step) -> Result<ExitCode, Failure> {
-        self.print(number, step);
-        self.run_command(step).await
     }
 
     fn words(&self, step: &Step) -> Vec<String> {
-        let job_file = self.folder.join(format!("{JOB}.nomad.hcl"));
         let mut words = Vec::new();
         for &word in step.command {
             words.push(match word {
                 "NAME" => self.args.name.clone(),
-                "JOB" => job_file.display().to_string(),
+                "JOB" => self.job_file.display().to_string(),
                 word => word.to_owned(),
             });
         }

@@ -114,14 +114,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     .await?;
     let ready_after = start.elapsed();
     let jobs = jobs.start(&started.cluster, &output::progress).await?;
-    report(
-        &started.cluster,
-        ready_after,
-        &jobs,
-        started.coverage.as_ref(),
-        args.verbose,
-        context.format,
-    );
+    report(&started, ready_after, &jobs, args.verbose, context.format);
     let mut weaknesses = Vec::from_iter(started.weakness());
     if jobs.iter().any(|job| !job.assumptions.is_empty()) {
         weaknesses.push(jobs::ASSUMED.to_owned());
@@ -133,14 +126,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     ))
 }
 
-fn report(
-    cluster: &DockerCluster,
-    after: Duration,
-    jobs: &[Outcome],
-    coverage: Option<&Coverage>,
-    verbose: bool,
-    format: Format,
-) {
+fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: bool, format: Format) {
+    let (cluster, coverage) = (&started.cluster, started.coverage.as_ref());
     let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
     if format == Format::Json {
         output::json(&Up {

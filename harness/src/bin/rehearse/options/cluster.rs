@@ -194,11 +194,7 @@ impl ClusterArgs {
         let wants_processes = given.get("target") == Some(Where::Process);
         let mut settings = wanted.spec.set.iter();
         let has_settings = settings.all(|(key, value)| spec.set.get(key) == Some(value));
-        let products: Vec<_> = cluster
-            .companions()
-            .iter()
-            .map(|agent| agent.product)
-            .collect();
+        let products = Vec::from_iter(cluster.companions().iter().map(|agent| agent.product));
         for (option, is_true) in [
             ("target", wants_processes == (record.docker == process::ID)),
             ("engine", self.engine == EngineKind::Auto || has_program),

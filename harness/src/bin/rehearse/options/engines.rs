@@ -57,7 +57,7 @@ impl Context {
             Ok(record) if record.docker == process::ID => Ok(self.processes()),
             Err(FolderError::Absent { .. }) => {
                 // The folder may be missing although processes of the cluster are still running.
-                let processes = Arc::new(Processes::new(&self.environment));
+                let processes = self.processes();
                 let of_cluster = [(docker::labels::CLUSTER, Some(name))];
                 if processes.containers(&of_cluster).await?.is_empty() {
                     Ok(self.docker().await?)

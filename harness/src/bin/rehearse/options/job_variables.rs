@@ -1,6 +1,5 @@
 //! Options that set the variables of a job, as for `nomad job run`.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use agent::jobspec::Values;
@@ -38,16 +37,6 @@ pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure>
         ))),
     });
     read_values(arguments.collect::<Result<_, _>>()?, var_files)
-}
-
-/// Parses the clients of host volumes: `NAME=CLIENT,CLIENT`.
-fn volume_clients(texts: &[String]) -> Result<BTreeMap<String, Vec<String>>, Failure> {
-    let mut volumes = BTreeMap::new();
-    for (name, list) in crate::options::values::pairs(texts)? {
-        let clients = list.split(',').map(|client| client.trim().to_owned());
-        volumes.insert(name, clients.collect());
-    }
-    Ok(volumes)
 }
 
 /// Parses values of Nomad variables or of secrets: `PATH:KEY=VALUE`.
@@ -105,7 +94,10 @@ impl ProductionArgs {
             ..JobInputs::default()
         };
         given.production.variables = values_by_path("--nomad-var", &self.nomad_var)?;
-        given.production.volume_clients = volume_clients(&self.host_volume)?;
+        for (name, list) in crate::options::values::pairs(&self.host_volume)? {
+            let clients = Vec::from_iter(list.split(',').map(|client| client.trim().to_owned()));
+            given.production.volume_clients.insert(name, clients);
+        }
         given.production.facts.clone_from(&self.fact);
         for text in &self.acl_policy {
             let (job, file) = text.split_once('=').ok_or_else(|| {

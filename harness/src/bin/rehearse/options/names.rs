@@ -52,11 +52,8 @@ pub fn is_cluster(arg: &clap::Arg) -> bool {
         .get_default_values()
         .iter()
         .any(|value| *value == default_cluster());
-    let value_names = arg.get_value_names().unwrap_or_default();
-    let names = value_names
-        .iter()
-        .any(|name| [CLUSTER_AND_AGENTS, CLUSTER_AND_SOME_AGENT].contains(&name.as_str()));
-    let is_positional = arg.is_positional() && (names || (by_default && arg.get_id() == "name"));
+    let is_positional =
+        arg.is_positional() && (takes_agents(arg) || (by_default && arg.get_id() == "name"));
     is_positional || arg.get_long() == Some(CLUSTER)
 }
 
@@ -89,26 +86,22 @@ pub struct Selection {
 /// Splits names into at most one cluster and any number of agents. `adopted` are the agents of the cluster if they
 /// come from a Terraform configuration.
 pub fn parse(names: &[String], adopted: &[String]) -> Result<ParsedNames, Failure> {
-    let (agents, clusters): (Vec<&String>, Vec<&String>) = names.iter().partition(|name| {
+    let (agents, mut clusters): (Vec<_>, Vec<_>) = names.iter().cloned().partition(|name| {
         is_agent(name)
             || nomad_harness::companion::Product::of(name).is_some()
             || adopted.contains(name)
     });
     let examples = match adopted {
         [] => "`server-1`, `client-2`, ...".to_owned(),
-        _ => format!("`{}`", adopted.join("`, `")),
+        _ => rehearse_plan::lists::quoted(adopted),
     };
-    match clusters.as_slice() {
-        [] => Ok(None),
-        [cluster] => Ok(Some((*cluster).clone())),
-        [first, other, ..] => Err(Failure::input(format!(
+    if let [first, other, ..] = clusters.as_slice() {
+        return Err(Failure::input(format!(
             "two clusters are named, `{first}` and `{other}`: name only one (agents are called {examples})"
-        ))),
+        )));
     }
-    .map(|cluster| ParsedNames {
-        cluster,
-        agents: agents.into_iter().cloned().collect(),
-    })
+    let cluster = clusters.pop();
+    Ok(ParsedNames { cluster, agents })
 }
 
 fn is_agent(name: &str) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::runs::{SCENARIO_FOLDER, Selection};
+use nomad_harness::runs::{SCENARIO_FOLDER, Scripts, Selection};
 use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::terraform::VariableOption;
 use rehearse_nomad::listing::Depth;
@@ -52,7 +52,27 @@ impl Which {
 
     /// Finds and reads the scenarios. Reports all problems at once.
     pub fn read(&self) -> Result<Vec<Scenario>, Failure> {
-        let named = self.selection(false).read(&[])?.into_iter();
+        self.scenarios(&self.scripts()?)
+    }
+
+    /// Like [`Self::read`], and refuses settings that no agent takes.
+    pub fn check(&self) -> Result<Vec<Scenario>, Failure> {
+        let scripts = self.selection(false).parse();
+        if let Ok(scripts) = &scripts {
+            scripts.refuse_wrong_settings()?;
+        }
+        self.name_left_out();
+        self.scenarios(&scripts.inspect(print_warnings)?)
+    }
+
+    /// Finds and reads the scripts, and prints the warnings about them.
+    pub fn scripts(&self) -> Result<Scripts, Failure> {
+        self.name_left_out();
+        self.selection(false).parse().inspect(print_warnings)
+    }
+
+    fn scenarios(&self, scripts: &Scripts) -> Result<Vec<Scenario>, Failure> {
+        let named = self.selection(false).scenarios(scripts, &[])?.into_iter();
         Ok(named.map(|(_, scenario)| scenario).collect())
     }
 
@@ -67,27 +87,20 @@ impl Which {
         }
     }
 
-    pub fn selection_without_warnings(&self, has_jobs: bool) -> Selection {
+    pub fn selection(&self, has_jobs: bool) -> Selection {
         Selection {
             has_jobs,
             patterns: self.patterns.clone(),
             values: self.values(),
         }
     }
+}
 
-    pub fn selection(&self, has_jobs: bool) -> Selection {
-        static NAMED: std::sync::Once = std::sync::Once::new();
-        let selection = self.selection_without_warnings(has_jobs);
-        NAMED.call_once(|| {
-            self.name_left_out();
-            let scripts = selection.find().unwrap_or_default();
-            for script in scripts.iter().filter(|script| script.folder.is_some()) {
-                for warning in script.warnings(&selection.values) {
-                    output::message(&format!("warning: {warning}"));
-                }
-            }
-        });
-        selection
+fn print_warnings(scripts: &Scripts) {
+    for (script, read) in &scripts.all {
+        for warning in read.warnings.iter().filter(|_| script.folder.is_some()) {
+            output::message(&format!("warning: {warning}"));
+        }
     }
 }
 

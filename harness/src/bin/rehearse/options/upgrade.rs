@@ -8,6 +8,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::runner::AgentFiles;
 use nomad_harness::target::docker::ClusterRequest;
 use nomad_harness::target::docker::snapshot::Snapshot;
+use nomad_harness::terraform::source::read_text;
 
 use crate::context::Context;
 
@@ -40,7 +41,7 @@ pub fn check_region(
             "`--region` is not true of this snapshot: its region is `{}`",
             spec.region
         );
-        return Err(Failure::input(nomad_harness::escape::line(&problem)));
+        return Err(Failure::input_line(&problem));
     }
     Ok(())
 }
@@ -76,11 +77,6 @@ fn read_files(path: &Path) -> std::io::Result<Vec<(String, String)>> {
     }
     paths
         .iter()
-        .map(|file| {
-            Ok((
-                file.display().to_string(),
-                nomad_harness::terraform::source::read_text(file)?,
-            ))
-        })
+        .map(|file| Ok((file.display().to_string(), read_text(file)?)))
         .collect()
 }

@@ -6,12 +6,6 @@ use serde::Serialize;
 
 use super::output::{self, Format};
 
-/// Formats names as a list.
-pub fn agents(agents: &[nomad_harness::spec::AgentName]) -> String {
-    let names: Vec<String> = agents.iter().map(|agent| format!("`{agent}`")).collect();
-    names.join(", ")
-}
-
 /// Prints the names and descriptions of scenarios.
 pub fn print_scenarios(scenarios: &[Scenario], format: Format) {
     if format == Format::Json {
@@ -31,9 +25,8 @@ pub fn print_scenarios(scenarios: &[Scenario], format: Format) {
 }
 
 /// A job in the list of jobs.
-#[derive(Serialize, serde::Deserialize)]
+#[derive(Default, Serialize, serde::Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-#[derive(Default)]
 pub struct JobStub {
     #[serde(rename = "ID")]
     id: String,
@@ -46,24 +39,17 @@ pub struct JobStub {
 
 /// Returns a table of jobs.
 pub fn jobs_table(jobs: &[JobStub]) -> String {
-    let rows: Vec<Vec<String>> = jobs.iter().map(JobStub::cells).collect();
-    output::table(&["Job", "Type", "Priority", "Status"], &rows)
-}
-
-impl JobStub {
-    fn cells(&self) -> Vec<String> {
-        let status = if self.stop {
-            format!("{} (stopped)", self.status)
-        } else {
-            self.status.clone()
-        };
-        vec![
-            self.id.clone(),
-            self.job_type.clone(),
-            self.priority.to_string(),
-            status,
-        ]
+    let mut rows = Vec::new();
+    for job in jobs {
+        let stopped = if job.stop { " (stopped)" } else { "" };
+        rows.push(vec![
+            job.id.clone(),
+            job.job_type.clone(),
+            job.priority.to_string(),
+            format!("{}{stopped}", job.status),
+        ]);
     }
+    output::table(&["Job", "Type", "Priority", "Status"], &rows)
 }
 
 pub fn process_text(process: &AgentState) -> String {

@@ -16,6 +16,7 @@ use clap::ValueEnum;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
 use crate::print::paint;
@@ -48,8 +49,7 @@ pub fn line(text: &str) {
 }
 
 fn print(text: &str) {
-    let mut out = std::io::stdout().lock();
-    keep_error(writeln!(out, "{text}").and_then(|()| out.flush()));
+    bytes(format!("{text}\n").as_bytes());
 }
 
 /// Prints the content of a file or log. It is printed unchanged into a file or pipe, and escaped if a terminal or the
@@ -72,15 +72,6 @@ fn is_file(out: &std::io::Stdout) -> bool {
     let file = out.as_fd().try_clone_to_owned().map(File::from);
     file.and_then(|file| file.metadata())
         .is_ok_and(|data| data.is_file())
-}
-
-/// Keeps the first write error. Closed pipes do not count.
-fn keep_error(printed: std::io::Result<()>) {
-    if let Err(error) = printed
-        && error.kind() != ErrorKind::BrokenPipe
-    {
-        let _already_set = WRITE_ERROR.set(error);
-    }
 }
 
 /// Prints one line on standard error. Write errors are ignored: `eprintln!` would panic when the pipe is closed,
@@ -139,15 +130,15 @@ pub fn progress(line: &str) {
     }
 }
 
-/// Like [`message`], for several lines.
-pub fn messages(lines: &str) {
-    print_message(&paint::err(escape::lines(lines)));
-}
-
 /// Prints an error with its causes and its hint, and returns its exit code.
 pub fn failure(failure: &Failure) -> ExitCode {
-    messages(failure.text().trim_end());
+    print_message(&paint::err(escape::lines(failure.text().trim_end())));
     failure.code().into()
+}
+
+/// Returns this exit code if the command has found something wrong, and otherwise success.
+pub fn exit_if(is_wrong: bool, exit: Exit) -> ExitCode {
+    ExitCode::from(if is_wrong { exit } else { Exit::Passed })
 }
 
 /// Prints bytes unchanged. Returns false if the pipe was closed.
@@ -155,7 +146,11 @@ pub fn bytes(bytes: &[u8]) -> bool {
     let mut out = std::io::stdout().lock();
     let printed = out.write_all(bytes).and_then(|()| out.flush());
     let is_open = printed.is_ok();
-    keep_error(printed);
+    if let Err(error) = printed
+        && error.kind() != ErrorKind::BrokenPipe
+    {
+        let _already_set = WRITE_ERROR.set(error);
+    }
     is_open
 }
 

@@ -3,15 +3,16 @@
 
 use std::io::IsTerminal as _;
 use std::process::ExitCode;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
+use nomad_harness::host::lock;
 use nomad_harness::progress::Progress;
 use nomad_harness::report::{FullReport, Verdict};
 use nomad_harness::runner::{PROGRESS, SUSPECTED};
-use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary, refused_by_strict};
+use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
 use nomad_harness::{causes, escape, finding, report};
@@ -41,15 +42,10 @@ pub struct Terminal {
 
 impl Terminal {
     /// For the start of a single cluster.
-    pub const DETAILED: Self = Self {
-        format: Format::Text,
-        mixed: false,
-        is_brief: false,
-        steps: StepArgs { verbose: true },
-    };
+    pub const DETAILED: Self = Self::new(Format::Text, StepArgs { verbose: true });
 
     /// Returns the printer for runs that follow each other.
-    pub fn new(format: Format, steps: StepArgs) -> Self {
+    pub const fn new(format: Format, steps: StepArgs) -> Self {
         Self {
             format,
             mixed: false,
@@ -107,11 +103,7 @@ impl Printer for Terminal {
                 Some(_) if is_brief && event.kind != Kind::StepStarted => {}
                 None if is_brief => {}
                 Some(live) => show_on_terminal(live, event.kind, line),
-                None => log(
-                    &mut held_back.lock().unwrap_or_else(PoisonError::into_inner),
-                    event.kind,
-                    line,
-                ),
+                None => log(&mut lock(&held_back), event.kind, line),
             }
         }))
     }
@@ -214,30 +206,26 @@ pub fn finish(
     let summary = reporter.finish(&outcome);
     print_summary(&summary, context.format);
     outcome?;
+    let is_strict = context.invocation.has("strict");
     if summary.exit == Exit::Passed && summary.has(finding::Kind::OnlyChecks) {
         if context.invocation.has("require-requests") {
             output::message(&format!(
                 "error: `--require-requests` was given, and {ONLY_CHECKS}"
             ));
             return Ok(Exit::Inconclusive.into());
-        } else if context.strict {
+        } else if is_strict {
             output::message(&format!("warning: {ONLY_CHECKS}"));
         }
     }
-    Ok(strict_exit(
-        summary.exit,
-        &summary.weaknesses(),
-        context.strict,
-    ))
+    Ok(strict_exit(summary.exit, &summary.weaknesses(), is_strict))
 }
 
 /// Returns the exit code, and says why if `--strict` has changed it.
 pub fn strict_exit(exit: Exit, weaknesses: &[String], is_strict: bool) -> ExitCode {
-    match refused_by_strict(exit, weaknesses) {
-        Some(failure) if is_strict => {
-            output::failure(&failure);
-            failure.code().into()
-        }
-        _ => exit.into(),
+    if is_strict && exit == Exit::Passed && !weaknesses.is_empty() {
+        let why = weaknesses.join(", and ");
+        let why = format!("`--strict` was given, but {why}");
+        return output::failure(&Failure::not_passed(Exit::Inconclusive, why));
     }
+    exit.into()
 }

@@ -5,6 +5,7 @@ use std::sync::Mutex;
 
 use indicatif::{HumanBytes, ProgressBar};
 use nomad_harness::escape;
+use nomad_harness::host::lock;
 use nomad_harness::progress::{Event, Progress};
 
 use crate::print::output;
@@ -23,24 +24,15 @@ impl View {
 
     /// Without details, a log does not get each condition that a new cluster has met.
     pub fn with_details(has_details: bool) -> Self {
-        if let Some(bar) = output::live_line() {
-            let shown = bar.clone();
-            let waiting = Mutex::new(BTreeMap::new());
-            let progress = Progress::new(move |event| changing(&shown, &waiting, event));
-            return Self {
-                bar: Some(bar),
-                progress,
-            };
-        }
-        let download = Mutex::new(0);
-        Self {
-            bar: None,
-            progress: Progress::new(move |event| {
-                if has_details || !matches!(event, Event::Met { .. }) {
-                    plain(&download, &event);
-                }
-            }),
-        }
+        let bar = output::live_line();
+        let shown = bar.clone();
+        let (waiting, download) = (Mutex::new(BTreeMap::new()), Mutex::new(0));
+        let progress = Progress::new(move |event| match &shown {
+            Some(bar) => changing(bar, &waiting, event),
+            None if has_details || !matches!(event, Event::Met { .. }) => plain(&download, &event),
+            None => {}
+        });
+        Self { bar, progress }
     }
 }
 
@@ -61,14 +53,11 @@ impl Drop for View {
 /// A command may start many clusters, but prints each note once.
 fn is_repeated(note: &str) -> bool {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    !PRINTED
-        .lock()
-        .expect("no panic while it is locked")
-        .insert(note.to_owned())
+    !lock(&PRINTED).insert(note.to_owned())
 }
 
 fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: Event) {
-    let mut waiting = waiting.lock().expect("no panic while it is locked");
+    let mut waiting = lock(waiting);
     match event {
         Event::Engine {
             label,
@@ -114,7 +103,7 @@ fn plain(download: &Mutex<u64>, event: &Event) {
         Event::Download { received, total } => {
             // One line for each 10 % or 10 MB, so that logs stay short.
             let tenth = total.map_or(received / 10_000_000, |total| received * 10 / total.max(1));
-            let mut printed = download.lock().expect("no panic while it is locked");
+            let mut printed = lock(download);
             if tenth != *printed {
                 *printed = tenth;
                 output::progress(&download_text(*received, *total));
@@ -132,14 +121,8 @@ fn plain(download: &Mutex<u64>, event: &Event) {
 }
 
 fn download_text(received: u64, total: Option<u64>) -> String {
-    match total {
-        Some(total) => format!(
-            "download: {} of {}",
-            HumanBytes(received),
-            HumanBytes(total)
-        ),
-        None => format!("download: {}", HumanBytes(received)),
-    }
+    let total = total.map_or(String::new(), |total| format!(" of {}", HumanBytes(total)));
+    format!("download: {}{total}", HumanBytes(received))
 }
 
 fn image_text(name: &str, bytes: Option<u64>) -> String {

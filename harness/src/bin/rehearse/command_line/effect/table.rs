@@ -1,7 +1,7 @@
 //! When options have no effect. The first rule that applies gives the reason.
 
 use nomad_harness::runs::checks_agent_files;
-use nomad_harness::scenario::APP;
+use nomad_harness::scenario::{APP, Scenario};
 use nomad_harness::step::Step;
 use nomad_harness::target::Capability;
 
@@ -257,7 +257,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["run"],
-        when: |given| given.no_scenario(|scenario| submissions(&scenario.steps) > 1),
+        when: |given| given.no_scenario(|scenario| submissions(scenario) > 1),
         options: These(&["new-version"]),
         why: "here: none of these scenarios updates a job, as `job-rollout` does",
     },
@@ -417,11 +417,8 @@ pub(super) const IGNORED: &[Rule] = &[
     },
 ];
 
-fn submissions(steps: &[Step]) -> usize {
-    let counts = steps.iter().map(|step| match step {
-        Step::Submit { .. } => 1,
-        Step::With { inner, .. } => submissions(std::slice::from_ref(inner)),
-        other => submissions(other.inner()),
-    });
-    counts.sum()
+fn submissions(scenario: &Scenario) -> usize {
+    let mut steps = scenario.all_steps();
+    steps.retain(|step| matches!(step, Step::Submit { .. }));
+    steps.len()
 }

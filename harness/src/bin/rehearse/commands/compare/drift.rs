@@ -6,7 +6,6 @@ use std::process::ExitCode;
 
 use nomad_harness::boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use nomad_harness::failure::Failure;
-use nomad_harness::from::user_data::read_agent_files;
 use nomad_harness::parity::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
@@ -97,10 +96,8 @@ pub async fn run(
         runner::write_whole(path, &page).map_err(Failure::environment)?;
     }
     output::add_to_build_summary(&drifts::to_markdown(&outcome, &sides));
-    Ok(match outcome.drifts().next() {
-        Some(_) => Exit::Findings.into(),
-        None => ExitCode::SUCCESS,
-    })
+    let has_drift = outcome.drifts().next().is_some();
+    Ok(output::exit_if(has_drift, Exit::Findings))
 }
 
 /// If the cluster was created with `up --from`, executes user data that has changed since then, as `up` did, so that
@@ -115,17 +112,9 @@ async fn execute_user_data(
         return Ok(Vec::new());
     }
     values.values()?.prepare_user_data(dir, aws)?;
-    let docker = context.docker().await?;
+    let bench = context.workbench().await?;
     let mut results = BootResults::read(cluster.folder());
-    let summary = read_agent_files(
-        aws,
-        dir,
-        &mut results,
-        docker.as_ref(),
-        context.pull,
-        &context.host(),
-    )
-    .await?;
+    let summary = bench.read_agent_files(aws, dir, &mut results).await?;
     Ok(summary.not_executed)
 }
 
@@ -207,6 +196,11 @@ fn known_version_reason(found: Option<&Substitution>, version: &str) -> Option<S
     Some(found.why.clone())
 }
 
+fn sourced(value: impl ToString, place: Option<String>) -> SourcedValue {
+    let value = Some(value.to_string());
+    SourcedValue { value, place }
+}
+
 fn add_version(
     cluster: &DockerCluster,
     configuration: &Configuration,
@@ -230,14 +224,8 @@ fn add_version(
     outcome.differences.push(Difference {
         key: "Nomad's version".to_owned(),
         agents: Vec::new(),
-        here: SourcedValue {
-            value: Some(here),
-            place: None,
-        },
-        there: SourcedValue {
-            value: Some(version.to_string()),
-            place: Some(site.to_string()),
-        },
+        here: sourced(here, None),
+        there: sourced(version, Some(site.to_string())),
         declared,
     });
 }
@@ -255,14 +243,8 @@ fn add_architecture(cluster: &DockerCluster, aws: &AwsCluster, outcome: &mut Con
     outcome.differences.push(Difference {
         key: "architecture".to_owned(),
         agents: Vec::new(),
-        here: SourcedValue {
-            value: Some(here.to_string()),
-            place: None,
-        },
-        there: SourcedValue {
-            value: Some(there.to_string()),
-            place: None,
-        },
+        here: sourced(here, None),
+        there: sourced(there, None),
         declared: Some(why.to_owned()),
     });
 }

@@ -115,11 +115,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Text => shown.iter().for_each(|line| output::text(line)),
     }
     let refused = checked.iter().any(Checked::is_refused);
-    Ok(if refused {
-        Exit::WrongInput.into()
-    } else {
-        ExitCode::SUCCESS
-    })
+    Ok(output::exit_if(refused, Exit::WrongInput))
 }
 
 /// Adds what `run` finds before it starts a job. Nomad accepts all of that. Returns a line for each.

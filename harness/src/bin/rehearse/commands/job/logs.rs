@@ -46,8 +46,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let (_cluster, api) = api(&args.cluster, context).await?;
     let job = api.job(&args.job).await;
     let job = job.map_err(|error| failed(&args.job, error))?;
-    let allocs = api.job_allocations(&job.id).await;
-    let allocs = allocs.map_err(Failure::environment)?;
+    let allocs = api.job_allocations(&job.id).await?;
     let newest = allocs.iter().max_by_key(|alloc| alloc.create_index);
     let why = newest.and_then(cause::of);
     let outputs = outputs(allocs, args.task.as_deref());
@@ -58,10 +57,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let why = why.map_or_else(String::new, |why| format!(": {why}"));
         let problem = format!("no task{what} of job `{}` has started{why}", args.job);
         let hint = format!("rehearse job status {}", args.job);
-        return Err(Failure::input(escape::line(&problem)).hint(escape::line(&hint)));
+        return Err(Failure::input_line(&problem).hint(escape::line(&hint)));
     }
     let printed = outputs.iter().map(|log| log.print_all(&api, &args));
-    try_join_all(printed).await.map_err(Failure::environment)?;
+    try_join_all(printed).await?;
     Ok(ExitCode::SUCCESS)
 }
 
@@ -92,12 +91,7 @@ fn outputs(mut allocs: Vec<AllocStub>, task: Option<&str>) -> Vec<Output> {
             has_started && task.is_none_or(|task| task == *name)
         });
         for (name, _) in started {
-            for stream in [Stream::Stdout, Stream::Stderr] {
-                let suffix = if stream == Stream::Stderr {
-                    " stderr"
-                } else {
-                    ""
-                };
+            for (stream, suffix) in [(Stream::Stdout, ""), (Stream::Stderr, " stderr")] {
                 outputs.push(Output {
                     alloc: alloc.id.clone(),
                     task: name.clone(),

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use nomad_harness::jobs::has_canaries;
 
 use super::run::api;
 use super::status::failed;
@@ -28,21 +29,15 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let (_cluster, api) = api(&args.cluster, context).await?;
     let job = &args.job;
     let found = api.job(job).await.map_err(|error| failed(job, error))?;
-    let deployment = api.latest_deployment(&found.id).await;
-    let deployment = deployment.map_err(Failure::environment)?;
-    let waiting = deployment.filter(|deployment| {
-        let mut groups = deployment.task_groups.values();
-        deployment.status == "running"
-            && groups.any(|group| group.desired_canaries > 0 && !group.promoted)
-    });
+    let deployment = api.latest_deployment(&found.id).await?;
+    let waiting = deployment.filter(|latest| latest.status == "running" && has_canaries(latest));
     let Some(deployment) = waiting else {
         let problem = format!("job `{job}` has no canaries that wait for promotion");
         let hint = format!("rehearse job status {job}");
-        return Err(Failure::input(escape::line(&problem)).hint(escape::line(&hint)));
+        return Err(Failure::input_line(&problem).hint(escape::line(&hint)));
     };
-    let promoted = api.promote_deployment(&deployment.id).await;
     // Nomad refuses this while a canary is not healthy.
-    promoted.map_err(Failure::environment)?;
+    api.promote_deployment(&deployment.id).await?;
     let version = deployment.job_version;
     match context.format {
         Format::Json => output::json(&serde_json::json!({ "promoted": deployment.id })),

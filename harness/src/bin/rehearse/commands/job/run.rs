@@ -56,13 +56,8 @@ pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let given = args.production.inputs(args.variables.values()?)?;
-    let values_for = if args.file.is_dir() {
-        ValuesFor::SeveralJobs
-    } else {
-        ValuesFor::OneJob
-    };
     let files = Files {
-        jobs: UserJob::read(&args.file, &given, values_for)?,
+        jobs: UserJob::read(&args.file, &given, ValuesFor::at(&args.file))?,
         given,
     };
     output::each_message(&files.left_out(&[&args.file]));
@@ -129,7 +124,7 @@ async fn follow(
         return Ok(Exit::Passed);
     }
     let followed = launch::follow(site, &launched, timeout, output::line).await;
-    let code = match followed.map(|(ending, _)| ending) {
+    Ok(match followed.map(|(ending, _)| ending) {
         Ok(Ending::Succeeded) => {
             if !candidate.fitted.stand_ins.is_empty() {
                 let tasks = candidate.fitted.stand_ins.join("`, `");
@@ -137,19 +132,18 @@ async fn follow(
                     "warning: `{tasks}` ran as stand-ins: this does not test their own programs"
                 ));
             }
-            return Ok(Exit::Passed);
+            Exit::Passed
         }
         Ok(Ending::WaitsForPromotion) => {
             output::line(&format!(
                 "the canaries are healthy; to update the other instances: rehearse job promote {id}"
             ));
-            return Ok(Exit::Passed);
+            Exit::Passed
         }
         Ok(Ending::Failed) => Exit::Failed,
         Err(why) => {
             output::line(&why);
             Exit::Inconclusive
         }
-    };
-    Ok(code)
+    })
 }

@@ -58,14 +58,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     };
     let job = api.job(&name).await.map_err(|e| failed(&name, e))?;
     let shown = Shown {
-        deployment: api
-            .latest_deployment(&job.id)
-            .await
-            .map_err(Failure::environment)?,
-        allocations: api
-            .job_allocations(&job.id)
-            .await
-            .map_err(Failure::environment)?,
+        deployment: api.latest_deployment(&job.id).await?,
+        allocations: api.job_allocations(&job.id).await?,
         job,
     };
     match context.format {
@@ -76,8 +70,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
-    let jobs = api.get::<Vec<JobStub>>("jobs", &Query::default()).await;
-    let jobs = jobs.map_err(Failure::environment)?.value;
+    let jobs: Vec<JobStub> = api.get("jobs", &Query::default()).await?.value;
     match format {
         Format::Json => output::json(&jobs),
         Format::Text if jobs.is_empty() => output::text("no jobs"),
@@ -91,15 +84,11 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
     let (_cluster, api) = api(&args.cluster, context).await?;
     let job = api.job_whole(&args.job).await;
     let job = job.map_err(|error| failed(&args.job, error))?;
-    let stopped = if args.purge {
-        api.purge_job(&args.job, PURGE_WITHIN).await
-    } else {
-        api.stop_job(&args.job, false).await.map(drop)
-    };
-    stopped.map_err(Failure::environment)?;
     if args.purge {
-        let taken = nomad_harness::adapt::remove_variables(&api, &job).await;
-        taken.map_err(Failure::environment)?;
+        api.purge_job(&args.job, PURGE_WITHIN).await?;
+        nomad_harness::adapt::remove_variables(&api, &job).await?;
+    } else {
+        api.stop_job(&args.job, false).await?;
     }
     output::line(&format!("job `{}`: stopped", args.job));
     Ok(ExitCode::SUCCESS)
@@ -108,25 +97,17 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
 /// Returns the error for a job that cannot be read.
 pub fn failed(job: &str, error: ApiError) -> Failure {
     match error.status() {
-        Some(404) => {
-            let problem = escape::line(&format!("no job `{job}`"));
-            Failure::input(problem).hint("rehearse status")
-        }
+        Some(404) => Failure::input_line(&format!("no job `{job}`")).hint("rehearse status"),
         _ => Failure::environment(error),
     }
 }
 
 impl Shown {
     fn text(&self) -> String {
-        let Job {
-            id,
-            job_type,
-            version,
-            status,
-            ..
-        } = &self.job;
+        let job = &self.job;
         let mut lines = vec![escape::line(&format!(
-            "job `{id}`: {job_type}, version {version}, {status}"
+            "job `{}`: {}, version {}, {}",
+            job.id, job.job_type, job.version, job.status
         ))];
         if let Some(deployment) = &self.deployment {
             lines.push(escape::line(&format!(

@@ -73,7 +73,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         match validate::findings(&args.source.dir, &context.environment) {
             Ok(refused) => drop(findings.splice(0..0, refused)),
             Err(why) => {
-                output::each_message(&[format!("warning: `terraform validate` did not run: {why}")])
+                output::message(&format!("warning: `terraform validate` did not run: {why}"))
             }
         }
     }
@@ -93,11 +93,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         FailOn::Error => finding.severity == Severity::Error,
         FailOn::Warning => finding.severity <= Severity::Warning,
     });
-    Ok(if fails {
-        Exit::Findings.into()
-    } else {
-        ExitCode::SUCCESS
-    })
+    Ok(output::exit_if(fails, Exit::Findings))
 }
 
 /// The rules whose findings only report an unknown value.
@@ -156,16 +152,14 @@ fn list(format: Format) {
         output::json(&rules);
         return;
     }
-    let rows: Vec<Vec<String>> = rules
-        .iter()
-        .map(|rule| {
-            let severity = match rule.severity {
-                Severity::Error => "error",
-                Severity::Warning => "warning",
-                Severity::Note => "note",
-            };
-            vec![rule.id.to_owned(), severity.to_owned(), rule.why.to_owned()]
-        })
-        .collect();
+    let mut rows = Vec::new();
+    for rule in rules {
+        let severity = match rule.severity {
+            Severity::Error => "error",
+            Severity::Warning => "warning",
+            Severity::Note => "note",
+        };
+        rows.push(vec![rule.id.into(), severity.into(), rule.why.into()]);
+    }
     output::text(&output::table(&["Rule", "Severity", "Why"], &rows));
 }

@@ -58,14 +58,9 @@ pub(super) fn findings(dir: &Path, environment: &Environment) -> Result<Vec<Find
         .find(|rule| rule.id == "configuration-refused")
         .expect("the rule exists");
     let mut findings = Vec::new();
-    for Diagnostic {
-        severity,
-        summary,
-        detail,
-        range,
-    } in answer.diagnostics
-    {
-        if severity != "error" {
+    for diagnostic in answer.diagnostics {
+        let (summary, detail, range) = (diagnostic.summary, diagnostic.detail, diagnostic.range);
+        if diagnostic.severity != "error" {
             continue;
         }
         // Diagnostics have no codes. Those about missing providers have no place.

@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use nomad_harness::boot::BootOptions;
 use nomad_harness::failure::Failure;
-use nomad_harness::from::user_data::prepare;
 use nomad_harness::from::values::read_terraform_output;
 use nomad_harness::lint::{self, Severity};
 use nomad_harness::scenario::duration_or_seconds;
 use nomad_harness::terraform::Configuration;
 use nomad_harness::terraform::aws::AwsCluster;
+use rehearse_plan::lists::quoted;
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
@@ -68,19 +68,13 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
             output::message(&format!("note: {line}"));
         }
         values.prepare_user_data(&source.dir, &mut cluster)?;
-        let docker = context.docker().await?;
+        let bench = context.workbench().await?;
         let options = BootOptions {
             limit: args.timeout,
             again: !args.once,
-            ..prepare(
-                args.boot_image.as_deref(),
-                docker.as_ref(),
-                context.pull,
-                &host,
-            )
-            .await?
+            ..bench.prepare(args.boot_image.as_deref()).await?
         };
-        return user_data::run(&cluster, &source.dir, docker.as_ref(), &options, context).await;
+        return user_data::run(&cluster, &source.dir, &bench, &options, context).await;
     }
     let (configuration, cluster) = args.source.read(false)?;
     report_version(&configuration, &cluster);
@@ -134,11 +128,8 @@ fn against(cluster: &AwsCluster, other: &Path, format: Format) -> Result<ExitCod
             ));
         }
     }
-    Ok(if comparison.differences.is_empty() {
-        ExitCode::SUCCESS
-    } else {
-        Exit::Findings.into()
-    })
+    let differs = !comparison.differences.is_empty();
+    Ok(output::exit_if(differs, Exit::Findings))
 }
 
 fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failure> {
@@ -146,14 +137,9 @@ fn print_user_data(cluster: &AwsCluster, wanted: &str) -> Result<ExitCode, Failu
         machine.name.known().map_or("", String::as_str) == wanted || machine.address == wanted
     });
     let Some(machine) = machine else {
-        let names: Vec<String> = cluster
-            .machines
-            .iter()
-            .map(|machine| format!("`{}`", machine.name))
-            .collect();
+        let names = quoted(cluster.machines.iter().map(|machine| &machine.name));
         return Err(Failure::input(format!(
-            "no machine `{wanted}` (expected one of {})",
-            names.join(", ")
+            "no machine `{wanted}` (expected one of {names})"
         )));
     };
     match &machine.user_data.text {

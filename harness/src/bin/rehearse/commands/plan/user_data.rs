@@ -5,9 +5,8 @@ use std::process::ExitCode;
 
 use nomad_harness::boot::machines::boot_machines;
 use nomad_harness::boot::{self, BootOptions, Booted};
-use nomad_harness::docker::DockerEngine;
 use nomad_harness::failure::Failure;
-use nomad_harness::from::user_data::unless_interrupted;
+use nomad_harness::from::user_data::Workbench;
 use nomad_harness::terraform::aws::AwsCluster;
 use rehearse_nomad::exit::Exit;
 
@@ -18,16 +17,16 @@ use crate::print::output::{self, Format};
 pub async fn run(
     cluster: &AwsCluster,
     dir: &Path,
-    docker: &dyn DockerEngine,
+    bench: &Workbench<'_>,
     options: &BootOptions,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let runs = boot_machines(cluster, dir, docker, options, |booted: &Booted| {
+    let runs = boot_machines(cluster, dir, &*bench.docker, options, |booted: &Booted| {
         if context.format == Format::Text {
             output::lines(&boot::render(booted));
         }
     });
-    let outcome = unless_interrupted(docker, &options.run, &context.host(), runs).await??;
+    let outcome = bench.unless_interrupted(&options.run, runs).await??;
     match context.format {
         Format::Json => output::json(&outcome),
         Format::Text => {
@@ -44,9 +43,5 @@ pub async fn run(
             ));
         }
     }
-    Ok(if outcome.fails {
-        Exit::Failed.into()
-    } else {
-        ExitCode::SUCCESS
-    })
+    Ok(output::exit_if(outcome.fails, Exit::Failed))
 }

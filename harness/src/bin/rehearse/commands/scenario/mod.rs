@@ -12,6 +12,7 @@ use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::step::Step;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::Depth;
+use rehearse_plan::lists::quoted;
 
 use crate::context::Context;
 use crate::options::scenarios::Which;
@@ -70,10 +71,7 @@ enum Command {
 pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Check { which } => {
-            which
-                .selection_without_warnings(false)
-                .refuse_wrong_settings()?;
-            let scenarios = which.read()?;
+            let scenarios = which.check()?;
             for why in scenarios.iter().filter_map(Scenario::not_simulated) {
                 output::message(&format!("note: {why}"));
             }
@@ -93,7 +91,7 @@ pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 
 fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
     if source {
-        for script in which.selection(false).find()? {
+        for (script, _) in which.scripts()?.all {
             output::document(&format!("{}\n", script.text.trim_end()));
         }
         return Ok(());
@@ -111,44 +109,27 @@ fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
 
 /// Returns what a scenario needs and does.
 fn description(scenario: &Scenario) -> String {
-    let mut lines = vec![
-        format!("{}: {}", scenario.name, scenario.description),
-        format!(
-            "needs {} servers, {} clients{}{}{}{}",
-            scenario.servers,
-            scenario.clients,
-            match scenario.regions.as_slice() {
-                [] => String::new(),
-                regions => format!(" in each of the regions `{}`", regions.join("`, `")),
-            },
-            scenario
-                .all_needs()
-                .iter()
-                .map(|capability| format!(", `{}`", capability.word()))
-                .collect::<String>(),
-            scenario
-                .nomad
-                .as_ref()
-                .map_or_else(String::new, |wanted| format!(", Nomad {wanted}")),
-            scenario
-                .max_time_scale
-                .map_or_else(String::new, |most| format!(", time scale {most} at most")),
-        ),
-    ];
+    let (servers, clients) = (scenario.servers, scenario.clients);
+    let mut needs = format!("needs {servers} servers, {clients} clients");
+    if !scenario.regions.is_empty() {
+        needs += &format!(" in each of the regions {}", quoted(&scenario.regions));
+    }
+    for capability in scenario.all_needs() {
+        needs += &format!(", `{}`", capability.word());
+    }
+    if let Some(wanted) = &scenario.nomad {
+        needs += &format!(", Nomad {wanted}");
+    }
+    if let Some(most) = scenario.max_time_scale {
+        needs += &format!(", time scale {most} at most");
+    }
+    let title = format!("{}: {}", scenario.name, scenario.description);
+    let mut lines = vec![title, needs];
     for variable in &scenario.variables {
-        let value = variable.value.as_ref();
-        lines.push(format!(
-            "variable {} = {} ({}){}{}",
-            variable.name,
-            value.map_or_else(String::new, ToString::to_string),
-            variable.of,
-            if variable.description.is_empty() {
-                ""
-            } else {
-                ": "
-            },
-            variable.description
-        ));
+        let (name, of, about) = (&variable.name, &variable.of, &variable.description);
+        let value = String::from_iter(variable.value.as_ref().map(ToString::to_string));
+        let colon = if about.is_empty() { "" } else { ": " };
+        lines.push(format!("variable {name} = {value} ({of}){colon}{about}"));
     }
     steps(&scenario.steps, "", &mut lines);
     escape::joined(&lines)
@@ -229,11 +210,8 @@ fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
             })?;
         }
     }
-    Ok(if check && found_unformatted {
-        Exit::WrongInput.into()
-    } else {
-        ExitCode::SUCCESS
-    })
+    let fails = check && found_unformatted;
+    Ok(output::exit_if(fails, Exit::WrongInput))
 }
 
 /// Returns the path of a scenario that is named without its folder and ending, as for other commands.

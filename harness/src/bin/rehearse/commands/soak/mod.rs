@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
-use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING, Script};
 use nomad_harness::soak::{self, Plan};
@@ -98,12 +97,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let runs = args.fleet.part_of(runs);
     save_schedules(&scripts, &runs, &args.report)?;
-    let reporter = Reporter::open(
-        &args.report,
-        &runs,
-        context.secrets(),
-        Terminal::new(context.format, args.steps),
-    );
+    let terminal = Terminal::new(context.format, args.steps);
+    let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
     for run in &runs {
         let again = repeat_command(&run.argument, run.seed, &context.repeat_options);
         reporter.message(&format!(
@@ -121,12 +116,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 fn runs(scripts: &[(u64, Script)], reports: &Path) -> Result<Vec<ScenarioRun>, Failure> {
     let mut runs = Vec::new();
     for (seed, script) in scripts {
-        runs.push(ScenarioRun {
-            part: Part::Alone,
-            scenario: script.read(&BTreeMap::new()).map_err(Failure::input)?,
-            argument: reports.join(&script.file).display().to_string(),
-            seed: *seed,
-        });
+        let scenario = script.read(&BTreeMap::new()).map_err(Failure::input)?;
+        let file = reports.join(&script.file).display().to_string();
+        runs.push(ScenarioRun::alone(scenario, file, *seed));
     }
     Ok(runs)
 }
@@ -192,15 +184,13 @@ async fn run_here(
 /// Generates the scenario with the faults for a seed.
 fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
     let known = soak::faults();
-    let unknown: Vec<String> = args
-        .without
-        .iter()
-        .filter(|name| !known.contains(name.as_str()))
-        .map(|name| {
+    let mut unknown = Vec::new();
+    for name in &args.without {
+        if !known.contains(name.as_str()) {
             let hint = grammar::suggest(name, known.iter().copied());
-            format!("unknown fault `{name}`{hint}")
-        })
-        .collect();
+            unknown.push(format!("unknown fault `{name}`{hint}"));
+        }
+    }
     if !unknown.is_empty() {
         return Err(Failure::input(escape::joined(&unknown)));
     }

@@ -8,7 +8,6 @@ use hcl_edit::Decorate as _;
 use nomad_harness::failure::Failure;
 use nomad_harness::report::Report;
 use nomad_harness::runner::{Interrupt, write_whole};
-use nomad_harness::runs::Part;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING};
 use nomad_harness::shrink::{self, Steps};
@@ -64,10 +63,9 @@ pub async fn run(
     let all: Vec<usize> = (0..steps.count()).collect();
     let mut trials = Trials {
         steps: &steps,
-        seed: failing.seed,
-        files: folder,
+        source: &failing,
         clusters,
-        folder: reports.join(TRIALS),
+        reports,
         interrupt: signals::interrupt(),
         context,
         tries: 1,
@@ -113,35 +111,22 @@ pub async fn run(
             output::message(
                 "this is the smallest scenario so far; `rehearse soak --shrink FILE` goes on with it",
             );
-            save_small(
-                &failing,
-                &steps,
-                &trials.smallest,
-                trials.runs,
-                reports,
-                context,
-            )?;
+            save_small(&trials, &trials.smallest)?;
         }
         return Err(error);
     }
-    save_small(&failing, &steps, &kept, trials.runs, reports, context)
+    save_small(&trials, &kept)
 }
 
 /// Writes the new scenario, and prints it.
-fn save_small(
-    failing: &Failing,
-    steps: &Steps,
-    kept: &[usize],
-    runs: u32,
-    reports: &Path,
-    context: &Context,
-) -> Result<ExitCode, Failure> {
-    let small = small_file(&failing.file.display().to_string(), reports);
+fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> {
+    let (steps, runs, context) = (trials.steps, trials.runs, trials.context);
+    let small = small_file(&trials.source.file.display().to_string(), trials.reports);
     let text = named_after(&small, &steps.script_with(kept));
     write_whole(&small, &text).map_err(Failure::environment)?;
     let command = repeat_command(
         &small.display().to_string(),
-        failing.seed,
+        trials.source.seed,
         &context.repeat_options,
     );
     let (left, all) = (kept.len(), steps.count());
@@ -232,12 +217,9 @@ fn read_text(path: &Path) -> Result<String, Failure> {
 /// Runs parts of a scenario.
 struct Trials<'t> {
     steps: &'t Steps,
-    seed: u64,
-    /// The folder of the scenario, which may use files there.
-    files: Option<&'t Path>,
+    source: &'t Failing,
     clusters: &'t ClusterSource,
-    /// The temporary folder for the reports.
-    folder: PathBuf,
+    reports: &'t Path,
     interrupt: Interrupt,
     context: &'t Context,
     /// How often a part must pass before it counts as passing.
@@ -333,23 +315,15 @@ impl Trials<'_> {
 
     /// Runs a part. Returns the failure, if it failed.
     async fn run(&mut self, kept: &[usize]) -> Result<Option<String>, Failure> {
-        let text = self.steps.script_with(kept);
+        let (text, files) = (self.steps.script_with(kept), self.source.file.parent());
         // Some parts are invalid, e.g. a check of a workload that was not started. They do not count as failing.
-        let Ok(scenario) = scenario::read("part", &text, self.files, &BTreeMap::new()) else {
+        let Ok(scenario) = scenario::read("part", &text, files, &BTreeMap::new()) else {
             return Ok(None);
         };
-        let runs = vec![ScenarioRun {
-            part: Part::Alone,
-            argument: scenario.name.clone(),
-            scenario,
-            seed: self.seed,
-        }];
-        let reporter = Reporter::open(
-            &self.folder,
-            &runs,
-            self.context.secrets(),
-            Terminal::new(Format::Json, StepArgs::default()),
-        );
+        let (name, folder) = (scenario.name.clone(), self.reports.join(TRIALS));
+        let runs = vec![ScenarioRun::alone(scenario, name, self.source.seed)];
+        let terminal = Terminal::new(Format::Json, StepArgs::default());
+        let reporter = Reporter::open(&folder, &runs, self.context.secrets(), terminal);
         let interrupt = &self.interrupt;
         let options = RunOptions {
             is_trial: true,
@@ -357,7 +331,7 @@ impl Trials<'_> {
             ..RunOptions::new(&self.context.host(), self.clusters, &reporter)
         };
         let outcome = runs::run_all(&options, runs).await;
-        drop(std::fs::remove_dir_all(&self.folder));
+        drop(std::fs::remove_dir_all(&folder));
         outcome?;
         if interrupt.is_raised() {
             return Err(Failure::interrupted());

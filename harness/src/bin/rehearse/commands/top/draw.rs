@@ -279,16 +279,11 @@ fn deployments_of(area: Area, state: &ClusterState) -> Vec<Line> {
 
 /// Draws the last events that fit, the newest last.
 fn events(area: Area, state: &ClusterState) -> Vec<Line> {
-    let old = state
-        .events
-        .len()
-        .saturating_sub(area.height.saturating_sub(TITLE));
+    let room = area.height.saturating_sub(TITLE);
     let mut lines = vec![title_line("Events ", area)];
-    lines.extend(
-        state.events[old..]
-            .iter()
-            .map(|text| Line::new(text, plain())),
-    );
+    for text in &state.events[state.events.len().saturating_sub(room)..] {
+        lines.push(Line::new(text, plain()));
+    }
     lines
 }
 

@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use nomad_harness::host::lock;
 use nomad_harness::jobs::launch::running_server;
 use nomad_harness::nomad::Exchange;
 use nomad_harness::poll;
@@ -64,13 +65,12 @@ pub async fn follow(cluster: &DockerCluster, events: &Mutex<RecentEvents>) {
     loop {
         let server = running_server(cluster).await;
         let api = cluster.api(&server.name).timeout(STREAM_FOR);
-        let index = events.lock().expect("no panic while it is locked").index + 1;
+        let index = lock(events).index + 1;
         let request = Exchange::new("GET", &format!("event/stream?topic=*&index={index}"));
         let read = Mutex::new(0);
         let enough = |body: &[u8]| {
-            let mut read = read.lock().expect("no panic while it is locked");
-            let mut events = events.lock().expect("no panic while it is locked");
-            *read += events.read(&body[*read..]);
+            let mut read = lock(&read);
+            *read += lock(events).read(&body[*read..]);
             body.len() > STREAM_MAX
         };
         // Whatever ended the stream, the next one continues after the last event.

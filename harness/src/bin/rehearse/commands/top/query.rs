@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use nomad_harness::host::lock;
 use nomad_harness::nomad::types::{AllocStub, Deployment as Stub, NodeStub};
 use nomad_harness::nomad::{Api, ApiError, Query};
 use nomad_harness::spec::Role;
@@ -59,7 +60,7 @@ pub async fn cluster_state(cluster: &DockerCluster, events: &Mutex<RecentEvents>
             .collect(),
         allocations: answers.allocations(),
         deployments: answers.deployments(),
-        events: events.lock().expect("no panic while it is locked").lines(),
+        events: lock(events).lines(),
         error: answers.error,
     }
 }
@@ -111,10 +112,8 @@ async fn query(api: &Api) -> Result<Answers, ApiError> {
     };
     for member in members.own() {
         let address = format!("{}:", member.addr);
-        let peers = raft.iter().flat_map(|raft| &raft.servers);
-        let peer = peers
-            .clone()
-            .find(|peer| peer.address.starts_with(&address));
+        let mut peers = raft.iter().flat_map(|raft| &raft.servers);
+        let peer = peers.find(|peer| peer.address.starts_with(&address));
         let leads = answers
             .leader
             .as_ref()
@@ -125,9 +124,8 @@ async fn query(api: &Api) -> Result<Answers, ApiError> {
             Some(_) => "non-voter",
             None => "not a peer",
         };
-        let health = autopilot.iter().flat_map(|health| &health.servers);
-        let health = health.clone().find(|server| server.name == member.name);
-        let health = match health {
+        let mut servers = autopilot.iter().flat_map(|health| &health.servers);
+        let health = match servers.find(|server| server.name == member.name) {
             Some(server) if server.healthy => "healthy",
             Some(_) => "not healthy",
             None => "unknown",
