@@ -9,7 +9,6 @@ use crate::escape::{self, markdown as cell};
 use crate::plural::counted;
 use crate::report::html::tables::{section, table, table_row};
 use crate::report::html::{escaped, escaped_with_code, page};
-use crate::report::markdown;
 
 /// Returns the comparison as text for a terminal.
 #[must_use]
@@ -90,9 +89,12 @@ pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
         cell(sides)
     );
     for difference in &outcome.differences {
-        let [of, here, there] = cells(difference);
-        let why = difference.declared.as_deref().unwrap_or("**drift**");
-        text += &markdown::table_row(&[of, here, there, why.to_owned()]);
+        let [of, here, there] = cells(difference).map(|text| cell(&text));
+        let why = difference
+            .declared
+            .as_deref()
+            .map_or("**drift**".to_owned(), cell);
+        text += &format!("| {of} | {here} | {there} | {why} |\n");
     }
     for window in &outcome.windows {
         let (here, there) = (format_span(window.here), format_span(window.there));
@@ -158,6 +160,29 @@ fn count_line(outcome: &Configurations) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn drift_is_bold_in_markdown_and_the_users_text_is_not() {
+        let difference = Difference {
+            key: "meta.note".to_owned(),
+            agents: vec!["client-1".to_owned()],
+            here: SourcedValue {
+                value: Some("**a**".to_owned()),
+                place: None,
+            },
+            there: SourcedValue::default(),
+            declared: None,
+        };
+        let outcome = Configurations {
+            differences: vec![difference],
+            ..Configurations::default()
+        };
+        let text = to_markdown(&outcome, "");
+        assert!(
+            text.contains("| **drift** |") && text.contains(r"\*\*a\*\*"),
+            "{text}"
+        );
+    }
 
     #[test]
     fn machines_that_were_not_executed_are_listed_separately() {
