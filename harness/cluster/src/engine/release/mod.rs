@@ -211,6 +211,9 @@ impl ReleaseError {
         const ANOTHER_MIRROR: &str = "rehearse up --releases URL    # another mirror";
         let hint = match self {
             Self::Unavailable(unavailable) => unavailable.hint(),
+            Self::NoSuchVersion { version, .. } if *version == newest() => {
+                ANOTHER_MIRROR.to_owned()
+            }
             Self::NoSuchVersion { .. } => format!("rehearse up --nomad-version {}", newest()),
             Self::NotBuilt { arch, .. } => format!(
                 "rehearse up --nomad-binary {arch}=PATH    # a self-compiled Nomad; or --engine simulator"

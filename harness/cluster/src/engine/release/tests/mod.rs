@@ -313,6 +313,13 @@ async fn a_version_that_is_not_on_the_server_is_reported_as_missing() {
         error_text.contains("`1.7.7`, `1.8.4`, `1.9.7`"),
         "{error_text}"
     );
+
+    let newest = super::catalog::newest();
+    let error = source
+        .fetch(&newest, Arch::Amd64, &quiet)
+        .await
+        .unwrap_err();
+    assert!(error.hint().unwrap().contains("--releases URL"), "{error}");
 }
 
 #[tokio::test]
