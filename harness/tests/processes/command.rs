@@ -13,6 +13,7 @@ crate::tests! {
     processes_do_not_replace_a_docker_engine_that_the_user_named: [Agents],
     a_scenario_with_an_error_is_refused_and_not_shrunk: [Agents],
     a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [Agents],
+    a_terminal_shows_the_limits_and_three_other_measurements: [Agents],
     errors_show_the_line_of_each_kind_of_file_but_no_secret: [Agents],
     files_in_another_encoding_are_refused_with_the_reason: [Agents],
 }
@@ -219,6 +220,30 @@ async fn a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose() {
         log.contains("step 1 of 3") && log.contains("FAILED"),
         "{log}"
     );
+}
+
+async fn a_terminal_shows_the_limits_and_three_other_measurements() {
+    let sandbox = Sandbox::new();
+    let mut scenario = "scenario \"many\" {\n description = \"five measurements\"\n".to_owned();
+    for number in 1..=5 {
+        scenario += &format!(
+            "expect \"leader\" {{\n within = \"30s\"\n measured_as = \"wait_{number}_ms\"\n}}\n"
+        );
+    }
+    scenario += "measure \"wait_5_ms\" { at_most = \"30s\" }\n}\n";
+    std::fs::write(sandbox.folder.path().join("many.scenario.hcl"), scenario).unwrap();
+    let shown = |text: &str| -> Vec<u32> {
+        (1..=5)
+            .filter(|number| text.contains(&format!("    wait_{number}_ms ")))
+            .collect()
+    };
+
+    let (text, _) = on_terminal(&sandbox, "run many.scenario.hcl").await;
+    assert_eq!(shown(&text), [1, 2, 3, 5], "{text}");
+    let (text, _) = on_terminal(&sandbox, "run many.scenario.hcl --verbose").await;
+    assert_eq!(shown(&text), [1, 2, 3, 4, 5], "{text}");
+    let (_, piped, _) = sandbox.run(&["run", "many.scenario.hcl"]).await;
+    assert_eq!(shown(&piped), [1, 2, 3, 4, 5], "{piped}");
 }
 
 async fn errors_show_the_line_of_each_kind_of_file_but_no_secret() {
