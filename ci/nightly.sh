@@ -8,8 +8,8 @@
 #   ci/nightly.sh ARGUMENT...  runs the tests that these arguments of nextest select, also slow ones, e.g. `planted`
 #
 # Parts:
-#   tests                the long tests without real Nomad: every scenario on simulated agents,
-#                        every planted defect, and a cluster with a hundred clients
+#   tests                the long tests without real Nomad: the commands of the manual, every planted defect,
+#                        and a cluster with a hundred clients
 #   ignored-tests        the tests marked `#[ignore]`, such as 200 random histories of a cluster with faults
 #   nomad-tests          on real Nomad: the slow situations in which a check must fail, all documented commands,
 #                        regions, Consul and Vault

@@ -1,33 +1,33 @@
-//! Runs each built-in scenario as a separate test, called `NAME::simulator`, on a new cluster of simulated agents.
+//! Runs each built-in scenario as a separate test, called `NAME::simulator`, on a new cluster of simulated agents with
+//! faster timers. The reports are in `target/rehearsals/tests`.
 //!
 //! The quick ones run on real Nomad instead, as `NAME::binary`. On simulated agents, they are part of the main job of
 //! the command, which a plain `cargo test` runs from end to end.
 //!
 //! A test passes only if its scenario passes. If no simulated cluster can run a scenario here, its test is called
-//! `NAME::simulator::is_skipped`, and checks only that. Without a Docker engine, the agents are plain processes. The
-//! reports are in `target/rehearsals/tests`.
+//! `NAME::simulator::is_skipped`, and checks only that.
 
 mod needs;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use libtest_mimic::Arguments;
-use nomad_harness::Cluster;
-use nomad_harness::engine::{EngineKind, EngineRequest};
-use nomad_harness::environment::Environment;
 use nomad_harness::process;
-use nomad_harness::report::{self, Report, Verdict};
-use nomad_harness::runner::{self, Folder, Options};
+use nomad_harness::report::{Report, Verdict};
 use nomad_harness::scenario::{self, Scenario};
 use nomad_harness::target::Capability;
 
 use needs::{Need, Test, find};
 
-/// The seed of every run, so that a failure can be repeated.
-const SEED: u64 = 1;
+/// How many times faster the timers of simulated agents run, unless a scenario allows less.
+const TIME_SCALE: u32 = 5;
 
-/// The scenarios of the gate. The first two are those of the README.
+/// Values for the scenarios that have these variables. Without optimisation, simulated agents would need a whole
+/// processor for the default load.
+const LIGHT_LOAD: [(&str, u32); 3] = [("writes", 5), ("requests", 10), ("children", 20)];
+
+/// The scenarios of a plain `cargo test`. The first two are those of the README.
 const QUICK: [&str; 3] = ["leader-failover", "job-rollout", "mutual-tls-refusals"];
 
 /// What these clusters never have. Simulated agents support one region, without Consul and Vault, and no test may end
@@ -39,9 +39,6 @@ const NEVER: [Capability; 5] = [
     Capability::Vault,
     Capability::RestartEngine,
 ];
-
-/// What only clusters of plain processes have.
-const OF_PROCESSES: [Capability; 2] = [Capability::Readdress, Capability::Ec2];
 
 fn main() {
     let mut args = Arguments::from_args();
@@ -67,25 +64,8 @@ fn main() {
 fn the_main_job() {
     let folder = tempfile::tempdir().unwrap();
     let target = if has_docker() { "docker" } else { "process" };
-    let rehearse = |line: &str, code: i32| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_rehearse"));
-        for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("REHEARSE_")) {
-            command.env_remove(name);
-        }
-        command.args(line.split(' ')).current_dir(folder.path());
-        command
-            .env("XDG_STATE_HOME", folder.path())
-            .env("REHEARSE_TEST_LOAD", "calm");
-        let output = command.output().unwrap();
-        let printed =
-            String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
-        assert_eq!(
-            output.status.code(),
-            Some(code),
-            "rehearse {line}\n{printed}"
-        );
-        printed
-    };
+    let rehearse =
+        |line: &str, code| output_of(command_in(folder.path()).args(line.split(' ')), code);
     let run = format!("run --engine=simulator --pull=never --target={target} mutual-tls-refusals");
     let printed = rehearse(
         &format!("{run} leader-failover job-rollout --report=first"),
@@ -93,8 +73,7 @@ fn the_main_job() {
     );
     assert!(printed.contains("3 passed (SIMULATED"), "{printed}");
     assert!(printed.lines().count() < 60, "{printed}");
-    let results = std::fs::read(folder.path().join("first/results.json")).unwrap();
-    for report in serde_json::from_slice::<Vec<Report>>(&results).unwrap() {
+    for report in reports_in(&folder.path().join("first")) {
         assert_eq!(report.agents.len(), 6);
         for agents in report.configuration.unwrap().agents {
             for key in ["acl.enabled", "tls.rpc", "tls.verify_https_client"] {
@@ -115,93 +94,104 @@ fn has_docker() -> bool {
 }
 
 fn test_of(scenario: Scenario) -> Test {
-    let uses = |some: &[Capability]| {
-        some.iter()
-            .any(|capability| scenario.needs().contains(capability))
-    };
-    let as_processes = !has_docker() || uses(&OF_PROCESSES);
     let is_quick = QUICK.contains(&scenario.name.as_str());
-    let is_skipped = uses(&NEVER);
-    let needs = [
-        (Need::Nightly, !is_quick),
-        (Need::Agents, as_processes),
-        (Need::Docker, !as_processes),
-        (
-            Need::Namespaces,
-            as_processes && needs_namespaces(&scenario),
-        ),
-        (
-            Need::Limits,
-            uses(&[Capability::Throttle, Capability::Squeeze]),
-        ),
-        (Need::Netem, uses(&[Capability::Delay, Capability::Loss])),
-    ];
-    let needs: Vec<_> = needs
-        .into_iter()
-        .filter_map(|(need, is_needed)| is_needed.then_some(need))
-        .collect();
-    let test = |suffix: &str, needs: &[Need], engine: fn() -> EngineRequest, expected| {
-        let scenario = scenario.clone();
-        let name = format!("{}::{suffix}", scenario.name);
-        Test::new(&name, needs, move || async move {
-            let report = on_a_cluster(&scenario, engine(), as_processes).await;
-            let summary = report::summary(std::slice::from_ref(&report));
-            assert_eq!(report.verdict, expected, "\n{summary}");
-        })
-    };
-    if is_quick {
-        let needs = [&needs[..], &[Need::Nomad]].concat();
-        test("binary", &needs, find::nomad_engine, Verdict::Passed)
-    } else if is_skipped {
-        test("simulator::is_skipped", &needs, simulator, Verdict::Skipped)
+    let needs_namespaces = scenario.needs().into_iter().any(process::needs_namespaces);
+    // All others use plain processes, which start faster.
+    let (target, mut needs) = if is_quick && has_docker() {
+        ("docker", vec![Need::Docker])
+    } else if needs_namespaces {
+        ("process", vec![Need::Agents, Need::Namespaces])
     } else {
-        test("simulator", &needs, simulator, Verdict::Passed)
-    }
-}
-
-fn simulator() -> EngineRequest {
-    EngineRequest {
-        kind: EngineKind::Simulator,
-        ..EngineRequest::default()
-    }
-}
-
-fn needs_namespaces(scenario: &Scenario) -> bool {
-    scenario.needs().into_iter().any(process::needs_namespaces)
-}
-
-/// Runs the scenario on a new cluster.
-async fn on_a_cluster(scenario: &Scenario, engine: EngineRequest, as_processes: bool) -> Report {
-    let folder = tempfile::tempdir().unwrap();
-    let environment = Environment {
-        state_root: folder.path().join("rehearse"),
-        agent: Some(PathBuf::from(env!("CARGO_BIN_EXE_rehearse"))),
-        ..Environment::of_process()
+        ("process", vec![Need::Agents])
     };
-    let mut builder = Cluster::builder()
-        .engine_request(engine)
-        .servers(if scenario.servers > 3 { 5 } else { 3 })
-        .clients(u16::try_from(scenario.clients.max(3)).unwrap())
-        .data_size(scenario.data_size())
-        .environment(environment);
-    if as_processes {
-        builder = builder.as_processes();
-        if needs_namespaces(scenario) {
-            builder = builder.all_faults();
+    if uses(&scenario, &[Capability::Throttle, Capability::Squeeze]) {
+        needs.push(Need::Limits);
+    }
+    if uses(&scenario, &[Capability::Delay, Capability::Loss]) {
+        needs.push(Need::Netem);
+    }
+    let (suffix, expected) = if is_quick {
+        needs.push(Need::Nomad);
+        ("binary", Verdict::Passed)
+    } else if uses(&scenario, &NEVER) {
+        ("simulator::is_skipped", Verdict::Skipped)
+    } else {
+        ("simulator", Verdict::Passed)
+    };
+    Test::new(&format!("{}::{suffix}", scenario.name), &needs, move || {
+        assert_verdict(&scenario, target, expected);
+    })
+}
+
+fn uses(scenario: &Scenario, capabilities: &[Capability]) -> bool {
+    let needed = scenario.needs();
+    capabilities
+        .iter()
+        .any(|capability| needed.contains(capability))
+}
+
+/// Runs a scenario on a new cluster. The seed is fixed, so that a failure can be repeated.
+fn assert_verdict(scenario: &Scenario, target: &str, expected: Verdict) {
+    let name = scenario.name.as_str();
+    let folder = tempfile::tempdir().unwrap();
+    let reports = Path::new(env!("CARGO_TARGET_TMPDIR"))
+        .join("../rehearsals/tests")
+        .join(name);
+    if reports.exists() {
+        std::fs::remove_dir_all(&reports).unwrap();
+    }
+    let mut command = command_in(folder.path());
+    command.args(["run", name, "--seed=1", "--pull=never", "--target", target]);
+    command.arg("--report").arg(&reports);
+    if QUICK.contains(&name) {
+        command.args(["--engine=binary", "--nomad-binary"]);
+        command.arg(find::nomad().unwrap());
+    } else {
+        command.args(["--engine=simulator", &format!("--time-scale={TIME_SCALE}")]);
+        for (key, value) in LIGHT_LOAD {
+            if scenario
+                .variables
+                .iter()
+                .any(|variable| variable.name == key)
+            {
+                command.arg(format!("--var={key}={value}"));
+            }
+        }
+        if scenario.data_size().is_some() {
+            command.arg("--data-size=64MiB");
         }
     }
-    let reports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/rehearsals/tests");
-    let options = Options {
-        folder: Some(Folder::create(&reports, &scenario.name).unwrap()),
-        ..Options::with_seed(SEED)
-    };
-    let cluster = builder.start().await;
-    let cluster = cluster.unwrap_or_else(|error| panic!("{error}"));
-    let mut request = runner::RunRequest::from(options);
-    request.test.load = Some(runner::MachineLoad::calm());
-    let report = runner::run_with(scenario, cluster.target(), request)
-        .await
-        .report;
-    cluster.tear_down().await.unwrap();
-    report
+    let code = if expected == Verdict::Skipped { 31 } else { 0 };
+    let printed = output_of(&mut command, code);
+    let verdicts: Vec<_> = reports_in(&reports)
+        .iter()
+        .map(|report| report.verdict)
+        .collect();
+    assert_eq!(verdicts, [expected], "\n{printed}");
+}
+
+/// Returns the command, with its state in this folder, and without the user's settings.
+fn command_in(folder: &Path) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_rehearse"));
+    for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("REHEARSE_")) {
+        command.env_remove(name);
+    }
+    command
+        .current_dir(folder)
+        .env("XDG_STATE_HOME", folder)
+        .env("REHEARSE_TEST_LOAD", "calm");
+    command
+}
+
+/// Checks the exit code of a command, and returns all that it has printed.
+fn output_of(command: &mut Command, code: i32) -> String {
+    let output = command.output().unwrap();
+    let printed = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
+    assert_eq!(output.status.code(), Some(code), "{command:?}\n{printed}");
+    printed
+}
+
+fn reports_in(folder: &Path) -> Vec<Report> {
+    let results = std::fs::read(folder.join("results.json")).unwrap();
+    serde_json::from_slice(&results).unwrap()
 }
