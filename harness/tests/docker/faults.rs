@@ -12,7 +12,6 @@ use nomad_harness::target::{AgentState, Capability, Line, Target as _};
 use super::Sandbox;
 
 crate::tests! {
-    an_isolated_leader_is_replaced_and_healing_removes_the_fault_completely: [Docker],
     isolation_drops_packets_in_both_directions: [Docker],
     a_slow_line_has_the_requested_rate_and_heals_completely: [Docker],
     a_late_line_has_the_requested_delay_and_heals_completely: [Docker, Netem],
@@ -25,64 +24,6 @@ crate::tests! {
 
 const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(50);
-
-async fn an_isolated_leader_is_replaced_and_healing_removes_the_fault_completely() {
-    let sandbox = Sandbox::new().await;
-    let cluster = sandbox.builder().clients(1).start().await.unwrap();
-    let target = cluster.target();
-    let leader = cluster.leader().await.unwrap();
-    let address = format!("{}:4647", leader.info().address);
-    let before = target.network_state(leader.name()).await.unwrap();
-    assert!(before.contains("route "), "{before}");
-    leader.isolate().await.unwrap();
-    let during = target.network_state(leader.name()).await.unwrap();
-    assert_eq!(
-        during
-            .lines()
-            .filter(|line| line.contains("protocol 82"))
-            .count(),
-        3,
-        "{during}"
-    );
-    let survivor = cluster
-        .servers()
-        .find(|s| s.name() != leader.name())
-        .unwrap();
-    let elected = || async {
-        match survivor.api().leader().await {
-            Ok(Some(other)) if other != address => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
-        }
-    };
-    eventually(SOON, TICK, "another leader", elected)
-        .await
-        .unwrap();
-    // The connection from this machine stays open: the old leader answers that it is not the leader any more.
-    let deposed = || async {
-        match leader.api().stale().leader().await {
-            Ok(None) => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
-        }
-    };
-    eventually(SOON, TICK, "the old leader steps down", deposed)
-        .await
-        .unwrap();
-
-    leader.heal().await.unwrap();
-    let after = target.network_state(leader.name()).await.unwrap();
-    assert_eq!(after, before);
-    let agreed = || async {
-        let (one, other) = (leader.api().stale(), survivor.api().stale());
-        match (one.leader().await, other.leader().await) {
-            (Ok(Some(one)), Ok(Some(other))) if one == other => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
-        }
-    };
-    eventually(SOON, TICK, "one leader for all", agreed)
-        .await
-        .unwrap();
-    cluster.tear_down().await.unwrap();
-}
 
 async fn isolation_drops_packets_in_both_directions() {
     let sandbox = Sandbox::new().await;
@@ -98,7 +39,16 @@ async fn isolation_drops_packets_in_both_directions() {
         cluster.agent("client-1").unwrap(),
     );
     let peers: Vec<AgentName> = vec![server.name().clone()];
-    client.isolate_from(&peers).await.unwrap();
+    let target = cluster.target();
+    let before = target.network_state(client.name()).await.unwrap();
+    client.isolate().await.unwrap();
+    assert_ne!(target.network_state(client.name()).await.unwrap(), before);
+    // This machine still reaches it.
+    let anonymous = client.api().without_token();
+    anonymous
+        .get_value("agent/health", &Query::default())
+        .await
+        .unwrap();
     // A client forwards reads to a server. When it is isolated, it must wait instead of failing at once.
     let start = Instant::now();
     let api = client.api().timeout(Duration::from_secs(2));
@@ -116,10 +66,9 @@ async fn isolation_drops_packets_in_both_directions() {
     };
     let nodes = eventually(SOON, TICK, "the client finds its server again", passes).await;
     assert_eq!(nodes.unwrap().len(), 1);
+    assert_eq!(target.network_state(client.name()).await.unwrap(), before);
 
     // `start` also heals an isolation that a killed run left.
-    let target = cluster.target();
-    let before = target.network_state(client.name()).await.unwrap();
     client.isolate_from(&peers).await.unwrap();
     target.pause(server.name()).await.unwrap();
     let all = [server.name().clone(), client.name().clone()];

@@ -100,7 +100,7 @@ async fn a_killed_leader_is_replaced_and_tasks_end_with_their_client() {
 
 async fn scenarios_that_need_more_than_processes_are_skipped_with_a_reason() {
     let sandbox = Sandbox::new();
-    let run = "run leader-failover leader-isolated engine-restart --time-scale 5";
+    let run = "run acl-default-deny leader-isolated engine-restart --time-scale 5";
     let run: Vec<&str> = run.split(' ').collect();
     let (code, out, err) = sandbox.run(&run).await;
     assert_eq!(code, 0, "{out}{err}");
