@@ -45,7 +45,7 @@ pub struct Adoption {
     pub agents: Vec<Adopted>,
     /// How the agents' configuration was found: by executing the first boot or by reading the files,
     /// and why.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default)]
     pub reading: Vec<String>,
     /// The agents' ports that security groups block in the original cluster, e.g.
     /// `clients to servers: 4648/tcp`.
@@ -364,6 +364,13 @@ pub struct Substitution {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Releases printed it for configurations that need no note now.
+    #[test]
+    fn the_json_has_the_field_reading_even_without_notes() {
+        let json = serde_json::to_value(Adoption::default()).unwrap();
+        assert_eq!(json["reading"], serde_json::json!([]));
+    }
 
     #[test]
     fn the_note_says_how_agents_find_the_servers() {
