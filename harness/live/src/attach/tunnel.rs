@@ -8,7 +8,7 @@ use std::process::Stdio;
 
 use rehearse_nomad::relay::Relay;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::net::TcpListener;
+use tokio::net::TcpSocket;
 use tokio::process::Child;
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
@@ -21,6 +21,7 @@ use crate::escape;
 pub(super) struct Tunnel {
     pub(super) relay: Relay,
     near: SocketAddr,
+    _reservation: Option<TcpSocket>,
     secret: String,
     process: Mutex<Option<Child>>,
     forwarders: JoinSet<()>,
@@ -30,13 +31,12 @@ impl Tunnel {
     /// `name` is the machine's name in messages.
     pub(super) async fn open(ssh: &Ssh, host: &Host, name: &str) -> Result<Self, SshError> {
         ssh.login(host).await?;
-        let near = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
-            .await?
-            .local_addr()?;
+        let (near, reservation) = reserve_port()?;
         let secret = random_word();
         let tunnel = Self {
             relay: Relay::through_ssh(name, near, secret.clone()),
             near,
+            _reservation: reservation,
             secret,
             process: Mutex::default(),
             forwarders: JoinSet::new(),
@@ -100,6 +100,34 @@ impl Tunnel {
     }
 }
 
+/// Finds a free port for `ssh`, which listens only after its login, and not while the machine is off.
+///
+/// As long as the returned socket exists, the kernel does not choose that port for anyone else. Only Linux lets `ssh`
+/// listen beside such a socket.
+fn reserve_port() -> std::io::Result<(SocketAddr, Option<TcpSocket>)> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+    let address = socket.local_addr()?;
+    Ok((address, cfg!(target_os = "linux").then_some(socket)))
+}
+
 fn random_word() -> String {
     format!("{:032x}", rand::random::<u128>())
+}
+
+#[cfg(test)]
+#[cfg(target_os = "linux")]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reserved_port_is_in_use_but_ssh_can_listen_on_it() {
+        let (address, _reservation) = reserve_port().unwrap();
+        let error = TcpSocket::new_v4().unwrap().bind(address).unwrap_err();
+        assert_eq!(error.kind(), std::io::ErrorKind::AddrInUse);
+        // It sets `SO_REUSEADDR`, as `ssh` does.
+        let _listener = std::net::TcpListener::bind(address).unwrap();
+        std::net::TcpStream::connect(address).unwrap();
+    }
 }
