@@ -96,7 +96,7 @@ fn has_docker() -> bool {
 fn test_of(scenario: Scenario) -> Test {
     let is_quick = QUICK.contains(&scenario.name.as_str());
     let needs_namespaces = scenario.needs().into_iter().any(process::needs_namespaces);
-    // All others use plain processes, which start faster.
+    // Simulated agents run as plain processes, which start faster than containers.
     let (target, mut needs) = if is_quick && has_docker() {
         ("docker", vec![Need::Docker])
     } else if needs_namespaces {

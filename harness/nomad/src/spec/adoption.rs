@@ -365,7 +365,7 @@ pub struct Substitution {
 mod tests {
     use super::*;
 
-    /// Releases printed it for configurations that need no note now.
+    /// It is a released field, so scripts may rely on it.
     #[test]
     fn the_json_has_the_field_reading_even_without_notes() {
         let json = serde_json::to_value(Adoption::default()).unwrap();
