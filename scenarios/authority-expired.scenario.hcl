@@ -28,7 +28,7 @@ scenario "authority-expired" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "expired-certificate" {
@@ -63,4 +63,10 @@ scenario "authority-expired" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

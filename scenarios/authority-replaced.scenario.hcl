@@ -29,7 +29,7 @@ scenario "authority-replaced" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   rotate_authority {}
@@ -62,4 +62,10 @@ scenario "authority-replaced" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -41,7 +41,7 @@ scenario "client-upgrade" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   for_each {
@@ -65,4 +65,10 @@ scenario "client-upgrade" {
   }
 
   stop {}
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

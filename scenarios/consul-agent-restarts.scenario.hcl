@@ -23,7 +23,7 @@ scenario "consul-agent-restarts" {
   start "load" {
     job      = "whoami"
     port     = "http"
-    rate     = 20
+    rate     = var.requests
     tolerant = true
   }
 
@@ -48,4 +48,10 @@ scenario "consul-agent-restarts" {
   }
 
   stop {}
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

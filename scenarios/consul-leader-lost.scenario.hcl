@@ -26,7 +26,7 @@ scenario "consul-leader-lost" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   inject "kill" {
@@ -51,4 +51,10 @@ scenario "consul-leader-lost" {
   }
 
   stop {}
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

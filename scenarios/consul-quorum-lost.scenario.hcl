@@ -23,7 +23,7 @@ scenario "consul-quorum-lost" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   submit {
@@ -60,4 +60,10 @@ scenario "consul-quorum-lost" {
   }
 
   stop {}
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -28,7 +28,7 @@ scenario "follower-rpc-blocked" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "block-rpc" {
@@ -60,4 +60,10 @@ scenario "follower-rpc-blocked" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

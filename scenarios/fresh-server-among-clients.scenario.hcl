@@ -38,7 +38,7 @@ scenario "fresh-server-among-clients" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "wipe" {
@@ -77,4 +77,10 @@ scenario "fresh-server-among-clients" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -29,7 +29,7 @@ scenario "leader-rpc-blocked" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "block-rpc" {
@@ -66,4 +66,10 @@ scenario "leader-rpc-blocked" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -27,12 +27,12 @@ scenario "leader-starved" {
   }
 
   start "writer" {
-    rate = 20
+    rate = var.writes
   }
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
   hold {
     lasting = "2s"
@@ -67,4 +67,16 @@ scenario "leader-starved" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "writes" {
+  type        = number
+  default     = 20
+  description = "Writes per second through all servers."
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -13,7 +13,7 @@ scenario "new-authority" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   configure {
@@ -79,4 +79,10 @@ variable "trust_first" {
   type        = string
   default     = "true"
   description = "`false` shows the wrong order, in which the servers get certificates that the clients do not trust yet."
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -21,12 +21,12 @@ scenario "one-way-line" {
   }
 
   start "writer" {
-    rate = 20
+    rate = var.writes
   }
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   inject "deafen" {
@@ -59,4 +59,16 @@ scenario "one-way-line" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "writes" {
+  type        = number
+  default     = 20
+  description = "Writes per second through all servers."
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -37,7 +37,7 @@ scenario "secret-changes" {
   start "load" {
     job      = "whoami"
     port     = "http"
-    rate     = 20
+    rate     = var.requests
     tolerant = true
   }
 
@@ -70,4 +70,10 @@ variable "change_mode" {
   type        = string
   default     = "signal"
   description = "What Nomad does with a task whose secret has changed: signal or restart."
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -26,7 +26,7 @@ scenario "servers-replaced-new-first" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   remove_server {
@@ -74,4 +74,10 @@ variable "keep_majority" {
   type        = bool
   default     = true
   description = "With `false`, all old servers are terminated at once, which is the usual mistake."
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -34,7 +34,7 @@ scenario "servers-replaced" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   for_each {
@@ -95,4 +95,10 @@ scenario "servers-replaced" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -28,7 +28,7 @@ scenario "spot-notice" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 50
+    rate = var.requests
   }
 
   drain {
@@ -69,4 +69,10 @@ scenario "spot-notice" {
   measure "requests_lost" {
     at_most = 0
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 50
+  description = "Requests per second to the service."
 }

@@ -31,7 +31,7 @@ scenario "turn-on-acls" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   for_each {
@@ -88,4 +88,10 @@ variable "servers_first" {
   type        = string
   default     = "true"
   description = "`false` shows the wrong order, in which the clients come first."
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

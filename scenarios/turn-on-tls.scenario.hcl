@@ -30,7 +30,7 @@ scenario "turn-on-tls" {
   start "load" {
     job  = "whoami"
     port = "http"
-    rate = 20
+    rate = var.requests
   }
 
   # A server with TLS cannot call one without, so they are healthy only when all have it.
@@ -106,4 +106,10 @@ variable "upgrade_mode" {
   type        = string
   default     = "true"
   description = "`false` shows the wrong order, in which the servers refuse clients that have no TLS yet."
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -36,7 +36,7 @@ scenario "vault-away" {
   start "load" {
     job      = "whoami"
     port     = "http"
-    rate     = 20
+    rate     = var.requests
     tolerant = true
   }
 
@@ -74,4 +74,10 @@ scenario "vault-away" {
   measure "service_gap_ms" {
     at_most = "2s"
   }
+}
+
+variable "requests" {
+  type        = number
+  default     = 20
+  description = "Requests per second to the service."
 }

@@ -25,7 +25,7 @@ scenario "zone-loss" {
   wait_for_heartbeats {}
 
   start "writer" {
-    rate = 20
+    rate = var.writes
   }
   inject "kill" {
     on = ["server-1", "client-1"]
@@ -58,4 +58,10 @@ scenario "zone-loss" {
     within  = "30s"
   }
   stop {}
+}
+
+variable "writes" {
+  type        = number
+  default     = 20
+  description = "Writes per second through all servers."
 }

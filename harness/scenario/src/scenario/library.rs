@@ -431,6 +431,26 @@ fn find_by_name(pattern: &str, known: &[Script]) -> Result<Vec<Script>, LibraryE
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::step::Step;
+    use crate::workload::Workload;
+
+    #[test]
+    fn two_variables_set_the_load_of_every_built_in_scenario() {
+        let values = [("writes", "3"), ("requests", "7")];
+        let values = BTreeMap::from(values.map(|(name, rate)| (name.to_owned(), rate.to_owned())));
+        for script in built_in_scripts() {
+            for step in script.read(&values).unwrap().all_steps() {
+                let Step::Start { workload } = step else {
+                    continue;
+                };
+                match workload {
+                    Workload::Writer { rate } => assert_eq!(*rate, 3, "{}", script.name),
+                    Workload::Load { rate, .. } => assert_eq!(*rate, 7, "{}", script.name),
+                    _ => {}
+                }
+            }
+        }
+    }
 
     #[test]
     fn every_pattern_without_a_match_is_reported() {
