@@ -142,6 +142,7 @@ impl Call {
         let deadline = Instant::now() + self.wait + jitter;
         let mut applied = self.ctx.consensus.applied();
         let restores = self.state().restores;
+        let mut is_over = false;
         loop {
             applied.borrow_and_update();
             let state = self.state();
@@ -150,14 +151,13 @@ impl Call {
             // restore.
             let replaced = state.restores != restores;
             let answers = index > self.index || plant::is(Plant::WaitIgnored);
-            if self.index == 0 || answers || replaced {
+            if self.index == 0 || answers || replaced || is_over {
                 return (state, index);
             }
-            match tokio::time::timeout_at(deadline, applied.changed()).await {
-                Ok(Ok(())) => {}
-                // The time is over, or the server stops.
-                Ok(Err(_)) | Err(_) => return (state, index),
-            }
+            drop(state);
+            let changed = tokio::time::timeout_at(deadline, applied.changed()).await;
+            // The time is over, or the server stops.
+            is_over = !matches!(changed, Ok(Ok(())));
         }
     }
 

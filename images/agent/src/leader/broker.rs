@@ -42,7 +42,7 @@ pub(super) async fn run(ctx: Context) {
         let now = clock::now();
         match next(&state, now) {
             Next::Process(eval) => {
-                if process(&ctx, &state, &eval, now).await {
+                if process(&ctx, state, &eval, now).await {
                     outdated.remove(&eval.id);
                 } else {
                     let attempts = outdated.entry(eval.id.clone()).or_insert(0);
@@ -51,6 +51,7 @@ pub(super) async fn run(ctx: Context) {
                 }
             }
             Next::Wait(until) => {
+                drop(state);
                 let wait = until.map_or(IDLE, |at| nanos(at - now).min(IDLE));
                 if let Ok(Err(_)) = timeout(wait, applied.changed()).await {
                     return;
@@ -110,11 +111,12 @@ fn capacity_index(state: &State) -> u64 {
 }
 
 /// Processes an evaluation. Returns false if its plan was outdated when it was applied.
-async fn process(ctx: &Context, state: &State, eval: &Evaluation, now: Nanos) -> bool {
-    let outcome = scheduler::process(state, eval, now);
+async fn process(ctx: &Context, state: Arc<State>, eval: &Evaluation, now: Nanos) -> bool {
+    let outcome = scheduler::process(&state, eval, now);
     let changes = !outcome.is_noop();
     let mut evals = outcome.evals;
     finish(eval, &mut evals, state.index);
+    drop(state);
     let mut commands = Vec::new();
     if changes {
         commands.push(Command::PlanResult {

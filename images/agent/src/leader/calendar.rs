@@ -38,6 +38,7 @@ pub(super) async fn run(ctx: Context) {
             }
         }
         let seen = relevant(&state);
+        drop(state);
         if !wait_for_change(&ctx, &mut applied, wake_at, seen, relevant).await {
             return;
         }

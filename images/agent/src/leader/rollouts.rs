@@ -22,6 +22,7 @@ pub(super) async fn run(ctx: Context) {
         let now = clock::now();
         let advance = deployments::advance(&state, now);
         let seen = relevant(&state);
+        drop(state);
         for command in advance.commands {
             commit(&ctx, command).await;
         }

@@ -257,6 +257,7 @@ async fn allocs(Shared(ctx): Shared<Context>, Message(given): Message<AllocsRequ
             let allocs = state.allocs_of_node(&given.node_id).cloned().collect();
             return Ok(Json(AllocsReply { index, allocs }).into_response());
         }
+        drop(state);
         if let Ok(Err(_)) = timeout_at(deadline, applied.changed()).await {
             return Err(ApiError::server("the server is stopping"));
         }

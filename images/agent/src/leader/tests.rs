@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
 use super::{Age, AllocsReply, garbage};
 use crate::client::HeartbeatReply;
+use crate::clock;
 use crate::consensus::Consensus as _;
 use crate::http::Settings;
 use crate::solo::{OTHER, OWN, Server, Solo, service};
@@ -326,6 +328,35 @@ async fn clients_get_their_allocations_when_the_servers_change_them() {
     let after: AllocsReply =
         serde_json::from_value(server.rpc("/client/allocs", &own).await.json()).unwrap();
     assert_eq!(after.index, changed.index);
+}
+
+#[tokio::test(start_paused = true)]
+async fn waiting_tasks_and_queries_do_not_make_a_write_copy_the_state() {
+    let server = Server::leading().on_duty();
+    let node = server.add_node("client-1").await;
+    let request = json!({
+        "node_id": node,
+        "secret_id": format!("secret-{node}"),
+        "index": 1000,
+        "wait": { "secs": 60, "nanos": 0 },
+    });
+    let count_holders = async {
+        // The paused clock only advances when all tasks wait.
+        clock::sleep(Duration::from_secs(1)).await;
+        // It creates no evaluation, so all tasks wake up and see the same state.
+        let mut job = service(1);
+        job["Type"] = json!("batch");
+        job["Update"] = Value::Null;
+        job["ParameterizedJob"] = json!({});
+        submit(&server, &job).await;
+        clock::sleep(Duration::from_secs(1)).await;
+        Arc::strong_count(&server.state())
+    };
+    tokio::select! {
+        _ = server.rpc("/client/allocs", &request) => panic!("the client did not wait"),
+        _ = server.get("/v1/jobs?index=1000") => panic!("the query did not wait"),
+        holders = count_holders => assert_eq!(holders, 2, "only the replica and this test"),
+    }
 }
 
 #[tokio::test]

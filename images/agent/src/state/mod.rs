@@ -1,8 +1,8 @@
 //! The replicated state of the servers. It consists of simple tables, which only `apply` changes by
 //! applying log entries ([`Command`]).
 //!
-//! Objects are in an [`Arc`], so that cloning [`State`] gives a cheap and consistent snapshot for the
-//! scheduler, blocking queries and Raft snapshots.
+//! The scheduler, blocking queries and Raft snapshots read a consistent [`Arc`] of the [`State`]. Drop it before you
+//! wait: while somebody holds it, the next entry has to copy all tables, though not the objects in them.
 
 mod apply;
 mod archive;

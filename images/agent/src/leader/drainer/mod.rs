@@ -57,6 +57,7 @@ pub(super) async fn run(ctx: Context) {
             continue;
         }
         let seen = relevant(&state);
+        drop(state);
         if !wait_for_change(&ctx, &mut applied, wanted.wake_at, seen, relevant).await {
             return;
         }
