@@ -1,8 +1,9 @@
 //! The program in which clusters are started: the command, or a test.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::future::BoxFuture;
+pub use rehearse_scenario::mutex::lock;
 
 use crate::docker::DockerEngine;
 use crate::environment::Environment;
@@ -41,11 +42,6 @@ impl Host<'_> {
         )
         .await?)
     }
-}
-
-/// Locks a mutex, also after a panic of its last holder.
-pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Reads the variables that the tests of `rehearse` itself set.

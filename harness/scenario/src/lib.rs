@@ -14,7 +14,8 @@ pub mod grammar;
 #[doc(hidden)]
 pub mod guard;
 mod lists;
-mod mutex;
+#[doc(hidden)]
+pub mod mutex;
 #[doc(hidden)]
 pub mod own_job;
 #[doc(hidden)]
