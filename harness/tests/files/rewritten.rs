@@ -10,7 +10,8 @@ use crate::rewrite::Rewriter;
 
 crate::tests! {
     lint_finds_the_same_in_rewritten_scripts: [],
-    lint_finds_the_same_in_all_other_rewritten_fixtures: [Long],
+    lint_finds_the_same_in_rewritten_scripts_without_a_fault: [Long],
+    lint_finds_the_same_in_all_other_rewritten_fixtures: [Nightly],
     a_rewritten_task_needs_the_same_programs: [],
 }
 
@@ -26,11 +27,14 @@ fn lint_finds_the_same_in_rewritten_scripts() {
     );
 }
 
+fn lint_finds_the_same_in_rewritten_scripts_without_a_fault() {
+    let near = edits("near").into_iter();
+    assert_same_findings(near.filter(|edit| changes_script(edit)));
+}
+
 fn lint_finds_the_same_in_all_other_rewritten_fixtures() {
-    let faults = edits("faults")
-        .into_iter()
-        .filter(|edit| !changes_script(edit));
-    assert_same_findings(faults.chain(edits("near")));
+    let all = edits("faults").into_iter().chain(edits("near"));
+    assert_same_findings(all.filter(|edit| !changes_script(edit)));
 }
 
 fn assert_same_findings(edits: impl Iterator<Item = PathBuf>) {

@@ -18,7 +18,7 @@ pub(crate) fn tests() -> Vec<Test> {
     let mut tests = vec![
         Test::new(
             "as_written::simulated_agents_refuse_the_same_files",
-            &[Need::Docker],
+            &[Need::Docker, Need::Nightly],
             || find_with_simulated_agents("stopping", OF_FILES),
         ),
         Test::new(

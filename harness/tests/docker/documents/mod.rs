@@ -23,7 +23,7 @@ use super::Sandbox;
 
 crate::tests! {
     no_document_with_commands_is_forgotten: [],
-    the_readme_is_right: [Docker],
+    the_readme_is_right: [Docker, Nightly],
     nomad_101_is_right: [Docker, Nomad, Nightly],
     scenarios_reports_and_the_rest_are_right: [Docker, Nightly],
     the_aws_pages_are_right: [Docker, Nightly],
