@@ -91,11 +91,13 @@ async fn free_the_second_node(machines: &Machines) {
         json!([{ "LTarget": "${node.unique.id}", "Operand": "=", "RTarget": node }]);
     queue["Job"]["TaskGroups"][0]["EphemeralDisk"] = json!({ "Sticky": true, "SizeMB": 110 });
     machines.put("jobs", queue).await;
-    until([6, 0], async || {
-        [
-            machines.running_ids("team").await.len(),
-            machines.running_ids("default").await.len(),
-        ]
+    // Their number is also reached while the stopped jobs end.
+    let expected = ["db-1", "db-3", "logs", "logs", "logs", "queue"];
+    until(expected, async || {
+        let mut lines = machines.running_ids("team").await;
+        lines.extend(machines.running_ids("default").await);
+        let jobs = lines.iter().filter_map(|line| line.split('"').nth(7));
+        Vec::from_iter(jobs.map(str::to_owned))
     })
     .await;
 }
