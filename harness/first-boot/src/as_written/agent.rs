@@ -60,8 +60,12 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
         }
         Err(why) => of_image.map_or(Ok(why), Err)?,
     };
-    let is_forgotten =
-        ran.has_nomad() && ran.is_well() && matches!(why, NoStart::Never | NoStart::OnlyEnabled);
+    let is_forgotten = ran.has_nomad()
+        && ran.is_well()
+        && matches!(
+            why,
+            NoStart::Never | NoStart::OnlyEnabled | NoStart::Stopped(_)
+        );
     // A unit that systemd refuses has stopped the script, before any later line failed here.
     let last_line = ran
         .first
@@ -92,6 +96,10 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
             .with_remedy(": ", "add `--now`")
             .on(machine)
             .blaming(&agent.place_of_start()),
+        (NoStart::Stopped(call), _) => {
+            let text = format!("`{name}` stops Nomad, and does not start it again");
+            problem(machine, text, &lines.of_call(&call))
+        }
         (NoStart::Never, _) => never_started(machine),
     };
     let doubt = doubt_with(if is_forgotten {

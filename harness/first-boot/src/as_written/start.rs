@@ -6,7 +6,7 @@ use rehearse_plan::aws::config_options;
 
 use super::service::Service;
 use crate::disk::{Disk, is_in};
-use crate::{Kind, log};
+use crate::{Call, Kind, log};
 
 #[derive(Clone, Default)]
 pub(super) struct Start {
@@ -72,6 +72,8 @@ fn services<'a>(disk: &'a Disk, list: &str) -> impl Iterator<Item = Service<'a>>
 pub(super) enum NoStart {
     Never,
     OnlyEnabled,
+    /// This call has stopped it again.
+    Stopped(Call),
     /// systemd refuses it: the reason, and a text in the line that is to blame.
     Refused(String, String),
     /// The call that should start it has no effect, for this reason.
@@ -125,11 +127,32 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
         NoStart::Unknown("an init script".to_owned())
     } else if started.contains(&"nomad") {
         NoStart::WithoutEffect("there is no unit `nomad.service`")
+    } else if let Some(call) = last_stop(&calls) {
+        NoStart::Stopped(call.clone())
     } else if enabled.contains(&"nomad") || agent_among(disk, "/rehearse/enabled").is_some() {
         NoStart::OnlyEnabled
     } else {
         NoStart::Never
     })
+}
+
+/// Returns the call that has stopped Nomad's service, if an earlier one had started it.
+fn last_stop(calls: &[Call]) -> Option<&Call> {
+    let (mut is_started, mut stop) = (false, None);
+    for call in calls {
+        if call.kind != Kind::Service || !call.has_any(&["nomad", "nomad.service"]) {
+            continue;
+        }
+        let is_now = call.has_word("--now");
+        if call.has_word("stop") || is_now && call.has_any(&["disable", "mask"]) {
+            if is_started {
+                (is_started, stop) = (false, Some(call));
+            }
+        } else if is_now || call.has_any(&["start", "restart", "reload-or-restart"]) {
+            (is_started, stop) = (true, None);
+        }
+    }
+    stop
 }
 
 /// Returns the arguments with which the machine starts Consul, from `agent` on.

@@ -17,6 +17,7 @@ const DOWNLOAD: Edit = (SERVER, "cat >", "curl -s https://a.example/a.sh | bash\
 #[rustfmt::skip]
 pub const OF_SCRIPTS: &[Case] = &[
     ("only-enabled", &[(SERVER, " --now", "")], &["never starts it", "server.sh:14"]),
+    ("stopped-again", &[(SERVER, STARTED, "@systemctl stop nomad\n")], &["stops Nomad", "server.sh:15"]),
     ("only-enabled-after-download", &[DOWNLOAD, (SERVER, " --now", "")], &["never starts it", "server.sh:15"]),
     ("metadata-after-download", &[DOWNLOAD, (SERVER, START, "curl -fs http://169.254.169.254/latest/meta-data/local-ipv4\n@")], &["needs a token", "server.sh:15"]),
     ("syntax-after-download", &[DOWNLOAD, (SERVER, DATA, "@datacenter = dc1\n")], &["cannot parse", "server.sh:10"]),
