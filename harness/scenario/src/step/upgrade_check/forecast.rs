@@ -76,7 +76,7 @@ impl Forecast {
             finding.subjects.extend(names.into_iter().map(Subject::Job));
             self.findings.push(finding);
         }
-        if tested > 0 {
+        if fine > 0 {
             self.add(
                 Kind::Note,
                 format!("no problem was found in {fine} of {jobs} jobs"),
