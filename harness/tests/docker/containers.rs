@@ -49,6 +49,9 @@ pub async fn image(sandbox: &Sandbox, cluster: &str) -> String {
         labels: [("rehearse.test".to_owned(), "whoami".to_owned())].into(),
         tool: labels::of_tool("containers-test"),
     };
+    // Other tests make the same image, in a container with the same name.
+    let turn = std::fs::File::create(concat!(env!("CARGO_TARGET_TMPDIR"), "/whoami.lock")).unwrap();
+    turn.lock().unwrap();
     let made = sandbox.docker.layer_image(&plan, archive.layer());
     made.await.unwrap();
     plan.name

@@ -11,6 +11,8 @@ use crate::{Sandbox, containers};
 
 crate::tests! {
     tasks_of_a_closed_cluster_reach_only_the_allowed_host: [Docker, Routes, Namespaces],
+    tasks_on_the_users_own_machines_are_kept_inside_too: [Docker, Routes, Namespaces, Nightly],
+    only_an_open_cluster_lets_tasks_out_by_ipv6: [Docker, Routes, Namespaces, Nightly],
     nomad_itself_gets_an_artifact_from_a_host_that_its_task_cannot_reach: [Docker, Routes, Namespaces, Nomad],
     any_user_may_change_a_copy_or_a_substitute_but_not_the_original: [Docker],
 }
@@ -27,43 +29,79 @@ fn ip(arguments: &str) {
     assert!(status.expect("`ip` is installed").success(), "{arguments}");
 }
 
+/// Serves in a new network namespace, which these calls of `ip` set up. Returns the address and path of each request.
+fn serve(set_up: Vec<String>, address: &'static str) -> mpsc::Receiver<String> {
+    let (sender, requests) = mpsc::channel();
+    let (is_ready, ready) = mpsc::channel();
+    std::thread::spawn(move || {
+        #[cfg(target_os = "linux")]
+        nix::sched::unshare(nix::sched::CloneFlags::CLONE_NEWNET).unwrap();
+        for arguments in set_up {
+            ip(&arguments);
+        }
+        let listener = TcpListener::bind(address).unwrap();
+        is_ready.send(()).unwrap();
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
+            let path = head.first().and_then(|line| line.split(' ').nth(1));
+            let own = stream.local_addr().unwrap().ip();
+            let _ended = sender.send(format!("{own}{}", path.unwrap_or_default()));
+            let _gone = stream.write_all(b"HTTP/1.0 200 OK\r\n\r\nfrom outside\n");
+        }
+    });
+    ready.recv().unwrap();
+    requests
+}
+
 impl Outside {
     fn start() -> Self {
         // From the range for benchmarks.
         let [third, block]: [u8; 2] = rand::random();
         let address = move |host: u8| format!("198.19.{third}.{}", (block & 0xF8) + host);
         let link = format!("rehearse{third:02x}{block:02x}");
-        let (sender, requests) = mpsc::channel();
-        let (is_ready, ready) = mpsc::channel();
         let peer = format!(
             "link add out type veth peer name {link} netns {}",
             std::process::id()
         );
-        std::thread::spawn(move || {
-            #[cfg(target_os = "linux")]
-            nix::sched::unshare(nix::sched::CloneFlags::CLONE_NEWNET).unwrap();
-            ip(&peer);
-            for host in [2, 3] {
-                ip(&format!("address add {}/29 dev out", address(host)));
-            }
-            ip("link set out up");
-            ip(&format!("route add default via {}", address(1)));
-            let listener = TcpListener::bind("0.0.0.0:80").unwrap();
-            is_ready.send(()).unwrap();
-            for mut stream in listener.incoming().flatten() {
-                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
-                let head = Vec::from_iter(lines.take_while(|line| !line.is_empty()));
-                let path = head.first().and_then(|line| line.split(' ').nth(1));
-                let own = stream.local_addr().unwrap().ip();
-                let _ended = sender.send(format!("{own}{}", path.unwrap_or_default()));
-                let _gone = stream.write_all(b"HTTP/1.0 200 OK\r\n\r\nfrom outside\n");
-            }
-        });
-        ready.recv().unwrap();
+        let set_up = [
+            peer,
+            format!("address add {}/29 dev out", address(2)),
+            format!("address add {}/29 dev out", address(3)),
+            "link set out up".to_owned(),
+            format!("route add default via {}", address(1)),
+        ];
+        let requests = serve(set_up.to_vec(), "0.0.0.0:80");
         ip(&format!("address add {}/29 dev {link}", address(1)));
         ip(&format!("link set {link} up"));
         Self {
             addresses: [address(2), address(3)],
+            requests,
+        }
+    }
+
+    /// Starts one that is connected to a container by IPv6, as on an engine that gives it to all networks.
+    fn beside(container: &str) -> Self {
+        let inspect = ["inspect", "--format={{.State.Pid}}", container];
+        let printed = Command::new("docker").args(inspect).output().unwrap();
+        let process = String::from_utf8(printed.stdout).unwrap();
+        let process = process.trim();
+        let addresses = ["fd19::2", "fd19::3"].map(str::to_owned);
+        let mut set_up = vec![format!(
+            "link add out type veth peer name six netns {process}"
+        )];
+        for address in &addresses {
+            set_up.push(format!("address add {address}/64 dev out nodad"));
+        }
+        set_up.push("link set out up".to_owned());
+        let requests = serve(set_up, "[::]:80");
+        let script = "echo 0 >/proc/sys/net/ipv6/conf/six/disable_ipv6 && \
+                      ip address add fd19::1/64 dev six nodad && ip link set six up";
+        let inside = ["--target", process, "--net", "sh", "-c", script];
+        let status = Command::new("nsenter").args(inside).status();
+        assert!(status.unwrap().success());
+        Self {
+            addresses,
             requests,
         }
     }
@@ -97,16 +135,26 @@ fn batch_job(sandbox: &Sandbox, id: &str, groups: &str) -> String {
 }
 
 async fn tasks_of_a_closed_cluster_reach_only_the_allowed_host() {
+    assert_tasks_stay_inside("closed", &["--servers=1", "--clients=1"], "client-1").await;
+}
+
+async fn tasks_on_the_users_own_machines_are_kept_inside_too() {
+    let folder = crate::as_written::configuration_with_raw_exec();
+    let from = ["--from", folder.path().to_str().unwrap()];
+    assert_tasks_stay_inside("closed-from", &from, "client").await;
+}
+
+/// Starts a closed cluster with these options, and runs a job before and after the restart of its client.
+async fn assert_tasks_stay_inside(cluster: &str, options: &[&str], client: &str) {
     let (sandbox, outside) = (Sandbox::new().await, Outside::start());
     let [allowed, other] = &outside.addresses;
-    let up = "up closed --engine=simulator --servers=1 --clients=1 --format=json --job-network=closed --allow-host";
-    let up = Vec::from_iter(up.split(' ').chain([allowed.as_str()]));
+    let up = format!(
+        "up {cluster} --engine=simulator --format=json --job-network=closed --allow-host={allowed}"
+    );
+    let up = Vec::from_iter(up.split(' ').chain(options.iter().copied()));
     let up: serde_json::Value = serde_json::from_str(&sandbox.run_ok(&up).await).unwrap();
     let subnet: nomad_harness::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
-    let image = format!(
-        "image = \"{}\"",
-        containers::image(&sandbox, "closed").await
-    );
+    let image = format!("image = \"{}\"", containers::image(&sandbox, cluster).await);
     let in_host_network = format!("{image}\n network_mode = \"host\"");
     let mut groups = String::new();
     for (name, driver, settings) in [
@@ -125,16 +173,41 @@ async fn tasks_of_a_closed_cluster_reach_only_the_allowed_host() {
     for id in ["first", "after-restart"] {
         let job = batch_job(&sandbox, id, &groups);
         sandbox
-            .run_ok(&["job", "run", &job, "--cluster=closed"])
+            .run_ok(&["job", "run", &job, "--cluster", cluster])
             .await;
         assert_eq!(outside.sorted_requests(), expected, "{id}");
         if id == "first" {
-            sandbox.run_ok(&["stop", "closed", "client-1"]).await;
-            sandbox.run_ok(&["start", "closed", "client-1"]).await;
+            sandbox.run_ok(&["stop", cluster, client]).await;
+            sandbox.run_ok(&["start", cluster, client]).await;
         }
     }
-    sandbox.run_ok(&["down", "closed"]).await;
-    sandbox.assert_nothing_left("closed").await;
+    sandbox.run_ok(&["down", cluster]).await;
+    sandbox.assert_nothing_left(cluster).await;
+}
+
+async fn only_an_open_cluster_lets_tasks_out_by_ipv6() {
+    let sandbox = Sandbox::new().await;
+    for (network, callers) in [("open", &["host", "program"][..]), ("closed", &[])] {
+        let name = format!("six-{network}");
+        let up =
+            format!("up {name} --engine=simulator --servers=1 --clients=1 --job-network={network}");
+        sandbox.run_ok(&Vec::from_iter(up.split(' '))).await;
+        let outside = Outside::beside(&format!("rehearse-{name}-client-1"));
+        let [address, _] = &outside.addresses;
+        let image = containers::image(&sandbox, &name).await;
+        let in_host_network = format!("image = \"{image}\"\n network_mode = \"host\"");
+        let script = |path: &str| format!("curl -m 9 -g [{address}]/{path}; true");
+        let groups = group("host", "docker", [&in_host_network, ""], &script("host"))
+            + &group("program", "raw_exec", ["", ""], &script("program"));
+        let job = batch_job(&sandbox, "six", &groups);
+        sandbox
+            .run_ok(&["job", "run", &job, "--cluster", &name])
+            .await;
+        let expected = Vec::from_iter(callers.iter().map(|path| format!("{address}/{path}")));
+        assert_eq!(outside.sorted_requests(), expected, "{network}");
+        sandbox.run_ok(&["down", &name]).await;
+        sandbox.assert_nothing_left(&name).await;
+    }
 }
 
 async fn nomad_itself_gets_an_artifact_from_a_host_that_its_task_cannot_reach() {

@@ -69,6 +69,11 @@ fn configuration(edits: &[Edit<'_>]) -> tempfile::TempDir {
     dir
 }
 
+pub fn configuration_with_raw_exec() -> tempfile::TempDir {
+    let plugin = "@plugin \"raw_exec\" {\n  config {\n    enabled = true\n  }\n}\n";
+    configuration(&[(CLIENT, DATA, plugin)])
+}
+
 /// Starts one server and one client on Ubuntu, with changes. Returns exit code and output.
 async fn up(sandbox: &Sandbox, name: &str, edits: &[Edit<'_>], more: &[&str]) -> (i32, String) {
     let dir = configuration(edits);
