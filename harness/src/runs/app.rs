@@ -82,7 +82,7 @@ pub(super) async fn note_lone_instances(application: &mut Application, target: &
 pub(super) struct RunningJobs {
     pub(super) application: Application,
     pub(super) findings: Vec<Finding>,
-    /// The jobs and groups that were on several nodes at the start.
+    /// The jobs and groups that Nomad has put on several nodes without a fault of ours.
     spread: BTreeSet<(String, String)>,
 }
 
@@ -147,11 +147,12 @@ impl RunningJobs {
                 let is_spread = running
                     .iter()
                     .any(|alloc| alloc.node_id != running[0].node_id);
-                if is_spread || !is_known {
+                let is_our_doing = matches!(part, Part::NodeFault(_));
+                if is_spread && !is_our_doing || !is_known {
                     self.spread.insert(key.clone());
                 }
-                if self.spread.contains(&key) && running.len() > 1 && !is_spread {
-                    move_one(&agents, &running).await?;
+                for moved in misplaced(&running, self.spread.contains(&key), is_spread) {
+                    place_again(&agents, moved, running.len()).await?;
                 }
             }
         }
@@ -173,9 +174,18 @@ async fn running_by_group(
     Some(groups)
 }
 
-/// Nomad moves nothing back to a node that has returned. So the next fault would hit all instances, and blame the job.
-async fn move_one(agents: &Directory, running: &[AllocStub]) -> Option<()> {
-    let moved = running.last()?;
+/// Returns the instances that Nomad must place again, because it moves nothing back to a node that has returned.
+/// Otherwise the next fault would hit all instances of a job that was spread, or miss some of one that was not.
+fn misplaced<T>(running: &[T], was_spread: bool, is_spread: bool) -> &[T] {
+    match (was_spread, is_spread) {
+        (true, false) if running.len() > 1 => &running[running.len() - 1..],
+        (false, true) => running,
+        _ => &[],
+    }
+}
+
+/// Stops an instance, and waits until `count` instances of its group run again.
+async fn place_again(agents: &Directory, moved: &AllocStub, count: usize) -> Option<()> {
     let (id, job_id, task_group) = (&moved.id, &moved.job_id, &moved.task_group);
     let path = &format!("allocation/{id}/stop");
     agents
@@ -189,7 +199,7 @@ async fn move_one(agents: &Directory, running: &[AllocStub]) -> Option<()> {
         || async {
             let mut all = agents.job_allocations(job_id).await.unwrap_or_default();
             all.retain(|alloc| alloc.task_group == *task_group && alloc.client_status == "running");
-            if all.len() == running.len() && all.iter().all(|alloc| alloc.id != *id) {
+            if all.len() == count && all.iter().all(|alloc| alloc.id != *id) {
                 Look::Done(())
             } else {
                 Look::NotYet(String::new())
@@ -198,4 +208,19 @@ async fn move_one(agents: &Directory, running: &[AllocStub]) -> Option<()> {
     )
     .await
     .ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn instances_are_placed_again_only_if_a_fault_has_joined_or_separated_them() {
+        let three = [1, 2, 3];
+        assert_eq!(misplaced(&three, true, false), [3]);
+        assert_eq!(misplaced(&three, false, true), three);
+        assert!(misplaced(&three, true, true).is_empty());
+        assert!(misplaced(&three, false, false).is_empty());
+        assert!(misplaced(&[1], true, false).is_empty());
+    }
 }

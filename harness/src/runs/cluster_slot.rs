@@ -1,6 +1,8 @@
 //! The cluster of one worker. It is either an existing one, or created when a scenario needs it, and removed if it
 //! was not fully restored or does not fit the next scenario.
 
+use futures::FutureExt as _;
+
 use super::app::RunningJobs;
 use super::history::History;
 use super::workers::{ClusterSource, RunOptions};
@@ -108,8 +110,10 @@ impl<'o> ClusterSlot<'o> {
         let interrupt = Box::pin(self.options.interrupt.raised());
         let environment = self.options.host.environment;
         let docker = self.options.clusters.engine().clone();
+        // Without the box, proving that a run is `Send` reaches the compiler's recursion limit.
         request
             .start(environment, docker, (*view).as_ref(), interrupt)
+            .boxed()
             .await
     }
 

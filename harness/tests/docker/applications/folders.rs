@@ -1,6 +1,6 @@
 //! `run app` and `job check` on a folder: each job gets its own answer.
 
-use super::mistakes::{ARGS, BASH, Change, MORE, SINGLE, WRITES};
+use super::mistakes::{ARGS, BASH, Change, MORE, SINGLE, SPREAD, WRITES};
 use super::{assert_line, job, run};
 use crate::Sandbox;
 use crate::needs::find;
@@ -8,6 +8,7 @@ use crate::needs::find;
 crate::tests! {
     each_job_gets_its_own_answer: [Agents],
     a_pull_request_rolls_out_only_what_it_changes: [Agents, Nightly],
+    a_drain_does_not_hide_that_all_instances_are_on_one_node: [Agents, Nightly],
     a_named_scenario_asks_more_of_one_instance: [Agents, Nightly],
     a_program_that_opens_another_port_first_passes: [Docker, Nightly],
     the_check_of_files_knows_what_a_run_knows: [],
@@ -87,6 +88,20 @@ async fn each_job_gets_its_own_answer() {
     }
     assert_eq!(text.matches("can reach the internet").count(), 1, "{text}");
     assert!(!text.contains("fact = ["), "{text}");
+}
+
+async fn a_drain_does_not_hide_that_all_instances_are_on_one_node() {
+    let sandbox = Sandbox::without_docker().await;
+    let affinity = r#"affinity {
+      attribute = "${node.unique.name}"
+      operator  = "!="
+      value     = "client-1"
+      weight    = -100"#;
+    add(&sandbox, "web", &[(SPREAD, affinity)]);
+    let (code, text) = run(&sandbox, &["app", "--job=jobs", "--servers=1"]).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["web ", "failed", "client-loss"]);
+    assert_line(&text, &["were on one node", "`affinity`"]);
 }
 
 async fn a_pull_request_rolls_out_only_what_it_changes() {

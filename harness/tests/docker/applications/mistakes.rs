@@ -26,7 +26,7 @@ pub enum Expected {
 
 pub const ARGS: &str = "[\"workload\"]";
 pub const MORE: &str = "# more";
-const SPREAD: &str = "spread {\n      attribute = \"${node.unique.id}\"";
+pub(super) const SPREAD: &str = "spread {\n      attribute = \"${node.unique.id}\"";
 const SLOW: Change = (ARGS, "[\"workload\", \"-start-delay\", \"2s\"]");
 const HASTY: Change = ("shutdown_delay = \"2s\"", "");
 pub const SINGLE: Change = ("count          = 2", "count = 1");
