@@ -184,7 +184,7 @@ impl Reporter {
             jobs => jobs.join(", "),
         };
         self.printer.progress(&format!(
-            "run {number} of {total}: {} of {jobs}",
+            "run {number} of at most {total}: {} of {jobs}",
             run.scenario.name
         ));
     }
