@@ -11,9 +11,10 @@ fn all_code_of_the_page_is_in_the_example() {
     for path in glob::glob(&format!("{}/tests/**/*.rs", glob::Pattern::escape(example))).unwrap() {
         code.push_str(&std::fs::read_to_string(path.unwrap()).unwrap());
     }
+    code.push_str(&std::fs::read_to_string(format!("{example}/jobs/shop.nomad.hcl")).unwrap());
     let mut checked = 0;
     for part in include_str!("../../../docs/cargo-test.md").split("```") {
-        if let Some(("rust" | "toml", block)) = part.split_once('\n') {
+        if let Some(("rust" | "toml" | "hcl", block)) = part.split_once('\n') {
             assert!(code.contains(block), "the example lacks:\n{block}");
             checked += 1;
         }
