@@ -35,7 +35,7 @@ pub(super) struct Agent {
 /// Returns how a machine starts its agent.
 fn start_of(agent: &Agent) -> Result<Start, Finding> {
     let (machine, boot, lines) = (&agent.machine, &agent.boot, &agent.lines);
-    let (ran, name) = (&boot.ran, &machine.name);
+    let ran = &boot.ran;
     let stop = boot.cause_of_stop();
     let doubt_with = |download| boot.doubt_about_script(stop, agent.outside.as_ref(), download);
     let starts_at_boot =
@@ -73,34 +73,14 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
         .as_ref()
         .filter(|_| !matches!(why, NoStart::Refused(..) | NoStart::WithoutEffect(_)));
     let finding = match (why, last_line) {
-        (NoStart::Unknown(what), _) => {
-            let text = format!("the agent of `{name}` is started by {what}");
-            return Err(finding::Kind::Doubt.with(text).on(machine));
-        }
+        (why @ NoStart::Unknown(_), _) => return Err(not_started(agent, why)),
         (_, Some((number, line))) => boot.marking_stop(early_stop(
             machine,
             &ran.first,
             line,
             &lines.at(*number, line),
         )),
-        (NoStart::Refused(why, part), _) => {
-            let text = format!("systemd does not start Nomad on `{name}`: {why}");
-            problem(machine, text, &lines.with(&part))
-        }
-        (NoStart::WithoutEffect(why), _) => {
-            let text = format!("systemd does not start Nomad on `{name}`: {why}");
-            problem(machine, text, &agent.place_of_start())
-        }
-        (NoStart::OnlyEnabled, _) => finding::Kind::Problem
-            .with(format!("`{name}` enables Nomad, but never starts it"))
-            .with_remedy(": ", "add `--now`")
-            .on(machine)
-            .blaming(&agent.place_of_start()),
-        (NoStart::Stopped(call), _) => {
-            let text = format!("`{name}` stops Nomad, and does not start it again");
-            problem(machine, text, &lines.of_call(&call))
-        }
-        (NoStart::Never, _) => never_started(machine),
+        (why, None) => not_started(agent, why),
     };
     let doubt = doubt_with(if is_forgotten {
         boot.download_for_settings()
@@ -109,6 +89,34 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
     });
     let known = last_line.map(|(number, line)| lines.at(*number, line));
     Err(with_earlier_failures(finding, agent, known).excused_by(doubt))
+}
+
+fn not_started(agent: &Agent, why: NoStart) -> Finding {
+    let (machine, name) = (&agent.machine, &agent.machine.name);
+    match why {
+        NoStart::Unknown(what) => {
+            let text = format!("the agent of `{name}` is started by {what}");
+            finding::Kind::Doubt.with(text).on(machine)
+        }
+        NoStart::Refused(why, part) => {
+            let text = format!("systemd does not start Nomad on `{name}`: {why}");
+            problem(machine, text, &agent.lines.with(&part))
+        }
+        NoStart::WithoutEffect(why) => {
+            let text = format!("systemd does not start Nomad on `{name}`: {why}");
+            problem(machine, text, &agent.place_of_start())
+        }
+        NoStart::OnlyEnabled => finding::Kind::Problem
+            .with(format!("`{name}` enables Nomad, but never starts it"))
+            .with_remedy(": ", "add `--now`")
+            .on(machine)
+            .blaming(&agent.place_of_start()),
+        NoStart::Stopped(call) => {
+            let text = format!("`{name}` stops Nomad, and does not start it again");
+            problem(machine, text, &agent.lines.of_call(&call))
+        }
+        NoStart::Never => never_started(machine),
+    }
 }
 
 fn never_started(machine: &Machine) -> Finding {
