@@ -4,7 +4,7 @@
 #
 #   ci/build-times.sh             measures all of the following except `released`, in this order
 #   ci/build-times.sh first ...   measures only the named ones:
-#     first    the README's first command, until it prints its result
+#     first    the README's first command, until it prints its result, and the disk space of its build
 #     tests    the README's test command, after `first`
 #     rule     the tests after a change to a lint rule, when the tests of its crate were already built
 #     install  `cargo install --path harness`, with nothing built before
@@ -47,7 +47,10 @@ printf '%s cores, %s\n' "$(nproc)" "$(rustc --version)"
 for part in "${parts[@]}"; do
   cd "$scratch/first"
   case $part in
-    first) timed first cargo run -- run leader-failover job-rollout ;;
+    first)
+      timed first cargo run -- run leader-failover job-rollout
+      printf '%-8s %5d MB  in target/\n' disk "$(du -sm target | cut -f1)"
+      ;;
     tests) timed tests cargo test ;;
     rule)
       cargo test -p rehearse-plan lint >"$scratch/log" 2>&1
