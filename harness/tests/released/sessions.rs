@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 crate::tests! {
     lines_without_a_cluster_still_work: [Long],
     lines_on_a_cluster_still_work: [Agents],
+    lines_of_job_test_still_work: [Agents],
     lines_with_nomad_itself_still_work: [Agents, Nomad],
     slow_lines_still_work: [Agents, Nightly],
     lines_with_docker_still_work: [Docker, Nightly],
@@ -31,7 +32,9 @@ crate::tests! {
 
 const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 /// The oldest comes first.
-const RELEASES: [&str; 5] = ["d1cb1e89", "659847d4", "80a7fefd", "c44f6623", "de9ecd8c"];
+const RELEASES: [&str; 6] = [
+    "d1cb1e89", "659847d4", "80a7fefd", "c44f6623", "de9ecd8c", "1cf4235a",
+];
 
 fn lines_without_a_cluster_still_work() {
     Shell::new("process").replay("files");
@@ -39,6 +42,10 @@ fn lines_without_a_cluster_still_work() {
 
 fn lines_on_a_cluster_still_work() {
     Shell::new("process").replay("cluster");
+}
+
+fn lines_of_job_test_still_work() {
+    Shell::new("process").replay("job-test");
 }
 
 fn lines_with_nomad_itself_still_work() {

@@ -62,6 +62,7 @@ fn the_report_of_each_release_opens() {
         ("80a7fefd/result.json", "job-rollout"),
         ("c44f6623/result.json", "job-rollout"),
         ("de9ecd8c/result.json", "job-rollout"),
+        ("1cf4235a/result.json", "job-rollout"),
     ] {
         let path = format!("{STORED}/{file}");
         let report: Report = serde_json::from_slice(&fs::read(&path).unwrap()).expect(file);
