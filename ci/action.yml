@@ -9,6 +9,9 @@ inputs:
   jobs:
     description: For `test`, the file or the folder with your jobs. In a pull request, only what it changes is tested
     default: jobs
+  fail-on:
+    description: For `test`, `untested` also fails if a changed job was not tested
+    default: ""
   cell:
     description: For `run`, one of the cells of `list`, as JSON
     default: "{}"
@@ -34,7 +37,9 @@ runs:
       run: |
         key=$("$GITHUB_ACTION_PATH/install.sh" --key "$ARCHIVE")
         echo "key=$key" >>"$GITHUB_OUTPUT"
-    - uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+    # `actions/cache` would save only if the whole job succeeds.
+    - id: program
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/program
         key: rehearse-${{ steps.version.outputs.key }}
@@ -45,6 +50,11 @@ runs:
       run: |
         "$GITHUB_ACTION_PATH/install.sh" ~/.cache/rehearse/program "$ARCHIVE" "$REF"
         echo ~/.cache/rehearse/program >>"$GITHUB_PATH"
+    - if: ${{ steps.program.outputs['cache-hit'] != 'true' }}
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/rehearse/program
+        key: rehearse-${{ steps.version.outputs.key }}
     - if: ${{ fromJSON(inputs.cell).emulated }}
       uses: docker/setup-qemu-action@96fe6ef7f33517b61c61be40b68a1882f3264fb8 # v4.2.0
       with:
@@ -52,7 +62,8 @@ runs:
         image: tonistiigi/binfmt:qemu-v10.2.3-68
         platforms: ${{ fromJSON(inputs.cell).arch }}
     - if: ${{ fromJSON(inputs.cell).emulated }}
-      uses: actions/cache@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      id: agent
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/program/rehearse-agent-${{ fromJSON(inputs.cell).arch }}
         key: rehearse-agent-${{ fromJSON(inputs.cell).arch }}-${{ steps.version.outputs.key }}
@@ -66,6 +77,11 @@ runs:
         if [ ! -x "$agent" ] && "$GITHUB_ACTION_PATH/build-static.sh" "$ARCH"; then
           cp "$GITHUB_ACTION_PATH/../target/static/$ARCH/rehearse-agent" "$agent"
         fi
+    - if: ${{ fromJSON(inputs.cell).emulated && steps.agent.outputs['cache-hit'] != 'true' }}
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/rehearse/program/rehearse-agent-${{ fromJSON(inputs.cell).arch }}
+        key: rehearse-agent-${{ fromJSON(inputs.cell).arch }}-${{ steps.version.outputs.key }}
     - if: ${{ inputs.command == 'merge' }}
       uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with:
@@ -77,12 +93,16 @@ runs:
       env:
         COMMAND: ${{ inputs.command }}
         CELL: ${{ fromJSON(inputs.cell).name }}
+        FAIL_ON: ${{ inputs['fail-on'] }}
         JOBS: ${{ inputs.jobs }}
         WHEN: ${{ inputs.when }}
       run: |
         case $COMMAND in
           install) ;;
-          test) rehearse job test ${GITHUB_BASE_REF:+"--since=origin/$GITHUB_BASE_REF"} --report target/rehearsals -- "$JOBS" ;;
+          test)
+            rehearse job test ${GITHUB_BASE_REF:+"--since=origin/$GITHUB_BASE_REF"} ${FAIL_ON:+"--fail-on=$FAIL_ON"} \
+              --report target/rehearsals -- "$JOBS"
+            ;;
           list)
             cells=$(rehearse matrix --github ${WHEN:+"--when=$WHEN"})
             echo "cells=$cells" >>"$GITHUB_OUTPUT"

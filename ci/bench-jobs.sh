@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Measures `rehearse job test` on real Nomad: a pull request that changes one job in a folder of 50, and a folder of 12
-# jobs. Each job is a web server of BusyBox with two instances. Fails unless the jobs pass. Needs root on Debian.
+# Measures `rehearse job test` on real Nomad: a pull request that changes one job in a directory of 50, one that breaks
+# that job, and a directory of 12 jobs. Each job is a web server of BusyBox with two instances. Fails unless each case
+# has its exit code. Needs root on Debian.
 #
-#   ci/bench-jobs.sh [PROGRAM]    without the path of a `rehearse`, it builds an optimised one
+#   ci/bench-jobs.sh [PROGRAM...]    measures each `rehearse` in turn; without any, it builds an optimised one
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 if [ $# -gt 0 ]; then
-  rehearse=$(realpath "$1")
+  mapfile -t programs < <(realpath "$@")
 else
   cargo build --release --locked -q
-  rehearse=$PWD/target/release/rehearse
+  programs=("$PWD/target/release/rehearse")
 fi
 image=$(examples/cargo-test/image.sh)
 nomad=$(ci/nomad.sh)
@@ -66,12 +67,16 @@ JOB
   done
 }
 
-# Prints the title $1, and the time of `job test` with the other arguments.
+# Prints the title $1, and the time of `job test` with the arguments from $3 on. It must exit with $2.
 measure() {
-  local title=$1 start=$SECONDS
-  shift
-  "$rehearse" job test "$@" --engine binary --nomad-binary "$nomad" --pull never >log 2>&1 || { cat log >&2; return 1; }
-  printf '%s: %s s; %s\n' "$title" $((SECONDS - start)) "$(grep '^jobs:' log)"
+  local title=$1 expected=$2 program start code
+  shift 2
+  for program in "${programs[@]}"; do
+    start=$SECONDS code=0
+    "$program" job test "$@" --engine binary --nomad-binary "$nomad" --pull never >log 2>&1 || code=$?
+    [ "$code" = "$expected" ] || { cat log >&2; return 1; }
+    printf '%s, %s: %s s; %s\n' "$title" "${program##*/}" $((SECONDS - start)) "$(grep '^jobs:' log)"
+  done
 }
 
 write_jobs many 50
@@ -80,5 +85,7 @@ git init -q
 git add many
 git -c user.name=bench -c user.email=bench@example.com commit -qm 'Add the jobs'
 sed -i 's/VERSION = "1"/VERSION = "2"/' many/web-1.nomad.hcl
-measure 'one changed job of 50' many --since HEAD
-measure '12 jobs' few
+measure 'one changed job of 50' 0 many --since HEAD
+sed -i 's/"-f"/"-f", "-Z"/' many/web-1.nomad.hcl
+measure 'one broken job of 50' 30 many --since HEAD
+measure '12 jobs' 0 few

@@ -122,8 +122,10 @@ def run_steps(job: Job, steps: list[Fields], context: Fields, artifacts: Path) -
             case "actions/download-artifact":
                 for artifact in artifacts.glob(inputs["pattern"]):
                     shutil.copytree(artifact, job.folder / inputs["path"], dirs_exist_ok=True)
+            case "actions/cache/restore":
+                outputs = {"cache-hit": "false"}
             case other:
-                assert other in ["actions/cache", "docker/setup-qemu-action"], other
+                assert other in ["actions/cache/save", "docker/setup-qemu-action"], other
         context["steps"][step.get("id")] = {"outputs": outputs}
     return context
 

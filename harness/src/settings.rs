@@ -55,6 +55,8 @@ pub fn is_meant_for(command: &[String], key: &str, values: &[String]) -> bool {
     match (command.first().map(String::as_str), key) {
         (Some("run"), "jobs") => is_number,
         (Some("lint"), "jobs") => !is_number,
+        (Some("job"), "fail_on") => values == ["untested"] || values == ["worse"],
+        (Some("lint"), "fail_on") => values != ["untested"] && values != ["worse"],
         // Certificates are for one region.
         (Some("pki"), "region") => matches!(values, [value] if !value.contains(',')),
         _ => true,

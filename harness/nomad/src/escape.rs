@@ -108,9 +108,12 @@ pub fn workflow(line: &str) -> String {
     }
     let mut before = ' ';
     for (at, letter) in trimmed.char_indices() {
-        let rest = trimmed[at + letter.len_utf8()..]
-            .trim_start_matches(|c: char| c.is_ascii_alphanumeric());
-        if before == '#' && letter == '#' && rest.starts_with('[') {
+        if before == '#'
+            && letter == '#'
+            && trimmed[at + 1..]
+                .trim_start_matches(|c: char| c.is_ascii_alphanumeric())
+                .starts_with('[')
+        {
             safe.push('\\');
         }
         safe.push(letter);

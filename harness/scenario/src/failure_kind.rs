@@ -1,8 +1,5 @@
 //! The ways in which a run can fail, and which of them a busy machine can explain.
 
-use crate::step::StepError;
-use crate::workload::Breach;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum FailureKind {
     /// Something did not happen in time, or was not there yet.
@@ -40,17 +37,5 @@ impl FailureKind {
             | Self::MistakeInJob
             | Self::NothingChanged => false,
         }
-    }
-
-    /// Returns the failure of a step.
-    pub(crate) fn error(self, why: String) -> StepError {
-        let timed = self.load_can_explain();
-        StepError::Failed { why, timed }
-    }
-
-    /// Returns the failure of a workload.
-    pub(crate) fn breach(self, what: String) -> Breach {
-        let timed = self.load_can_explain();
-        Breach { what, timed }
     }
 }

@@ -7,15 +7,19 @@ pub mod adapt;
 mod diagnosis;
 mod failure_kind;
 pub mod fault;
+mod files;
 mod former_names;
 mod former_types;
 #[doc(hidden)]
 pub mod grammar;
 #[doc(hidden)]
 pub mod guard;
+#[doc(hidden)]
+mod job;
 mod lists;
 #[doc(hidden)]
 pub mod mutex;
+mod need;
 #[doc(hidden)]
 pub mod own_job;
 #[doc(hidden)]

@@ -16,7 +16,7 @@ use crate::runner::{self, RunRequest};
 pub struct Candidate {
     pub fitted: FittedJob,
     pub(super) lines: Lines,
-    /// The warnings of `job check` that explain no failure.
+    /// The warnings of `job check`.
     pub(super) remarks: Vec<Finding>,
 }
 
@@ -117,17 +117,16 @@ impl Candidate {
             .collect()
     }
 
-    /// Puts what looks wrong and what was replaced beside the job's lines, where a diagnosis finds it.
-    pub(super) fn collect_warnings(&mut self, offer: &ClusterFeatures) {
-        self.lines.substitutes = self.fitted.substitutes(offer, &self.lines.outline);
-        self.lines.warnings = self
-            .changes(ChangeKind::Warning)
-            .map(|change| self.finding(Kind::Warning, change))
-            .collect();
+    /// Puts what was replaced beside the job's lines, where a diagnosis finds it.
+    pub(super) fn collect_substitutes(&mut self) {
+        self.lines.substitutes = self.fitted.substitutes(&self.lines.outline);
     }
 
     pub fn warnings(&self) -> Vec<Finding> {
-        [&self.lines.doubts[..], &self.lines.warnings, &self.remarks].concat()
+        let own = self
+            .changes(ChangeKind::Warning)
+            .map(|change| self.finding(Kind::Warning, change));
+        own.chain(self.remarks.iter().cloned()).collect()
     }
 
     /// Returns all that a report must say about the job, except for its mistakes.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _};
 use rehearse_nomad::listing::is_ignored;
 
@@ -105,6 +106,7 @@ impl Files {
     ) -> Vec<Result<(), Failure>> {
         let production = &mut self.given.production;
         production.has_client_count = request.fixed_count(Role::Client).is_some();
+        production.has_client_arch = request.names_client_arch();
         production.secrets = request.companions.secrets.clone();
         production.consul_keys = request.companions.keys.keys().cloned().collect();
         if self.jobs.is_empty() {
@@ -126,10 +128,13 @@ impl Files {
         site: &JobCluster<'_>,
         next_versions: &[UserJob],
     ) -> Result<Vec<Result<Candidate, Failure>>, Failure> {
-        let offer = self.given.offer(site)?;
+        let mut offer = self.given.offer(site)?;
         launch::provide_given(site, &offer.production.variables).await?;
         Box::pin(launch::provide_files(site, self)).await?;
         let files: Vec<&UserJob> = self.jobs.iter().chain(next_versions).collect();
+        for job in files.iter().filter_map(|job| job.file.to_json()) {
+            offer.share_volumes_of(&job);
+        }
         let fitting: Vec<_> = files
             .iter()
             .map(|file| launch::fitted(site, file, offer.clone()))
@@ -151,6 +156,16 @@ impl Files {
                 *result = Err(failure);
             }
         }
+        let mut jobs = results.iter().flatten();
+        if offer.is_closed && jobs.any(|job| job.fitted.uses_client_network()) {
+            let clients = super::nodes(site.target);
+            let watches = clients
+                .iter()
+                .map(|client| site.target.watch_egress_of(&client.name));
+            try_join_all(Vec::from_iter(watches))
+                .await
+                .map_err(Failure::environment)?;
+        }
         Ok(results)
     }
 
@@ -165,7 +180,7 @@ impl Files {
         if offer.is_closed {
             launch::provide_artifacts(site, &mut candidate.fitted).await;
         }
-        candidate.collect_warnings(offer);
+        candidate.collect_substitutes();
         // A job with a mistake is never registered, so nothing would remove its policies.
         if candidate.mistakes().is_empty() {
             launch::attach_policies(site, &mut candidate.fitted, offer).await?;

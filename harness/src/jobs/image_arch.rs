@@ -4,7 +4,6 @@
 use agent::jobspec::Values;
 
 use crate::adapt::{self, Fact, FittedJob, Image};
-use crate::docker::Login;
 use crate::finding::Kind;
 use crate::runner::RunRequest;
 use crate::spec::Pull;
@@ -16,7 +15,8 @@ enum Mismatch {
     Assumption(Fact),
 }
 
-async fn mismatch(cluster: &DockerCluster, Image { name, login }: &Image) -> Option<Mismatch> {
+async fn mismatch(cluster: &DockerCluster, image: &Image) -> Option<Mismatch> {
+    let name = &image.name;
     let clients = super::nodes(cluster);
     let (client, docker) = (clients.first()?, cluster.docker());
     let wanted = Vec::from_iter(clients.iter().map(|client| client.arch.to_string()));
@@ -29,10 +29,7 @@ async fn mismatch(cluster: &DockerCluster, Image { name, login }: &Image) -> Opt
     // On a laptop with arm64, images for amd64 are usual, and nobody has said that production has arm64.
     let is_usual = local.is_some() && !client.emulated;
     if !is_usual && cluster.record().spec.pull != Pull::Never {
-        let login = login.clone().map(|login| Login {
-            user: login.user,
-            secret: login.password,
-        });
+        let login = super::pull::login(image);
         archs = docker.registry_archs(name, login).await.unwrap_or(archs);
     }
     if !is_usual && !archs.is_empty() && !archs.iter().any(fits) {
@@ -51,14 +48,23 @@ async fn mismatch(cluster: &DockerCluster, Image { name, login }: &Image) -> Opt
     ])))
 }
 
-/// Checks the images of one of the user's jobs.
-pub(super) async fn check_job(cluster: &DockerCluster, images: &[Image], job: &mut FittedJob) {
+/// Checks the images of one of the user's jobs. `is_named` says whether the user has named the clients' architecture.
+pub(super) async fn check_job(
+    cluster: &DockerCluster,
+    images: &[Image],
+    is_named: bool,
+    job: &mut FittedJob,
+) {
+    // Clients are emulated only on request.
+    let is_named = is_named || super::nodes(cluster).iter().any(|client| client.emulated);
     for image in images {
         let Some(mismatch) = mismatch(cluster, image).await else {
             continue;
         };
         for spot in job.spots_of_image(&image.name) {
             match &mismatch {
+                // Production may have the image's architecture. The pull has failed, so the task has a stand-in.
+                Mismatch::Mistake(_) if !is_named => {}
                 Mismatch::Mistake(why) => job.changes.mistake(spot, why),
                 Mismatch::Assumption(_)
                     if job.stand_ins.iter().any(|task| task == spot.owner()) => {}

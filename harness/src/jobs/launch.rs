@@ -4,19 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use agent::jobspec::{self, Values};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::token_wait::TokenWait;
 
 use super::progress::{Ending, JobProgress};
+use super::pull::{Pulls, pull_images};
 use super::{Candidate, Files, UserJob};
 use crate::adapt::{
-    self, ClusterFeatures, Fact, FittedJob, Image, ParsedJob, Prepared, Production, Spot, Variables,
+    self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
 };
 
-use crate::docker::{DockerErrorKind, Login};
 use crate::escape;
 use crate::failure::Failure;
 use crate::grammar::suggest;
@@ -36,10 +36,6 @@ const REGISTER_WITHIN: Duration = Duration::from_secs(30);
 /// Pause before another request.
 const RETRY_AFTER: Duration = Duration::from_millis(250);
 
-/// Time between two messages about a pull.
-const PULL_MESSAGE_EVERY: Duration = Duration::from_secs(5);
-const MB: u64 = 1_000_000;
-
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
     /// The cluster itself.
@@ -50,6 +46,7 @@ pub struct JobCluster<'c> {
     pub offer: ClusterFeatures,
     /// Gets a line about each long wait, e.g. for an image.
     pub(super) progress: &'c (dyn Fn(&str) + Sync),
+    pub(super) pulls: Pulls,
 }
 
 impl<'c> JobCluster<'c> {
@@ -85,6 +82,7 @@ impl<'c> JobCluster<'c> {
             api,
             offer,
             progress,
+            pulls: Pulls::default(),
         })
     }
 }
@@ -231,9 +229,8 @@ pub(super) async fn fitted(
     mut offer: ClusterFeatures,
 ) -> Result<Candidate, Failure> {
     let (UserJob { source, file, .. }, is_simulated) = (user_job, site.target.engine().simulated);
-    let mut lines = user_job.lines();
-    let remarks;
-    [lines.doubts, remarks] = user_job.check(&site.target.record().version, is_simulated)?;
+    let lines = user_job.lines();
+    let remarks = user_job.check(&site.target.record().version, is_simulated)?;
     let (name, written) = (&source.name, &source.text);
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
     let Prepared {
@@ -263,7 +260,8 @@ pub(super) async fn fitted(
     }
     let images = draft.images();
     let mut fitted = draft.fitted(&offer);
-    super::image_arch::check_job(site.target, &images, &mut fitted).await;
+    let is_named = offer.production.has_client_arch;
+    super::image_arch::check_job(site.target, &images, is_named, &mut fitted).await;
     if let Some((_, what)) = unrendered::find(name, written) {
         fitted.changes.assume(Spot::default(), Fact::Rendered, what);
     }
@@ -411,78 +409,6 @@ fn cluster_failure<E: Error + Send + Sync + 'static>(
     cluster: &DockerCluster,
 ) -> impl Fn(E) -> Failure {
     |error| Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
-}
-
-/// Pulls the images that are missing. Records those that could not be pulled, with the reason. Fails if a
-/// registry refuses the password in the job's file.
-async fn pull_images(
-    site: &JobCluster<'_>,
-    file: &str,
-    images: Vec<Image>,
-    offer: &mut ClusterFeatures,
-) -> Result<(), Failure> {
-    let (docker, missing) = (site.target.docker(), &mut offer.no_image);
-    for image in images {
-        let name = image.name;
-        match docker.image(&name).await {
-            Ok(None) => {}
-            // If the engine does not answer, the client will report it.
-            Ok(Some(_)) | Err(_) => continue,
-        }
-        if site.target.record().spec.pull == Pull::Never {
-            missing.insert(
-                name,
-                "it is not on this machine, and `--pull never` was given".to_owned(),
-            );
-            continue;
-        }
-        if image.login.as_ref().is_some_and(adapt::Login::is_of_client) {
-            continue;
-        }
-        let user = image.login.as_ref().map(|login| login.user.clone());
-        let login = image.login.map(|login| Login {
-            user: login.user,
-            secret: login.password,
-        });
-        (site.progress)(&format!("pulling `{name}`"));
-        let last_message = Mutex::new(Instant::now());
-        let progress = |received: u64, total: u64| {
-            let mut last = lock(&last_message);
-            if last.elapsed() >= PULL_MESSAGE_EVERY {
-                *last = Instant::now();
-                (site.progress)(&format!(
-                    "pulling `{name}`: {} of {} MB",
-                    received / MB,
-                    total / MB
-                ));
-            }
-        };
-        if let Err(error) = docker.pull_for_job(&name, login, &progress).await {
-            let why = error.source.to_string();
-            let why = why.lines().next().unwrap_or_default().to_owned();
-            if let Some(user) = user.filter(|_| refuses_login(&why)) {
-                let problem = format!(
-                    "{file}: the registry of `{name}` refuses the password of `{user}` in `auth`: {why}"
-                );
-                return Err(Failure::input(problem));
-            }
-            // A private registry answers the same to a stranger, whether it has the image or not.
-            if error.trouble == DockerErrorKind::NotFound && !refuses_login(&why) {
-                offer.unknown_images.insert(name.clone());
-            }
-            missing.insert(name, why);
-        }
-    }
-    Ok(())
-}
-
-/// Returns whether the engine's message says that a registry has refused a login. The engine passes on the registry's
-/// code only in this text.
-fn refuses_login(message: &str) -> bool {
-    let message = message.to_lowercase();
-    ["unauthorized", "denied", "403 forbidden"]
-        .iter()
-        .any(|code| message.contains(code))
 }
 
 /// Returns the programs that clients do not have. Returns none if the clients have no shell for this check.

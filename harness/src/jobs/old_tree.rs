@@ -93,7 +93,8 @@ impl OldTree {
                 *file = old.files.remove(0);
             }
         }
-        let mut paths = Vec::from_iter(files(patterns)?.iter().filter_map(|path| self.find(path)));
+        let today = files(patterns)?;
+        let mut paths = Vec::from_iter(today.iter().filter_map(|path| self.find(path)));
         for path in patterns.iter().flat_map(|pattern| self.matches(pattern)) {
             if !paths.contains(&path) {
                 paths.push(path);
@@ -104,7 +105,14 @@ impl OldTree {
             // If there were no jobs to read, all are new.
             let sources = JobText::read_all(&path, &values, &given.terraform_environment);
             for source in sources.unwrap_or_default() {
-                let job = self.detach(source, &values);
+                let file = PathBuf::from(&source.name);
+                let mut job = self.detach(source, &values);
+                // A file without an ID is known by its name, so both versions need the same.
+                if job.profile().id == job.name()
+                    && let Some(name) = self.name_today(&file, &today)
+                {
+                    job.source.name = name.display().to_string();
+                }
                 // A file may be named, and also be in a folder.
                 if jobs
                     .iter()
@@ -145,6 +153,15 @@ impl OldTree {
         old.exists().then_some(old)
     }
 
+    /// Returns the name that a file of this tree gets if it is found through one of today's paths.
+    fn name_today(&self, old: &Path, today: &[PathBuf]) -> Option<PathBuf> {
+        today.iter().find_map(|path| {
+            let mut name = path.clone();
+            name.extend(old.strip_prefix(self.find(path)?).ok()?);
+            Some(name)
+        })
+    }
+
     /// Returns a job that no longer needs this tree.
     fn detach(&self, source: JobText, values: &Values) -> UserJob {
         let name = Path::new(&source.name);
@@ -162,7 +179,7 @@ impl OldTree {
             &self.repository.to_string_lossy(),
         );
         let source = JobText::of_file(&format!("{}:{}", self.name, name.display()), text);
-        UserJob::of(source, &Values::default(), ValuesFor::SeveralJobs)
+        job.with_values_in(source)
     }
 }
 

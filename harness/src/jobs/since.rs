@@ -1,10 +1,8 @@
 //! `--since`: finds the jobs that a change has touched, and what they were before it.
 
-use agent::jobspec::Values;
-
 use super::old_tree::{OldTree, whole_text};
-use super::{Files, UserJob, ValuesFor, Watched};
-use crate::adapt::Profile;
+use super::{Files, UserJob, Watched};
+use crate::adapt::{Profile, Substitute};
 use crate::failure::Failure;
 use crate::own_job::Application;
 
@@ -21,13 +19,8 @@ pub(crate) struct Since {
     pub(super) old_profiles: Vec<Profile>,
 }
 
-/// An old job has its values and files in its text.
 fn copy(old: &UserJob) -> UserJob {
-    UserJob::of(
-        old.source.clone(),
-        &Values::default(),
-        ValuesFor::SeveralJobs,
-    )
+    old.with_values_in(old.source.clone())
 }
 
 /// Returns these IDs, and those of the jobs that they need.
@@ -135,6 +128,50 @@ impl Watched {
         self.files.retain(|id| kept.iter().any(|own| own == id));
     }
 
+    pub(super) fn old_version_of(&self, id: &str) -> Option<&UserJob> {
+        let since = self.since.as_ref()?;
+        since
+            .before
+            .get(since.old_profiles.iter().position(|old| old.id == id)?)
+    }
+
+    /// Returns whether it stands for a service that the change has removed. Production will lack that, too.
+    pub(super) fn has_removed(&self, substitute: &Substitute) -> bool {
+        let old = self.since.iter().flat_map(|since| &since.old_profiles);
+        old.flat_map(|old| &old.provides)
+            .any(|name| substitute.is_for_service(name))
+    }
+
+    /// Marks the jobs whose start shows how they were before the change.
+    pub(super) fn mark_old_versions(&self, application: &mut Application) {
+        let Some(since) = &self.since else {
+            for job in &mut application.jobs {
+                job.is_baseline = self.is_baseline;
+            }
+            return;
+        };
+        let mut differing = Vec::from_iter(since.changed.iter().chain(&since.deleted));
+        differing.retain(|id| {
+            !application
+                .jobs
+                .iter()
+                .any(|job| job.id == **id && job.has_next())
+        });
+        for job in &mut application.jobs {
+            let old = since.old_profiles.iter().find(|old| old.id == job.id);
+            let needed = old
+                .map(|old| old.needs(&since.old_profiles))
+                .unwrap_or_default();
+            // The user's own tests may use any job.
+            job.is_baseline = !differing
+                .iter()
+                .any(|id| self.tests.has_tests() || **id == job.id || needed.contains(id));
+            if job.has_next() {
+                job.hurry_old_version();
+            }
+        }
+    }
+
     /// Returns the same jobs as they were before the change, with those that they needed then.
     pub(crate) fn before_change(&self) -> Option<Self> {
         let since = self.since.as_ref()?;
@@ -157,6 +194,7 @@ impl Watched {
                 ..self.tests.clone()
             },
             is_app: true,
+            is_baseline: true,
             changes_templates: self.changes_templates,
             ..Self::default()
         })

@@ -71,6 +71,13 @@ impl UserJob {
         }
     }
 
+    /// Returns the same job from a text that contains its values and files.
+    pub(super) fn with_values_in(&self, source: JobText) -> Self {
+        let mut job = Self::of(source, &Values::default(), ValuesFor::SeveralJobs);
+        job.file.inherit_changes(&self.file);
+        job
+    }
+
     /// Refuses a template of Levant or Nomad Pack.
     pub(super) fn check_rendered(&self) -> Result<(), Failure> {
         match unrendered::find(self.name(), &self.source.text) {
@@ -127,13 +134,12 @@ impl UserJob {
         &self.source.name
     }
 
-    /// Refuses the file if this version of Nomad would. Otherwise returns what may still make its tasks fail, and the
-    /// other warnings.
+    /// Refuses the file if this version of Nomad would. Otherwise returns its warnings.
     pub(super) fn check(
         &self,
         version: &Version,
         reads_hcl1: bool,
-    ) -> Result<[Vec<Finding>; 2], Failure> {
+    ) -> Result<Vec<Finding>, Failure> {
         self.check_rendered()?;
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
@@ -147,7 +153,7 @@ impl UserJob {
             &self.source.text
         };
         let mut remarks = Vec::new();
-        let (mut errors, mut doubts, mut excerpts) = (Vec::new(), Vec::new(), Excerpts::default());
+        let (mut errors, mut excerpts) = (Vec::new(), Excerpts::default());
         for mut finding in self.findings(&version, text) {
             let in_text = finding.place;
             self.source.relocate(&mut finding);
@@ -162,20 +168,15 @@ impl UserJob {
                     let line = format!("{file}:{}:{}: {message}", place.line, place.column);
                     errors.push((crate::escape::line(&line), excerpt));
                 }
-                (Severity::Warning, about, Some(place)) => {
+                (Severity::Warning, _, Some(place)) => {
                     let place = format!("{file}:{}", place.line);
-                    let list = if matches!(about, About::Port | About::Driver) {
-                        &mut doubts
-                    } else {
-                        &mut remarks
-                    };
-                    list.push(Kind::Warning.with(message).naming(&place));
+                    remarks.push(Kind::Warning.with(message).naming(&place));
                 }
                 _ => {}
             }
         }
         if errors.is_empty() {
-            return Ok([doubts, remarks]);
+            return Ok(remarks);
         }
         let failure = Failure::in_files(errors);
         Err(if self.file.is_hcl1 {

@@ -1,7 +1,7 @@
 //! `rehearse run --job`: runs scenarios with the user's own services instead of the sample service.
 
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::Mutex;
 
 use rehearse_nomad::exit::Exit;
 use serde_json::{Value, json};
@@ -14,6 +14,7 @@ use crate::adapt::{FittedJob, Profile, Substitute};
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
 use crate::grammar::suggest;
+use crate::host::lock;
 use crate::nomad::Api;
 use crate::own_job::{Application, Lines, OwnJob};
 use crate::runner::RunRequest;
@@ -41,7 +42,10 @@ pub struct Watched {
     pub(crate) must_run: bool,
     /// Whether the other jobs run if the file of one is refused.
     pub is_app: bool,
-    pub(crate) has_refused: AtomicBool,
+    /// Why a cluster has rejected some of the files.
+    pub(crate) rejections: Mutex<Vec<Finding>>,
+    /// Whether these are the jobs from before the change of `--since`.
+    pub(crate) is_baseline: bool,
     /// Whether a run will change their templates.
     pub changes_templates: bool,
     pub(crate) since: Option<Since>,
@@ -225,7 +229,7 @@ impl Watched {
 
     /// Returns whether a file was refused, while the others ran.
     pub fn has_refused(&self) -> bool {
-        self.has_refused.load(Ordering::Relaxed)
+        !lock(&self.rejections).is_empty()
     }
 
     /// Describes the jobs of the files, and then those that run already.
@@ -261,9 +265,16 @@ impl Watched {
     }
 
     pub(crate) fn has_next(&self, id: &str) -> bool {
-        self.next_versions
+        self.other_versions()
             .iter()
             .any(|job| job.file.service_id().as_deref() == Some(id))
+    }
+
+    /// Returns the old versions of `--since`, or the next ones of `--new-version`.
+    fn other_versions(&self) -> &[UserJob] {
+        self.since
+            .as_ref()
+            .map_or(&self.next_versions, |since| &since.old)
     }
 
     /// Adapts the jobs and their other versions to a cluster. Also returns the findings about their changes.
@@ -274,11 +285,7 @@ impl Watched {
     ) -> Result<(Application, Vec<Finding>), Failure> {
         let site = JobCluster::look(cluster, TIMEOUT, progress).await?;
         let (profiles, version) = (self.profiles(), &cluster.record().version);
-        let others = self
-            .since
-            .as_ref()
-            .map_or(&self.next_versions, |since| &since.old);
-        let mut results = self.files.fitted(&site, others).await?;
+        let mut results = self.files.fitted(&site, self.other_versions()).await?;
         let others = results.split_off(self.files.jobs.len());
         let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
         let mut first = self.despite_refusals(results, &profiles, version, &mut tests.mistakes)?;
@@ -286,7 +293,7 @@ impl Watched {
             Some(since) => start_with_old(&mut first, since.old_ids.iter().zip(others)),
             None => others.into_iter().collect::<Result<_, _>>()?,
         };
-        for new in &mut next {
+        for new in next.iter_mut().filter(|_| self.since.is_none()) {
             if cluster.record().spec.pull == Pull::Never
                 && let Some(old) = first.iter().find(|old| old.fitted.id() == new.fitted.id())
             {
@@ -315,6 +322,11 @@ impl Watched {
             }
         }
         add_needed_stand_ins(&mut first, &profiles);
+        for job in first.iter_mut().chain(&mut next) {
+            job.lines
+                .substitutes
+                .retain(|substitute| !self.has_removed(substitute));
+        }
         let mut versions = Versions::default();
         versions
             .first
@@ -332,6 +344,7 @@ impl Watched {
             job.needs = profile.needs(&profiles);
             job.template_changes = changes.remove(&job.id).unwrap_or_default();
         }
+        self.mark_old_versions(&mut application);
         Ok((application, findings))
     }
 
@@ -343,6 +356,15 @@ impl Watched {
         version: &semver::Version,
         mistakes: &mut Vec<Finding>,
     ) -> Result<Vec<Candidate>, Failure> {
+        for ((result, file), profile) in results.iter().zip(&self.files.jobs).zip(profiles) {
+            if let Err(failure) = result
+                && self.is_app
+                && failure.code() == Exit::WrongInput
+            {
+                mistakes.push(file.refusal(version, failure).of_job(&profile.id));
+            }
+        }
+        lock(&self.rejections).clone_from(mistakes);
         if !self.is_app || results.iter().all(Result::is_err) {
             return results.into_iter().collect();
         }
@@ -351,15 +373,11 @@ impl Watched {
             results.into_iter().zip(&self.files.jobs).zip(profiles)
         {
             let mut job = match result {
-                Err(failure) if failure.code() == Exit::WrongInput => {
-                    self.has_refused.store(true, Ordering::Relaxed);
-                    mistakes.push(file.refusal(version, &failure).of_job(id));
-                    Candidate {
-                        fitted: FittedJob::default(),
-                        lines: file.lines(),
-                        remarks: Vec::new(),
-                    }
-                }
+                Err(failure) if failure.code() == Exit::WrongInput => Candidate {
+                    fitted: FittedJob::default(),
+                    lines: file.lines(),
+                    remarks: Vec::new(),
+                },
                 result => result?,
             };
             job.fitted.job["ID"] = json!(id);

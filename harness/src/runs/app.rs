@@ -129,6 +129,10 @@ impl RunningJobs {
         let agents = Directory::of(target);
         for job in &mut self.application.jobs {
             let id = &job.id;
+            if let Some(observed) = report.observed.get(id).filter(|_| *part == Part::Start) {
+                job.ends_at_first_crash &= !observed.has_crashed;
+                job.worked_with.clone_from(&observed.substitutes);
+            }
             if *part == Part::Start && !report.has_passed(id) {
                 // It would keep crashing, and hold up drains. It may never have been registered.
                 let _absent = agents

@@ -1,8 +1,9 @@
-//! `--since`: if jobs have not passed, repeats those runs with the jobs as they were before the change. Both versions get
-//! the same substitutes, so a difference is due to the change.
+//! `--since`: compares the jobs that have not passed with their versions before the change. Usually the first run has
+//! started those already. Only if that does not decide, they get a cluster of their own.
 
 use super::{Part, Printer, Reporter, RunOptions, ScenarioRun, run_all, secrets};
-use crate::report::app::AppTable;
+use crate::report::FullReport;
+use crate::report::app::JobOutcomes;
 
 /// The folder for the reports of the old jobs, among the others.
 const FOLDER: &str = "before";
@@ -13,19 +14,62 @@ pub async fn compare_with_before(
     planned: &[ScenarioRun],
     printer: impl Printer + 'static,
 ) {
-    let reports = options.reporter.all_reports(None);
-    let Some(table) = AppTable::of(&reports) else {
-        return;
-    };
-    let mut open = table.to_compare();
-    let watched = options.watched.filter(|_| !open.is_empty());
-    let Some(old) = watched.and_then(|watched| watched.before_change()) else {
-        return;
-    };
+    let old = run_old_versions(options, planned, printer).await;
+    let findings = options
+        .reporter
+        .outcomes()
+        .compare(&old.unwrap_or_default());
+    options.reporter.add_to_first(findings);
+}
+
+/// The change may be the one that fixes a job. Returns the jobs whose old versions this run has shown not to start, so
+/// that it must be repeated with the new ones.
+pub(super) fn broken_old_versions(
+    options: &RunOptions<'_>,
+    run: &ScenarioRun,
+    report: &FullReport,
+) -> Vec<String> {
+    let mut broken = Vec::new();
+    if options
+        .watched
+        .is_none_or(|watched| watched.since.is_none())
+        || options.interrupt.is_raised()
+    {
+        return broken;
+    }
+    for (job, observed) in &report.observed {
+        if !observed.has_next || report.cause_in(job).is_none() {
+            continue;
+        }
+        match run.part {
+            Part::Start => options.reporter.outcomes().record_old_start(report),
+            Part::Rollout(_) if observed.has_old_version_crashed => {
+                options.reporter.outcomes().doubt_old_start(job)
+            }
+            _ => continue,
+        }
+        options.reporter.message(&format!(
+            "note: the old version of `{job}` does not start, so only the new one is tested"
+        ));
+        broken.push(job.clone());
+    }
+    broken
+}
+
+async fn run_old_versions(
+    options: &RunOptions<'_>,
+    planned: &[ScenarioRun],
+    printer: impl Printer + 'static,
+) -> Option<JobOutcomes> {
+    let mut open = options.reporter.outcomes().to_compare();
+    let old = options
+        .watched
+        .filter(|_| !open.is_empty())?
+        .before_change()?;
     let ids = Vec::from_iter(old.profiles().into_iter().map(|job| job.id));
-    open.retain(|(job, _)| ids.iter().any(|id| id == job));
+    open.retain(|(job, _)| ids.contains(job));
     if open.is_empty() || options.interrupt.is_raised() {
-        return;
+        return None;
     }
     let mut runs = planned.to_vec();
     runs.retain_mut(|run| {
@@ -33,7 +77,7 @@ pub async fn compare_with_before(
         let is_wanted = run.part == Part::Start || run.part != Part::Alone && is_open;
         is_wanted && run.seed == planned[0].seed && run.part.retain(|id| ids.contains(id))
     });
-    let names = Vec::from_iter(open.iter().map(|(job, _)| *job)).join(", ");
+    let names = Vec::from_iter(open.iter().map(|(job, _)| job.as_str())).join(", ");
     printer.progress(&format!(
         "trying the jobs from before the change, to compare: {names}"
     ));
@@ -57,10 +101,5 @@ pub async fn compare_with_before(
             "warning: the jobs from before the change cannot be compared: {why}"
         ));
     }
-    let old_reports = reporter.finish(&Ok(Vec::new())).reports;
-    if let Some(old_table) = AppTable::of(&old_reports) {
-        options
-            .reporter
-            .add_to_first(table.compared_with(&old_table));
-    }
+    Some(reporter.finish(&Ok(Vec::new())).jobs)
 }

@@ -14,6 +14,7 @@ mod reporter;
 mod schedule;
 pub mod secrets;
 mod selection;
+mod stragglers;
 mod workers;
 
 use std::collections::BTreeMap;
@@ -113,7 +114,7 @@ impl ScenarioRun {
     pub fn folder(&self, reporter: &Reporter, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(&reporter.folder, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        let command = if reporter.judges_jobs {
+        let command = if reporter.judges_jobs() {
             format!("rehearse job test{options} --seed {}", self.seed)
         } else {
             repeat_command(self.name_in_command(), self.seed, options)
@@ -250,12 +251,15 @@ fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
     code(report::combined_verdict(reports), complete, written)
 }
 
-/// Returns the exit code of `job test`, which counts jobs and not runs; `None` if no job has got a result.
-fn exit_code_of_jobs(reports: &[FullReport], written: bool) -> Option<Exit> {
-    let worst = report::app::AppTable::of(reports)?.worst();
+/// Returns the exit code of `job test`, which counts jobs and not runs.
+fn exit_code_of_jobs(
+    jobs: &report::app::JobOutcomes,
+    reports: &[FullReport],
+    written: bool,
+) -> Exit {
+    let worst = jobs.worst();
     let is_complete = worst.is_none() || reports.iter().all(|run| !run.not_run);
-    let verdict = worst.map_or(Verdict::Passed, |result| result.verdict());
-    Some(code(verdict, is_complete, written))
+    code(worst.unwrap_or(Verdict::Passed), is_complete, written)
 }
 
 /// Why a run has not tested the user's services, although their health checks have passed.

@@ -17,19 +17,21 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
 use crate::host::lock;
-use crate::report::app::AppTable;
+use crate::report::app::{AppTable, JobOutcomes};
 use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::{self, PAGE};
 use crate::timeline::Recorder;
 
 /// Returns the text of a file about all runs.
-type Text = fn(&Reporter, &[FullReport]) -> String;
+type Text = fn(&Reporter, &[FullReport], Option<&AppTable<'_>>) -> String;
 
 /// The files about all runs of a command. The first one shows that the others are ours, so it is removed last.
 pub const FILES: &[(&str, Text)] = &[
-    ("results.json", |_, reports| report::to_json(reports)),
+    ("results.json", |_, reports, _| report::to_json(reports)),
     ("junit.xml", Reporter::junit),
-    ("summary.md", |_, reports| report::markdown_summary(reports)),
+    ("summary.md", |_, reports, jobs| {
+        report::markdown_summary(reports, jobs)
+    }),
     ("index.html", Reporter::index),
 ];
 
@@ -51,7 +53,7 @@ pub fn clear(folder: &Path) -> Result<(), Failure> {
 pub struct Reporter {
     pub(crate) folder: PathBuf,
     printer: Box<dyn Printer>,
-    planned: Vec<ScenarioRun>,
+    planned: Mutex<Vec<ScenarioRun>>,
     secrets: RunSecrets,
     /// When the command started, as RFC 3339.
     started_at: String,
@@ -59,12 +61,13 @@ pub struct Reporter {
     reports: Mutex<BTreeMap<usize, FullReport>>,
     /// The numbers of the planned runs that are not needed after all.
     cancelled: Mutex<BTreeSet<usize>>,
+    /// The numbers of the runs that have been announced or skipped.
+    begun: Mutex<BTreeSet<usize>>,
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
     /// Why the boot of `--from` proves too little.
     pub(super) weak_boot: OnceLock<&'static str>,
-    /// Whether the results of the jobs count, and not those of the runs, as in `job test`.
-    pub judges_jobs: bool,
+    outcomes: Mutex<JobOutcomes>,
 }
 
 /// The results of all runs.
@@ -78,7 +81,7 @@ pub struct Summary {
     /// node.
     pub worker_exit: Exit,
     pub is_verbose: bool,
-    pub judges_jobs: bool,
+    pub jobs: JobOutcomes,
     weak_boot: Option<&'static str>,
 }
 
@@ -121,17 +124,29 @@ impl Reporter {
         secrets: RunSecrets,
         printer: impl Printer + 'static,
     ) -> Self {
+        Self::for_jobs(JobOutcomes::default(), folder, planned, secrets, printer)
+    }
+
+    /// Like [`Self::open`], for jobs that are known already.
+    pub fn for_jobs(
+        jobs: JobOutcomes,
+        folder: &Path,
+        planned: &[ScenarioRun],
+        secrets: RunSecrets,
+        printer: impl Printer + 'static,
+    ) -> Self {
         let reporter = Self {
             folder: folder.to_owned(),
             printer: Box::new(printer),
-            planned: planned.to_vec(),
+            planned: Mutex::new(planned.to_vec()),
             secrets,
             started_at: Recorder::new(None).started_at(),
             reports: Mutex::default(),
             cancelled: Mutex::default(),
+            begun: Mutex::default(),
             written: Mutex::default(),
             weak_boot: OnceLock::new(),
-            judges_jobs: false,
+            outcomes: Mutex::new(jobs),
         };
         reporter.update_files();
         reporter
@@ -158,6 +173,7 @@ impl Reporter {
             let json = escape::json(&report::to_json(&report));
             json.lines().for_each(|line| self.message(line));
         }
+        self.outcomes().record(&report);
         lock(&self.reports).insert(number, report);
         self.update_files();
     }
@@ -169,15 +185,33 @@ impl Reporter {
         }
     }
 
+    pub(super) fn outcomes(&self) -> MutexGuard<'_, JobOutcomes> {
+        lock(&self.outcomes)
+    }
+
+    /// Returns whether the results of the jobs count, and not those of the runs, as in `job test`.
+    pub(super) fn judges_jobs(&self) -> bool {
+        self.outcomes().decide_exit
+    }
+
+    /// Plans one more run, and returns its number.
+    pub(super) fn plan(&self, run: &ScenarioRun) -> usize {
+        let mut planned = lock(&self.planned);
+        planned.push(run.clone());
+        planned.len() - 1
+    }
+
     pub(crate) fn cancelled(&self) -> MutexGuard<'_, BTreeSet<usize>> {
         lock(&self.cancelled)
     }
 
     /// Says which run begins, and how many there can still be.
     pub(super) fn announce(&self, number: usize, run: &ScenarioRun) {
-        let cancelled = self.cancelled();
-        let number = number + 1 - cancelled.range(..number).count();
-        let total = self.planned.len() - cancelled.len();
+        // A run on a second cluster may begin before those that were planned earlier.
+        let mut begun = lock(&self.begun);
+        begun.extend(lock(&self.reports).keys().chain([&number]));
+        let number = begun.len();
+        let total = lock(&self.planned).len() - self.cancelled().len();
         let jobs = match run.part.aims() {
             [] => "all jobs".to_owned(),
             jobs if jobs.len() > 5 => format!("{} jobs", jobs.len()),
@@ -210,18 +244,21 @@ impl Reporter {
             return;
         }
         let start = Instant::now();
-        if let Err(error) = self.write(&self.all_reports(None)) {
+        let (reports, jobs) = self.results(None);
+        if let Err(error) = self.write(&reports, &jobs) {
             let problem = crate::causes::with_causes(&error);
             self.message(&format!("warning: {problem}"));
         }
         *written = Some((Instant::now(), start.elapsed()));
     }
 
-    /// Returns a report for every planned run. `failure` is the reason for those that did not run.
-    pub(super) fn all_reports(&self, failure: Option<&str>) -> Vec<FullReport> {
+    /// Returns a report for every planned run, and what they mean for the jobs.
+    /// `failure` is the reason for those that did not run.
+    fn results(&self, failure: Option<&str>) -> (Vec<FullReport>, JobOutcomes) {
+        let mut jobs = self.outcomes().clone();
         let finished = lock(&self.reports);
         let mut reports = Vec::new();
-        for (number, run) in self.planned.iter().enumerate() {
+        for (number, run) in lock(&self.planned).iter().enumerate() {
             reports.push(match finished.get(&number) {
                 Some(report) => report.clone(),
                 None if self.cancelled().contains(&number) => continue,
@@ -234,12 +271,13 @@ impl Reporter {
                     ));
                     if !run.part.aims().is_empty() {
                         report.findings.push(Kind::Jobs.listing(run.part.aims()));
+                        jobs.record(&report);
                     }
                     report
                 }
             });
         }
-        reports
+        (reports, jobs)
     }
 
     /// Writes the files for the last time. `outcome` has the names of the scenarios that were not run, or the error
@@ -253,21 +291,22 @@ impl Reporter {
         if let Some(text) = &mut failure {
             self.secrets.hide(text);
         }
-        let reports = self.all_reports(failure.as_deref());
+        let (reports, jobs) = self.results(failure.as_deref());
         let page = self
-            .write(&reports)
+            .write(&reports, &jobs)
             .map(|()| self.folder.join("index.html"));
         let each_written = reports
             .iter()
             .all(|report| report.not_run || report.evidence.is_some());
         let is_written = each_written && page.is_ok();
-        let exit = match super::exit_code_of_jobs(&reports, is_written) {
-            Some(exit) if self.judges_jobs => exit,
-            _ => super::exit_code(&reports, left.is_empty(), is_written),
+        let exit = if jobs.decide_exit {
+            super::exit_code_of_jobs(&jobs, &reports, is_written)
+        } else {
+            super::exit_code(&reports, left.is_empty(), is_written)
         };
         Summary {
             exit,
-            judges_jobs: self.judges_jobs,
+            jobs,
             worker_exit: if left.is_empty() && each_written {
                 Exit::Passed
             } else {
@@ -280,27 +319,31 @@ impl Reporter {
         }
     }
 
-    fn write(&self, reports: &[FullReport]) -> Result<(), runner::FolderError> {
+    fn write(&self, reports: &[FullReport], jobs: &JobOutcomes) -> Result<(), runner::FolderError> {
+        let table = AppTable::new(jobs, reports);
         for (name, text) in FILES {
-            runner::write_whole(&self.folder.join(name), &text(self, reports))?;
+            runner::write_whole(
+                &self.folder.join(name),
+                &text(self, reports, table.as_ref()),
+            )?;
         }
         Ok(())
     }
 
-    fn junit(&self, reports: &[FullReport]) -> String {
-        match AppTable::of(reports) {
-            Some(table) if self.judges_jobs => table.junit(),
+    fn junit(&self, reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
+        match jobs {
+            Some(table) if self.judges_jobs() => table.junit(),
             _ => report::junit_suite(reports),
         }
     }
 
     /// Returns the summary page.
-    fn index(&self, reports: &[FullReport]) -> String {
+    fn index(&self, reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
         let runs: Vec<_> = reports
             .iter()
             .map(|report| (report, self.page_of(report)))
             .collect();
-        report::index_page(&runs)
+        report::index_page(&runs, jobs)
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.

@@ -48,24 +48,35 @@ impl JobResults {
 }
 
 /// The runs that have not begun, with their numbers.
+#[derive(Default)]
 pub(crate) struct Schedule {
     runs: VecDeque<(usize, ScenarioRun)>,
     /// The IDs of the jobs that run all the time.
     services: Vec<String>,
     /// By the seed of each repetition of `app`.
     results: BTreeMap<u64, JobResults>,
+    /// The IDs of the jobs that each job needs.
+    needs: BTreeMap<String, Vec<String>>,
+    /// Whether it ends after the start if only stand-ins run.
+    pub(super) skips_stand_ins: bool,
+    /// Whether some of its runs may move to a second cluster.
+    pub(super) may_split: bool,
     is_closed: bool,
 }
 
 impl Schedule {
     pub(crate) fn new(runs: Vec<ScenarioRun>, watched: Option<&Watched>) -> Self {
         let jobs = watched.map(Watched::profiles).unwrap_or_default();
+        let needs = jobs
+            .iter()
+            .map(|job| (job.id.clone(), job.needs(&jobs)))
+            .collect();
         let services = jobs.into_iter().filter(|job| job.is_service);
         Self {
             runs: runs.into_iter().enumerate().collect(),
             services: services.map(|job| job.id).collect(),
-            results: BTreeMap::new(),
-            is_closed: false,
+            needs,
+            ..Self::default()
         }
     }
 
@@ -100,14 +111,24 @@ impl Schedule {
             self.close();
             return cancelled;
         }
-        let has_service = self
-            .services
-            .iter()
-            .any(|job| !results.failed.contains(job));
+        let mut observed = report.observed.iter();
+        let has_only_stand_ins = self.skips_stand_ins
+            && run.part == Part::Start
+            && observed.all(|(job, seen)| !seen.has_own_program || !report.has_passed(job));
+        let has_service = !has_only_stand_ins
+            && self
+                .services
+                .iter()
+                .any(|job| !results.failed.contains(job));
         self.runs.retain_mut(|(number, later)| {
             let is_same = later.argument == run.argument;
+            let is_rollout = matches!(later.part, Part::Rollout(_));
             let is_done = |job: &String| {
+                // Nomad may still reject the new version, or stop all allocations for it.
+                let starts_next =
+                    is_rollout && report.observed.get(job).is_some_and(|seen| seen.has_next);
                 results.failed.contains(job)
+                    || has_only_stand_ins && !starts_next
                     || is_same && run.part.aims().contains(job) && report.has_passed(job)
             };
             let is_needed = later.seed != run.seed
@@ -119,6 +140,43 @@ impl Schedule {
             is_needed
         });
         cancelled
+    }
+
+    /// Takes out the runs of the jobs that neither need one of the `stragglers` of a run, nor are needed by one. `plan`
+    /// gives a number to the part that is split from a run.
+    pub(super) fn split_off(
+        &mut self,
+        current: &ScenarioRun,
+        stragglers: &[String],
+        plan: impl Fn(&ScenarioRun) -> usize,
+    ) -> Self {
+        let mut results = self.results(current).clone();
+        results
+            .rolled_out
+            .extend(current.part.aims().iter().cloned());
+        let mut staying = BTreeSet::new();
+        for (job, needs) in &self.needs {
+            if stragglers.contains(job) || needs.iter().any(|other| stragglers.contains(other)) {
+                results.not_started.insert(job.clone());
+                staying.extend(needs.iter().chain([job]));
+            }
+        }
+        let moves = |job: &String| !staying.contains(job) && !results.failed.contains(job);
+        let mut others = Self::default();
+        (others.services, self.services) = self.services.iter().cloned().partition(moves);
+        self.runs.retain_mut(|(number, run)| {
+            let mut moved = run.clone();
+            if others.services.is_empty() || !moved.part.retain(moves) {
+                return true;
+            }
+            let stays = run.part.retain(|job| !moves(job));
+            others
+                .runs
+                .push_back((if stays { plan(&moved) } else { *number }, moved));
+            stays
+        });
+        others.results.insert(current.seed, results);
+        others
     }
 
     pub(super) fn results(&mut self, run: &ScenarioRun) -> &mut JobResults {
@@ -193,6 +251,52 @@ mod tests {
             played.push(format!("{}({})", run.argument, run.part.aims().concat()));
         }
         played.join(" ")
+    }
+
+    #[test]
+    fn only_jobs_that_have_nothing_to_do_with_a_straggler_move_to_another_cluster() {
+        let jobs = [
+            ("db", None),
+            ("proxy", Some("slow")),
+            ("slow", Some("db")),
+            ("web", Some("db")),
+        ];
+        let ids = jobs.map(|(job, _)| job.to_owned()).to_vec();
+        let runs = [
+            Part::Start,
+            Part::Rollout(ids.clone()),
+            Part::NodeFault(ids[3..].to_vec()),
+        ]
+        .map(|part| ScenarioRun {
+            part,
+            ..ScenarioRun::alone(crate::scenario::Scenario::new("a", ""), String::new(), 1)
+        });
+        let mut schedule = Schedule::new(runs.to_vec(), None);
+        schedule.services = ids;
+        for (job, needed) in jobs {
+            schedule
+                .needs
+                .insert(job.to_owned(), Vec::from_iter(needed.map(str::to_owned)));
+        }
+        let (_, start) = schedule.next_run(|_| true).unwrap();
+        let mut others = schedule.split_off(&start, &["slow".to_owned()], |_| 3);
+        let planned = |schedule: &Schedule| {
+            Vec::from_iter(
+                schedule
+                    .runs
+                    .iter()
+                    .map(|(number, run)| format!("{number}: {}", run.part.aims().join(" "))),
+            )
+        };
+        assert_eq!(planned(&schedule), ["1: db proxy slow"]);
+        assert_eq!(planned(&others), ["3: web", "2: web"]);
+        assert!(
+            others
+                .results(&start)
+                .not_started
+                .iter()
+                .eq(["proxy", "slow"])
+        );
     }
 
     #[test]

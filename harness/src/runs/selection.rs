@@ -1,12 +1,13 @@
 //! Finds and reads the scenarios that the user has named.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use super::SCENARIO_FOLDER;
 use crate::causes::with_causes;
 use crate::escape;
 use crate::failure::Failure;
+use crate::jobs::Watched;
 use crate::scenario::{self, ParsedScript, Problem, Scenario, Script};
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
@@ -59,6 +60,58 @@ impl Scripts {
 }
 
 impl Selection {
+    fn of_app(values: BTreeMap<String, String>) -> Self {
+        Self {
+            patterns: scenario::APP_SCENARIOS.map(str::to_owned).to_vec(),
+            values,
+            has_jobs: true,
+        }
+    }
+
+    /// Returns the names of the variables that the scenarios of `job test` declare.
+    pub fn app_variables() -> BTreeSet<String> {
+        // A broken scenario is reported when it is selected.
+        let scripts = Self::of_app(BTreeMap::new()).parse();
+        let scenarios = scripts.iter().flat_map(|scripts| scripts.split().0);
+        let variables = scenarios.flat_map(|scenario| scenario.variables);
+        variables.map(|variable| variable.name).collect()
+    }
+
+    /// Selects the scenarios of `job test`, with the values that are not only for the jobs.
+    pub fn for_job_test(
+        values: BTreeMap<String, String>,
+        watched: &Watched,
+    ) -> Result<Self, Failure> {
+        let jobs = Vec::from_iter(watched.files.jobs.iter().chain(&watched.next_versions));
+        let of_jobs = BTreeSet::from_iter(jobs.iter().flat_map(|job| &job.file.declared));
+        // The variables of a pack, of Terraform and of a broken file are not known.
+        let may_have_others = jobs
+            .iter()
+            .any(|job| job.source.values.is_some() || job.file.has_syntax_error);
+        let of_scenarios = Self::app_variables();
+        let (mut kept, mut unknown) = (BTreeMap::new(), Vec::new());
+        for (name, value) in values {
+            if of_scenarios.contains(&name) {
+                // A job's variable of the same name may have another type.
+                let alone = Self::of_app([(name.clone(), value.clone())].into());
+                if !of_jobs.contains(&name) || alone.scenarios(&alone.parse()?, &[]).is_ok() {
+                    kept.insert(name, value);
+                }
+            } else if !of_jobs.contains(&name) && !may_have_others {
+                let known = of_scenarios.iter().chain(of_jobs.iter().copied());
+                let hint =
+                    crate::grammar::suggest(&name, BTreeSet::from_iter(known.map(String::as_str)));
+                unknown.push(format!(
+                    "`--var {name}=...`: no job declares this variable{hint}"
+                ));
+            }
+        }
+        if unknown.is_empty() {
+            return Ok(Self::of_app(kept));
+        }
+        Err(Failure::input(escape::joined(&unknown)))
+    }
+
     /// Finds and reads the scripts.
     pub fn parse(&self) -> Result<Scripts, Failure> {
         let mut all = Vec::new();
@@ -131,7 +184,7 @@ impl Selection {
         scenarios: &[Scenario],
         of_terraform: &[String],
     ) -> Result<(), Failure> {
-        let known: Vec<_> = scenarios
+        let known: BTreeSet<_> = scenarios
             .iter()
             .flat_map(|scenario| scenario.variables.iter())
             .map(|variable| variable.name.as_str())

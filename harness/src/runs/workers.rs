@@ -9,7 +9,10 @@ use rehearse_nomad::exit::Exit;
 use super::app::{self, RunningJobs};
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
-use super::{NewClusters, Part, Reporter, ScenarioRun, Schedule, Size, ignored_settings, passed};
+use super::{
+    NewClusters, Part, Reporter, ScenarioRun, Schedule, Size, before, ignored_settings, passed,
+    stragglers,
+};
 use crate::docker::DockerEngine;
 use crate::docker::probe::EngineReport;
 use crate::failure::Failure;
@@ -17,7 +20,6 @@ use crate::finding::Kind;
 use crate::host::{Host, lock};
 use crate::jobs::{Watched, WithJobs};
 use crate::process;
-use crate::report::FullReport;
 use crate::runner::{self, Folder, Interrupt, RunRequest};
 use crate::scenario::Scenario;
 use crate::target::docker::{DockerCluster, Lock};
@@ -105,7 +107,7 @@ impl<'o> RunOptions<'o> {
             None => Folder::create(reports, &run.scenario.name).map_err(Failure::environment)?,
         };
         // The command of `job test` repeats the earlier runs anyway.
-        let Some(note) = history.note().filter(|_| !self.reporter.judges_jobs) else {
+        let Some(note) = history.note().filter(|_| !self.reporter.judges_jobs()) else {
             return Ok(folder);
         };
         let options = self.repeat_options;
@@ -114,13 +116,14 @@ impl<'o> RunOptions<'o> {
 }
 
 /// The runs that no worker has taken yet.
-type Queue = Mutex<Schedule>;
+pub(super) type Queue = Mutex<Schedule>;
 
 /// Runs all scenarios. Returns the names of those that were not started.
 pub async fn run_all(
     options: &RunOptions<'_>,
     runs: Vec<ScenarioRun>,
 ) -> Result<Vec<String>, Failure> {
+    let mut has_spare_cluster = false;
     let jobs = match options.clusters {
         ClusterSource::Existing { .. } => 1,
         ClusterSource::New { new, engine } => {
@@ -132,6 +135,7 @@ pub async fn run_all(
             let largest = sizes.map(|size| size.agents()).max();
             let most = max_clusters(&machine, largest.unwrap_or(0), new.is_simulated());
             let jobs = options.jobs.min(most).min(runs.len()).max(1);
+            has_spare_cluster = most > jobs;
             if most < options.jobs.min(runs.len()) {
                 options.reporter.message(&format!(
                     "running {jobs} instead of {} clusters at the same time: the engine's machine has \
@@ -144,7 +148,10 @@ pub async fn run_all(
             jobs
         }
     };
-    let queue = Mutex::new(Schedule::new(runs, options.watched));
+    let mut schedule = Schedule::new(runs, options.watched);
+    schedule.skips_stand_ins = options.reporter.judges_jobs();
+    schedule.may_split = options.reporter.judges_jobs() && has_spare_cluster;
+    let queue = Mutex::new(schedule);
     for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
         outcome?;
     }
@@ -164,7 +171,7 @@ fn take(
 }
 
 /// One worker: runs scenarios until the queue is empty or closed, then removes its cluster.
-async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
+pub(super) async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
     let mut slot = ClusterSlot::new(options);
     let mut is_kept = Ok(false);
     while !options.interrupt.is_raised()
@@ -277,8 +284,11 @@ async fn run_one(
     let mut with_jobs = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
     with_jobs.request.keeps_jobs = shares_jobs;
     let request = complete(with_jobs.request, options, cluster, history, &size, &run).await?;
-    let report = runner::run_with(&with_jobs.scenario, cluster, request).await;
-    if must_skip_old_versions(options, queue, &run, &report, jobs.as_ref()) {
+    let report =
+        stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
+    let broken = before::broken_old_versions(options, &run, &report);
+    if !broken.is_empty() {
+        lock(queue).results(&run).rolled_out.extend(broken);
         lock(queue).put_back(number, run);
         return slot.remove().await.map(|()| false);
     }
@@ -331,9 +341,11 @@ async fn fit_jobs(
         options.reporter.message(warning);
     }
     let progress = |line: &str| options.reporter.printer().progress(line);
-    Ok(RunningJobs::new(
-        watched.application(cluster, &progress).await?,
-    ))
+    let fitted = watched.application(cluster, &progress).await;
+    if options.reporter.judges_jobs() {
+        watched.add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
+    }
+    Ok(RunningJobs::new(fitted?))
 }
 
 /// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.
@@ -366,35 +378,6 @@ async fn aim(
     run.part.apply(application, &results.rolled_out, cluster);
     app::note_lone_instances(application, cluster).await;
     is_needed
-}
-
-/// With `--since`, the change may be the one that mends a job. If its old version has not started, the start is
-/// repeated with the new one.
-fn must_skip_old_versions(
-    options: &RunOptions<'_>,
-    queue: &Queue,
-    run: &ScenarioRun,
-    report: &FullReport,
-    jobs: Option<&RunningJobs>,
-) -> bool {
-    let has_old = run.part == Part::Start
-        && options.watched.and_then(Watched::changed).is_some()
-        && !options.interrupt.is_raised();
-    let mut must_skip = false;
-    for job in jobs.iter().flat_map(|jobs| &jobs.application.jobs) {
-        if has_old
-            && job.has_next()
-            && report.cause_in(&job.id).is_some()
-            && lock(queue).results(run).rolled_out.insert(job.id.clone())
-        {
-            options.reporter.message(&format!(
-                "note: the old version of `{}` does not start, so only the new one is tested",
-                job.id
-            ));
-            must_skip = true;
-        }
-    }
-    must_skip
 }
 
 /// Adds to a request what the command and the cluster decide.

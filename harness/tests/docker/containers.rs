@@ -38,7 +38,8 @@ pub async fn image(sandbox: &Sandbox, cluster: &str) -> String {
     let arch = Arch::host().unwrap();
     let mut recipe = ImageRecipe::new(arch);
     recipe.base = Some(base.unwrap().id);
-    let text = "an image of the user's\n".to_owned();
+    // The content decides the tag. Each cluster has its own, because a test may remove it when it ends.
+    let text = format!("an image of the user's, for {cluster}\n");
     recipe.file("/whose", 0o644, Content::Text(text));
     let archive = recipe.seal("localhost/rehearse-test/whoami").unwrap();
     let plan = LayerPlan {
@@ -49,9 +50,6 @@ pub async fn image(sandbox: &Sandbox, cluster: &str) -> String {
         labels: [("rehearse.test".to_owned(), "whoami".to_owned())].into(),
         tool: labels::of_tool("containers-test"),
     };
-    // Other tests make the same image, in a container with the same name.
-    let turn = std::fs::File::create(concat!(env!("CARGO_TARGET_TMPDIR"), "/whoami.lock")).unwrap();
-    turn.lock().unwrap();
     let made = sandbox.docker.layer_image(&plan, archive.layer());
     made.await.unwrap();
     plan.name

@@ -9,6 +9,8 @@ crate::tests! {
     a_soak_has_long_faults_if_asked_and_a_limited_length: [],
     machines_without_names_are_listed_by_their_addresses: [],
     a_policy_with_a_byte_order_mark_gets_a_warning: [],
+    a_path_in_the_settings_works_from_a_subdirectory: [],
+    a_very_long_text_is_aligned: [],
 }
 
 /// Runs a line beside a `rehearse.hcl`, and checks its exit code and a part of its output.
@@ -114,4 +116,35 @@ fn a_policy_with_a_byte_order_mark_gets_a_warning() {
         assert!(text.contains("none.hcl"), "{text}");
         assert_eq!(text.contains("byte order mark"), has_mark, "{text}");
     }
+}
+
+fn a_path_in_the_settings_works_from_a_subdirectory() {
+    let check = "echo '= 1' >values; cd jobs; rehearse job check .";
+    let settings = "var_file = [\"values\"]";
+    expect(settings, check, 2, " ../values:1:");
+    expect(
+        settings,
+        &format!("echo '= 1' >jobs/values; {check}"),
+        2,
+        " values:1:",
+    );
+    expect(
+        "jobs = [\"jobs\"]",
+        "cd tf; rehearse lint",
+        40,
+        "web.nomad.hcl",
+    );
+}
+
+fn a_very_long_text_is_aligned() {
+    let long = "aaa_".repeat(17_000);
+    expect(
+        &format!("fact = \"{long}\""),
+        "rehearse config show",
+        0,
+        "aaa",
+    );
+    let files = [("a.scenario.hcl", &*format!("{long}=1\n"))];
+    let (code, text) = shell(&files, "rehearse scenario fmt a.scenario.hcl");
+    assert_eq!(code, Some(0), "{text}");
 }

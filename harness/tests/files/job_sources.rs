@@ -14,6 +14,7 @@ crate::tests! {
     other_files_in_a_folder_are_named_and_do_not_fail_it: [],
     a_job_that_terraform_does_not_use_is_named: [],
     a_folder_of_scenarios_is_read_like_one_of_jobs: [],
+    a_file_without_a_job_is_not_a_deleted_job: [],
 }
 
 const JOB: &str = "job \"web\" {\n  group \"g\" {\n    COUNT\n    task \"t\" {\n      driver = \"raw_exec\"\n      \
@@ -185,5 +186,22 @@ fn a_folder_of_scenarios_is_read_like_one_of_jobs() {
         for (name, _) in files {
             assert_eq!(text.matches(name).count(), 1, "{text}");
         }
+    }
+}
+
+fn a_file_without_a_job_is_not_a_deleted_job() {
+    let files = [
+        ("jobs/web.nomad.hcl", &*JOB.replace("COUNT", "")),
+        ("jobs/pool.nomad.hcl", "node_pool \"edge\" {}\n"),
+    ];
+    let (code, text) = shell(&files, "rehearse job check jobs");
+    assert!(code == Some(0) && text.contains("without a job"), "{text}");
+    for paths in ["./jobs/", "jobs/*"] {
+        let line = format!(
+            "touch jobs/empty.nomad.hcl; git init -q; git add .; git -c user.name=a -c user.email=a@b.test commit -qm a; \
+             rehearse job test {paths} --since HEAD --engine simulator --pull never"
+        );
+        let (code, text) = shell(&files, &line);
+        assert!(code == Some(0) && !text.contains("deleted"), "{text}");
     }
 }

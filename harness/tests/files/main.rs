@@ -7,6 +7,7 @@ mod growth;
 mod hostile_text;
 mod job_sources;
 mod jobs;
+mod layers;
 mod lint;
 mod mutations;
 #[path = "../needs/mod.rs"]
@@ -33,6 +34,7 @@ fn main() {
         hostile_text::tests(),
         job_sources::tests(),
         jobs::tests(),
+        layers::tests(),
         lint::tests(),
         mutations::tests(),
         one_build::tests(),

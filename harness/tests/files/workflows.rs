@@ -25,6 +25,8 @@ crate::tests! {
     an_unknown_architecture_is_refused_by_every_release_script: [],
     the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
     an_unknown_version_or_part_is_refused_before_anything_runs: [],
+    the_action_saves_its_caches_before_the_verdict: [],
+    the_action_passes_fail_on_only_if_it_is_set: [],
 }
 
 fn root() -> PathBuf {
@@ -415,4 +417,46 @@ fn the_gate_runs_the_test_command_of_the_readme() {
         gate.contains(&format!(" {} --no-fail-fast\n", command.trim())),
         "{command}"
     );
+}
+
+/// Returns the action's steps up to the one that runs `rehearse`.
+fn action_steps() -> Vec<Value> {
+    let text = fs::read_to_string(root().join("ci/action.yml")).unwrap();
+    let action = to_json(&YamlLoader::load_from_str(&text).unwrap()[0]);
+    let steps = action["runs"]["steps"].as_array().unwrap();
+    let last = steps.iter().position(|step| step["id"] == "rehearse");
+    steps[..=last.unwrap()].to_vec()
+}
+
+fn the_action_saves_its_caches_before_the_verdict() {
+    let (mut restored, mut saved) = (Vec::new(), Vec::new());
+    for mut step in action_steps() {
+        match step["uses"]
+            .as_str()
+            .and_then(|uses| uses.split('@').next())
+        {
+            Some("actions/cache" | "actions/cache/restore") => restored.push(step["with"].take()),
+            Some("actions/cache/save") => saved.push(step["with"].take()),
+            _ => {}
+        }
+    }
+    assert!(!restored.is_empty());
+    assert_eq!(restored, saved);
+}
+
+fn the_action_passes_fail_on_only_if_it_is_set() {
+    let step = action_steps().pop().unwrap();
+    assert_eq!(step["env"]["FAIL_ON"], "${{ inputs['fail-on'] }}");
+    let files = [
+        ("bin/rehearse", "#!/bin/sh\necho \"$@\"\n"),
+        ("step", step["run"].as_str().unwrap()),
+    ];
+    for (value, option) in [("", ""), ("untested", " --fail-on=untested")] {
+        let line = format!("GITHUB_BASE_REF= COMMAND=test JOBS=jobs FAIL_ON={value} bash step");
+        let (_, text) = super::job_sources::shell(&files, &line);
+        assert_eq!(
+            text,
+            format!("job test{option} --report target/rehearsals -- jobs\n")
+        );
+    }
 }

@@ -716,6 +716,10 @@ impl Target for DockerCluster {
         self.docker.is_empty_path(&id, path).await
     }
 
+    async fn blocked_egress(&self) -> Vec<(String, Option<String>)> {
+        self.read_egress_logs().await.unwrap_or_default()
+    }
+
     async fn listeners(
         &self,
         client: &AgentName,

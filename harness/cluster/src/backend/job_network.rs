@@ -4,11 +4,14 @@
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use rehearse_tools::docker::CLOSED;
+use futures::StreamExt as _;
+use rehearse_tools::docker::{BlockedEgress, CLIENT, CLOSED, WATCHES_EGRESS};
 
 use super::DockerCluster;
 use super::tool::ToolError;
-use crate::docker::{ContainerPlan, DockerError, Labels, labels};
+use crate::docker::{
+    Attachment, ContainerPlan, ContainerState, DockerError, Labels, labels, read_log,
+};
 use crate::engine::BUILT_IN;
 use crate::spec::{AgentName, FIRST_CLOSED_PORT};
 
@@ -134,6 +137,70 @@ impl DockerCluster {
         let mut arguments = vec!["close".to_owned(), "client".to_owned()];
         arguments.extend(allowed.iter().map(|(_, address)| address.to_string()));
         self.net_tool(agent, &arguments).await.map(drop)
+    }
+
+    /// From now on, logs what the network of a closed client blocks. Tasks without a network of their own need that.
+    #[doc(hidden)]
+    pub async fn watch_egress_of(&self, client: &AgentName) -> Result<(), ToolError> {
+        let container = self.container(client);
+        let filter = [
+            (labels::ROLE, Some(labels::TOOL)),
+            (CLIENT, Some(container)),
+            (WATCHES_EGRESS, None),
+        ];
+        let watchers = self.docker.containers(&filter).await?;
+        if watchers
+            .iter()
+            .any(|watcher| watcher.state == ContainerState::Running)
+            || !self.runs(container).await
+        {
+            return Ok(());
+        }
+        let mut plan = self.tool_plan(client, "net", &["egress".to_owned(), client.to_string()])?;
+        plan.network = Attachment::Shared {
+            container: container.to_owned(),
+        };
+        plan.capabilities = vec!["NET_RAW".to_owned()];
+        // Like a task, it outlives this process, and the proxy ends it with its client.
+        plan.labels.remove(labels::OWNER);
+        plan.labels.remove(labels::AGENT);
+        labels::set(&mut plan.labels, CLIENT, container);
+        labels::set(&mut plan.labels, WATCHES_EGRESS, true);
+        let id = self.docker.create_container(&plan).await?;
+        self.docker.start_container(&id).await?;
+        // Its first line says that it is ready.
+        self.docker.logs(&id, None, true).next().await.transpose()?;
+        Ok(())
+    }
+
+    /// See [`Target::blocked_egress`](crate::target::Target::blocked_egress).
+    pub(super) async fn read_egress_logs(
+        &self,
+    ) -> Result<Vec<(String, Option<String>)>, DockerError> {
+        if !self.job_network().await?.is_closed() {
+            return Ok(Vec::new());
+        }
+        let filter = [
+            (labels::RUN, Some(self.record.run.as_str())),
+            (WATCHES_EGRESS, None),
+        ];
+        let watchers = self.docker.containers(&filter).await?;
+        let proxy = super::proxy::name(&self.record.spec.name);
+        let mut blocked = Vec::new();
+        // The proxy comes last, because it takes over the log of a watcher that is removed in the meantime.
+        for id in watchers
+            .into_iter()
+            .map(|watcher| watcher.id)
+            .chain([proxy])
+        {
+            let log = read_log(self.docker.logs(&id, None, false))
+                .await
+                .unwrap_or_default();
+            for line in log.lines().filter_map(BlockedEgress::parse) {
+                blocked.push((line.network.to_owned(), line.name.map(str::to_owned)));
+            }
+        }
+        Ok(blocked)
     }
 
     /// Returns what its tasks can reach.

@@ -439,6 +439,29 @@ impl DockerCluster {
         }
     }
 
+    /// Returns whether the engine is known to start no program of an image's architecture.
+    #[doc(hidden)]
+    pub async fn lacks_emulator(&self, arch: &str) -> bool {
+        let Ok(arch) = arch.parse::<Arch>() else {
+            return false;
+        };
+        if self
+            .record
+            .agents
+            .iter()
+            .any(|agent| agent.plan.arch == arch)
+        {
+            return false;
+        }
+        let why = self.emulation_fault(arch).await;
+        why.is_some_and(|why| {
+            matches!(
+                why.fault,
+                emulation::Fault::NotRegistered | emulation::Fault::WithoutF
+            )
+        })
+    }
+
     /// Checks whether programs for this architecture still work, because emulation can break at any
     /// time.
     async fn emulation_fault(&self, arch: Arch) -> Option<NotWorking> {

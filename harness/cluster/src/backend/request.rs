@@ -20,6 +20,9 @@ pub struct ClusterRequest {
     pub spec: ClusterSpec,
     /// Architectures of whole roles. Those of single agents win.
     pub role_archs: Vec<(Role, Arch)>,
+    /// Whether the architecture in `spec` is the user's choice.
+    #[doc(hidden)]
+    pub has_arch: bool,
     pub engine: EngineRequest,
     /// Where the agents run. Default: in Docker, if there is one.
     pub runtime: Option<Runtime>,
@@ -55,6 +58,7 @@ impl ClusterRequest {
         Self {
             spec,
             role_archs: Vec::new(),
+            has_arch: false,
             engine,
             runtime: None,
             companions: CompanionRequest::default(),
@@ -84,6 +88,17 @@ impl ClusterRequest {
             Role::Server => self.spec.servers,
             Role::Client => self.spec.clients,
         })
+    }
+
+    /// Returns whether the user has named an architecture for the clients.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn names_client_arch(&self) -> bool {
+        self.has_arch
+            || self
+                .role_archs
+                .iter()
+                .any(|(role, _)| *role == Role::Client)
     }
 
     /// Gives the servers the state of another cluster. They then run alone, so that none of its tasks starts.

@@ -58,6 +58,7 @@ impl Choices {
             self.read_engine(request, variables)?;
         }
         request.engine.kind = self.kind.unwrap_or_default();
+        request.has_arch = self.arch.is_some();
         request.spec.arch = self.arch.or_else(Arch::host).ok_or(StartError::Arch)?;
         if let Some(binary) = self.binary {
             request.engine.binaries.insert(request.spec.arch, binary);

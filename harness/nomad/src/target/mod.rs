@@ -225,6 +225,12 @@ pub trait Target: Send + Sync {
     ) -> Option<Vec<std::net::SocketAddr>> {
         None
     }
+    /// Returns what the closed network has blocked: the name of a task's container or of a client, with a name that did
+    /// not resolve there, or with `None` for a refused connection.
+    #[doc(hidden)]
+    async fn blocked_egress(&self) -> Vec<(String, Option<String>)> {
+        Vec::new()
+    }
     /// Returns the files and folders that a task's container has written, and that end with it.
     #[doc(hidden)]
     async fn unsaved_paths(&self, _client: &AgentName, _container: &str) -> Vec<String> {

@@ -20,6 +20,10 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
         return Err(Reason::Jinja);
     }
     if ends_with(&[".nomad.hcl", ".nomad", ".nomad.json"]) {
+        // `nomad node pool init` writes `pool.nomad.hcl`.
+        if text_of(path).is_some_and(|text| is_node_pool(&text)) {
+            return Err(Reason::NoJob);
+        }
         return Ok(!path.is_dir());
     }
     if !ends_with(&[".hcl", ".json", ".job"]) {
@@ -40,6 +44,12 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
     } else {
         Err(Reason::NoJob)
     }
+}
+
+fn is_node_pool(text: &str) -> bool {
+    text.contains("node_pool")
+        && rehearse_jobspec::hcl_text::parse_body(text)
+            .is_ok_and(|body| body.has_blocks("node_pool") && !body.has_blocks("job"))
 }
 
 /// Of a file in UTF-16, only the characters that are ASCII are right.

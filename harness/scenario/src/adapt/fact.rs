@@ -5,6 +5,8 @@ use crate::finding::{Finding, Kind, Subject};
 
 /// The topic of tasks whose programs did not run.
 pub(crate) const STAND_INS: &str = "tasks work, although stand-ins ran in their place";
+/// What is assumed of each of them.
+pub(crate) const TASK_WORKS: &str = "this task works, although ";
 
 /// Something that must be true in production.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -69,6 +71,13 @@ enum Supply {
     Confirm(String),
 }
 
+/// Returns a constraint as a value of `--fact`, with `gap` around its operator.
+fn constraint_fact([attribute, operator, value]: [&String; 3], gap: &str) -> String {
+    let mut parts = vec![attribute.trim_matches(['$', '{', '}']), operator, value];
+    parts.retain(|part| !part.is_empty());
+    parts.join(gap)
+}
+
 impl Fact {
     #[rustfmt::skip]
     fn describe(&self) -> (String, Supply) {
@@ -83,7 +92,7 @@ impl Fact {
             Self::NodePool(name) => (format!("there are clients in the node pool `{name}`"), Confirm(format!("node-pool={name}"))),
             Self::Constraint([attribute, operator, value]) => (
                 format!("there are clients with `{}`", format!("{attribute} {operator} {value}").trim()),
-                Confirm(format!("{}{operator}{value}", attribute.trim_matches(['$', '{', '}']))),
+                Confirm(constraint_fact([attribute, operator, value], if operator.contains(char::is_alphabetic) { " " } else { "" })),
             ),
             Self::Clients(count) => (format!("{count} clients can run this group, one for each instance"), Option(format!("--clients {count}"))),
             Self::Size(name, amount) => (format!("clients have room for `{name} = {amount}`"), Confirm(format!("{name}={amount}"))),
@@ -102,7 +111,7 @@ impl Fact {
             Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
             Self::User(name) => (format!("clients have the user `{name}`, and let tasks run as it"), Confirm(format!("user={name}"))),
             Self::Owner(id) => (format!("the task may read a file that belongs to ID {id}"), Confirm(format!("owner={id}"))),
-            Self::Program(why) => (format!("this task works, although a stand-in ran in place of {why}"), Option(String::new())),
+            Self::Program(why) => (format!("{TASK_WORKS}a stand-in ran in place of {why}"), Option(String::new())),
             Self::Download => ("this artifact can be downloaded, and has what the task needs".into(), Option("--pull missing".into())),
             Self::Check(name) => (format!("this check of `{name}` passes as it is written"), Confirm(format!("check={name}"))),
             Self::Connect => ("Consul Connect works, and its intentions allow these connections".into(), Confirm("connect".into())),
@@ -139,6 +148,11 @@ impl Fact {
 
     /// Returns whether one of these values of `--fact` confirms it.
     pub fn is_confirmed_by(&self, facts: &[String]) -> bool {
+        if let Self::Constraint(parts) = self {
+            return ["", " "]
+                .iter()
+                .any(|gap| facts.contains(&constraint_fact(parts.each_ref(), gap)));
+        }
         self.confirmation()
             .is_some_and(|fact| facts.contains(&fact))
     }

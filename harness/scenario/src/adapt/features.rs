@@ -20,6 +20,8 @@ pub struct ClusterFeatures {
     pub(super) regions: Vec<String>,
     /// Host volumes that exist on at least one client.
     pub(super) volumes: BTreeSet<String>,
+    /// Host volumes whose replacement has the same data on all clients.
+    pub(super) shared_volumes: BTreeSet<String>,
     /// Programs that its clients do not have.
     pub missing: BTreeSet<String>,
     /// Why clients cannot run containers, if this is known.
@@ -60,6 +62,7 @@ pub struct Production {
     /// The values of `--fact`.
     pub facts: Vec<String>,
     pub has_client_count: bool,
+    pub has_client_arch: bool,
     pub secrets: Variables,
     pub consul_keys: Vec<String>,
 }

@@ -105,6 +105,11 @@ impl Content {
 }
 
 impl JobFile {
+    /// Takes over the assumptions of the file whose values were written into this one's text.
+    pub fn inherit_changes(&mut self, original: &Self) {
+        self.changes = original.changes.clone();
+    }
+
     /// Parses a file as [`prepare`] describes. `values` gets the names of its variables.
     pub fn read(text: &str, values: impl FnOnce(&BTreeSet<String>) -> Values) -> Self {
         let text = without_mark(text);

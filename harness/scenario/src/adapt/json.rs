@@ -136,3 +136,8 @@ pub(crate) fn program_inputs(task: &Value) -> Vec<&str> {
     inputs.extend(field_texts(task, "Templates", "EmbeddedTmpl"));
     inputs
 }
+
+/// Returns the `count` of a group.
+pub(crate) fn count(group: &Value) -> usize {
+    usize::try_from(group["Count"].as_u64().unwrap_or(1)).unwrap_or(usize::MAX)
+}

@@ -66,10 +66,10 @@ pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
 pub(crate) use containers::NETWORK_TASK;
-pub(crate) use fact::STAND_INS;
+pub(crate) use fact::{STAND_INS, TASK_WORKS};
 pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
-pub(crate) use substitute::Stage;
+pub(crate) use substitute::{Stage, runs_in_client_network};
 pub(crate) use tasks::is_stand_in;
 pub(crate) use upstreams::PROXY_TASK;
 pub(crate) use volumes::{volume_of_client, writable_volumes};
@@ -293,7 +293,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
     companions::assume_consul_token(&job, features, &mut changes);
     let eligible = places::fit_job(&mut job, features, &mut changes);
     let (id, kind) = (text(&job, "ID").to_owned(), text(&job, "Type").to_owned());
-    let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all" });
+    let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all", "TaskGroups": job["TaskGroups"] });
     for group in list_mut(&mut job, "TaskGroups") {
         addresses::fit(group, &mut changes);
         folders::embed_templates(group, &features.production);

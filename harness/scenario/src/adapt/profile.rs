@@ -2,11 +2,10 @@
 
 use serde_json::Value;
 
-use super::json::{list, services, text};
+use super::json::{count, list, services, text};
 use super::services::uses_of_consul;
 use super::{queries, upstreams};
 use crate::companion::Product;
-use crate::own_job::count;
 
 #[derive(Clone, Debug, Default)]
 pub struct Profile {
@@ -23,7 +22,7 @@ pub struct Profile {
     /// The names of its host volumes.
     pub volumes: Vec<String>,
     /// The names of its services, and of those that it asks for.
-    provides: Vec<String>,
+    pub provides: Vec<String>,
     uses: Vec<String>,
 }
 
@@ -71,6 +70,9 @@ impl Profile {
         for query in queries::of_job(job) {
             profile.follows_changes |= query.template.change_mode != "noop";
             profile.uses.extend(query.service().map(str::to_owned));
+            if query.reads_vault_without_token() && queries::may_need_no_token(&query.call) {
+                profile.companions.push(Product::Vault);
+            }
             if query.asks_consul() {
                 profile.companions.push(Product::Consul);
             }

@@ -1,5 +1,7 @@
 //! What the templates of a job ask Nomad, Consul and Vault for.
 
+use std::sync::Arc;
+
 use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
 use serde_json::Value;
@@ -11,7 +13,7 @@ use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
 /// A call in a template.
 pub(crate) struct Query<'j> {
     pub(crate) call: Call,
-    pub(crate) template: Template,
+    pub(crate) template: Arc<Template>,
     /// The template's block.
     pub(crate) block: Spot,
     pub(crate) group: &'j str,
@@ -26,14 +28,14 @@ pub(crate) fn of_job(job: &Value) -> Vec<Query<'_>> {
             let group = text(group, "Name");
             let env = known_env(task, text(job, "ID"), group);
             for (block, written) in blocks(task, &spot, "Templates", "template") {
-                let template: Template =
-                    serde_json::from_value(written.clone()).unwrap_or_default();
+                let template: Arc<Template> =
+                    Arc::new(serde_json::from_value(written.clone()).unwrap_or_default());
                 for call in
                     template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default()
                 {
                     queries.push(Query {
                         call,
-                        template: template.clone(),
+                        template: Arc::clone(&template),
                         block: block.clone(),
                         group,
                         task,
@@ -62,6 +64,10 @@ impl Query<'_> {
 
     pub(crate) fn spot(&self) -> Spot {
         self.block.with_text(self.path())
+    }
+
+    pub(super) fn reads_vault_without_token(&self) -> bool {
+        matches!(self.call.function.as_str(), "secret" | "pkiCert") && self.task["Vault"].is_null()
     }
 
     pub(super) fn asks_consul(&self) -> bool {
@@ -185,11 +191,43 @@ pub(super) fn check_templates(job: &Value, changes: &mut Changes) {
         if let Some(mount) = query.stale_mount().filter(|_| query.reloads()) {
             changes.warn(mount, format!("{STALE_MOUNT}: mount its folder"));
         }
-        if matches!(query.call.function.as_str(), "secret" | "pkiCert")
-            && query.task["Vault"].is_null()
-        {
-            changes.mistake(query.spot(), format!("a template reads `{}` from Vault, but the task has no `vault` block, so it gets no token", query.path()));
+        if query.reads_vault_without_token() {
+            let why = format!(
+                "a template reads `{}` from Vault, but the task has no `vault` block, so it gets no token",
+                query.path()
+            );
+            if may_need_no_token(&query.call) {
+                changes.warn(
+                    query.spot(),
+                    why + ": this works only for an unauthenticated path",
+                );
+            } else {
+                changes.mistake(query.spot(), why);
+            }
         }
+    }
+}
+
+/// Returns whether a call may be for one of Vault's unauthenticated paths, such as a CA's certificate.
+pub(super) fn may_need_no_token(call: &Call) -> bool {
+    let is_kv_v2 = !call.answer["Data"]["data"].is_null();
+    if call.function != "secret" || is_kv_v2 {
+        return false;
+    }
+    let path = call.arguments.first().map_or("", String::as_str);
+    match Vec::from_iter(path.trim_matches('/').split('/'))[..] {
+        // Only a client knows an empty one.
+        [""]
+        | [_, .., "cert", "ca" | "ca_chain" | "crl" | "delta-crl"]
+        | [_, .., "issuer", _, "json" | "crl"]
+        | [_, .., ".well-known", _]
+        | ["sys", "health" | "leader" | "seal-status"]
+        | ["auth", .., "login"]
+        | ["auth", .., "login", _] => true,
+        [_, .., "cert", serial] => serial
+            .split([':', '-'])
+            .all(|byte| u8::from_str_radix(byte, 16).is_ok()),
+        _ => false,
     }
 }
 

@@ -1,8 +1,10 @@
 //! What a task gets here in place of the real thing. If it then does not start, that says nothing about its job.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::{ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, Outline, queries};
+use super::json::{all_tasks, list};
+use super::{ChangeKind, Fact, FittedJob, JobChange, Outline, is_stand_in, queries};
 use crate::finding::{Finding, Kind};
 
 /// The steps of a task's start, in their order.
@@ -26,6 +28,9 @@ pub struct Substitute {
     stage: Stage,
     /// What was replaced, and how the user supplies it.
     pub(crate) finding: Finding,
+    /// Identify it in any version of the job, without a place. A secret has one for each of its items.
+    #[serde(default)]
+    pub(crate) keys: Vec<String>,
 }
 
 impl Substitute {
@@ -33,6 +38,7 @@ impl Substitute {
         Self {
             owner: String::new(),
             stage: Stage::Program,
+            keys: vec![finding.text.clone()],
             finding,
         }
     }
@@ -41,6 +47,29 @@ impl Substitute {
     pub fn missing_job(id: &str) -> Self {
         let text = format!("it needs the job `{id}`, whose programs do not run here");
         Self::for_programs(Kind::Substitute.with(text))
+    }
+
+    /// Returns the substitute for a host outside of the cluster: a name that did not resolve, or else a refused connection.
+    pub(crate) fn closed_network(name: Option<&str>, is_of_client: bool) -> Self {
+        let network = if is_of_client {
+            "the closed network of its client"
+        } else {
+            "its closed network"
+        };
+        let text = match name {
+            Some(name) => format!("`{name}` did not resolve in {network}"),
+            None => format!("{network} refused a connection to the outside"),
+        };
+        let remedy = format!(
+            "If it needs that host, add `--allow-host {}`",
+            name.unwrap_or("HOST")
+        );
+        Self::for_programs(Kind::Substitute.with(text).with_remedy(". ", remedy))
+    }
+
+    /// Returns whether it stands for this service, which no job registers.
+    pub fn is_for_service(&self, name: &str) -> bool {
+        self.keys == [missing_service(name)]
     }
 
     /// Returns whether it can make a task, such as `web.server`, fail at this stage.
@@ -73,22 +102,30 @@ fn first_stage(fact: &Fact, change: &JobChange) -> Option<Stage> {
     }
 }
 
+fn missing_service(name: &str) -> String {
+    format!("none of these jobs has the service `{name}`")
+}
+
 impl JobChange {
-    fn substitute(&self, outline: &Outline) -> Option<Substitute> {
+    fn substitute(&self, outline: &Outline, queries: &[queries::Query<'_>]) -> Option<Substitute> {
         let (stage, option) = match &self.kind {
             ChangeKind::Assumption(fact) => (first_stage(fact, self)?, fact.option()),
             ChangeKind::EmptyVolume(option) => (Stage::Driver, option.clone()),
             ChangeKind::Harmless | ChangeKind::Warning | ChangeKind::Mistake => return None,
         };
         let text = match &self.kind {
-            ChangeKind::Assumption(Fact::Service(name)) => {
-                format!("none of these jobs has the service `{name}`")
-            }
+            ChangeKind::Assumption(Fact::Service(name)) => missing_service(name),
             ChangeKind::Assumption(fact) if self.what.is_empty() => {
                 format!("it works only if {}", fact.statement())
             }
             _ => self.what.clone(),
         };
+        let mut keys = vec![text.clone()];
+        if let ChangeKind::Assumption(Fact::Variable(path) | Fact::Secret(path)) = &self.kind {
+            for query in queries.iter().filter(|query| query.path() == path) {
+                keys.extend(query.items().keys().map(|item| format!("{path}:{item}")));
+            }
+        }
         let mut finding = Kind::Substitute
             .with(text)
             .naming(outline.place(&self.spot));
@@ -104,16 +141,29 @@ impl JobChange {
             owner,
             stage,
             finding,
+            keys,
         })
     }
 }
 
+/// Returns whether a task's own program has no network namespace of its own.
+pub(crate) fn runs_in_client_network(task: &Value) -> bool {
+    !is_stand_in(task) && (task["Driver"] != "docker" || task["Config"]["network_mode"] == "host")
+}
+
 impl FittedJob {
+    /// Returns whether a program, or the download of an artifact, connects from a client's own network.
+    pub fn uses_client_network(&self) -> bool {
+        all_tasks(&self.job)
+            .any(|(_, task)| runs_in_client_network(task) || !list(task, "Artifacts").is_empty())
+    }
+
     /// Returns all that its tasks get in place of the real thing. `--fact` changes nothing about that.
-    pub fn substitutes(&self, features: &ClusterFeatures, outline: &Outline) -> Vec<Substitute> {
-        let changes = self.changes.all().iter();
-        let mut all = Vec::from_iter(changes.filter_map(|change| change.substitute(outline)));
-        for query in queries::of_job(&self.job) {
+    pub fn substitutes(&self, outline: &Outline) -> Vec<Substitute> {
+        let (changes, queries) = (self.changes.all().iter(), queries::of_job(&self.job));
+        let mut all =
+            Vec::from_iter(changes.filter_map(|change| change.substitute(outline, &queries)));
+        for query in queries {
             let function = query.call.function.as_str();
             if query.path().is_empty() && matches!(function, "key" | "nomadVar" | "secret") {
                 let text = format!(
@@ -121,18 +171,13 @@ impl FittedJob {
                 );
                 all.push(Substitute {
                     stage: Stage::Templates,
+                    keys: vec![text.clone()],
                     finding: Kind::Substitute
                         .with(text)
                         .naming(outline.place(&query.block)),
                     owner: query.block.owner,
                 });
             }
-        }
-        if features.is_closed {
-            let closed = Kind::Substitute
-                .with("it could reach nothing outside of the cluster")
-                .with_remedy(". ", "If it needs a host, add `--allow-host HOST`");
-            all.push(Substitute::for_programs(closed));
         }
         all
     }

@@ -10,6 +10,7 @@ use semver::Version;
 use serde_json::{Value, json};
 
 use super::json::{list_mut, push, remove_fields, text};
+use super::queries::may_need_no_token;
 use super::{Changes, ClusterFeatures, Fact, Spot};
 
 /// The items of each variable, by its path.
@@ -57,13 +58,22 @@ pub(super) fn fit(
 ) {
     let spot = Spot::new(&format!("{group}.{}", text(task, "Name")), "");
     let env = known_env(task, job, group);
+    let lacks_token = features.has_vault() && task["Vault"].is_null();
     for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
         let Ok(mut template) = serde_json::from_value::<Template>(written.clone()) else {
             continue;
         };
         let calls = template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default();
+        let block = spot.join(&format!("template[{index}]"));
         // Start with the last call, so that the positions of the others stay valid.
         for call in calls.iter().rev() {
+            if lacks_token && may_need_no_token(call) {
+                let new = unauthenticated_response(call, &block, features, changes);
+                template
+                    .embedded_tmpl
+                    .replace_range(call.span.clone(), &new);
+                continue;
+            }
             let Some(new) = replacement(call, &template, features) else {
                 continue;
             };
@@ -84,12 +94,38 @@ pub(super) fn fit(
                 _ if features.has_consul() => Fact::Connect,
                 _ => Fact::Consul,
             };
-            let block = spot.join(&format!("template[{index}]"));
             changes.assume(block.with_text(function), fact, what);
         }
         written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
     replace_vault(task, features, &spot, changes);
+}
+
+/// Returns the text that replaces a call without a token. Vault would deny it here, where all paths are in key/value
+/// stores.
+fn unauthenticated_response(
+    call: &Call,
+    block: &Spot,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) -> String {
+    let path = call.arguments.first().cloned().unwrap_or_default();
+    let what = format!("`secret \"{path}\"` in a template");
+    if let Some(given) = features.production.secrets.get(&path) {
+        changes.harmless(&block.owner, format!("{what}: gets your values"));
+        return parse_json_call(&json!({ "Data": given }));
+    }
+    let what = format!("{what}: gets a made-up answer");
+    changes.assume(block.with_text("secret"), Fact::Secret(path), what);
+    made_up_secret(call)
+}
+
+fn made_up_secret(call: &Call) -> String {
+    if call.answer.is_object() {
+        parse_json_call(&call.answer)
+    } else {
+        parse_json_call(&json!({ "Data": {} }))
+    }
 }
 
 /// Returns a text as a Go string literal.
@@ -114,8 +150,7 @@ fn replacement(call: &Call, template: &Template, features: &ClusterFeatures) -> 
         return None;
     }
     Some(match call.function.as_str() {
-        "secret" | "pkiCert" if call.answer.is_object() => parse_json_call(&call.answer),
-        "secret" | "pkiCert" => parse_json_call(&json!({ "Data": {} })),
+        "secret" | "pkiCert" => made_up_secret(call),
         "key" => go_string(&made_up_key(call, template)),
         "keyOrDefault" => written_argument(call, template, 1)
             .unwrap_or("\"\"")

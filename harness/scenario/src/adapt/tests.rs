@@ -160,7 +160,7 @@ fn a_docker_job_with_consul_is_replaced_and_all_differences_are_listed() {
     }
     assert_eq!(
         difference_texts.len(),
-        6,
+        5,
         "what only the program would use is not reported: {difference_texts:#?}"
     );
 }
@@ -965,4 +965,111 @@ fn a_file_of_a_task_is_known_by_each_of_its_mounts() {
     let mounts = super::queries::mounts_of_file(&task, "${NOMAD_TASK_DIR}/site.conf");
     let targets = Vec::from_iter(mounts.map(|(_, target)| target));
     assert_eq!(targets, ["/etc/nginx/default.conf", "/second.conf"]);
+}
+
+#[test]
+fn the_queries_of_a_template_share_its_text() {
+    let task = json!({ "Templates": [{ "EmbeddedTmpl": "{{ key `a` }}{{ key `b` }}" }] });
+    let job = json!({ "TaskGroups": [{ "Tasks": [task] }] });
+    let all = queries::of_job(&job);
+    let [first, second] = [0, 1].map(|index| all[index].template.embedded_tmpl.as_ptr());
+    assert_eq!(first, second);
+}
+
+#[test]
+fn only_an_unauthenticated_path_can_be_read_without_a_vault_block() {
+    let mut features = features();
+    for node in &mut features.nodes {
+        node.attributes
+            .insert("vault.version".to_owned(), "1.20.0".to_owned());
+    }
+    assert!(features.has_vault());
+    let given = [("certificate".to_owned(), "BEGIN".to_owned())];
+    features.production.secrets = [("root/cert/ca".to_owned(), given.into())].into();
+    for (path, field, kind, text) in [
+        (
+            "pki/cert/ca",
+            "certificate",
+            ChangeKind::Warning,
+            "parseJSON",
+        ),
+        (
+            "a/b/issuer/default/json",
+            "ca_chain",
+            ChangeKind::Warning,
+            "parseJSON",
+        ),
+        ("root/cert/ca", "certificate", ChangeKind::Warning, "BEGIN"),
+        ("kv/cert/web", "key", ChangeKind::Mistake, "with secret"),
+        (
+            "kv/data/cert/ca",
+            "data.key",
+            ChangeKind::Mistake,
+            "with secret",
+        ),
+    ] {
+        let data = format!("{{{{ with secret `{path}` }}}}{{{{ .Data.{field} }}}}{{{{ end }}}}");
+        let mut task = json!({ "Name": "t", "Templates": [{ "EmbeddedTmpl": data }] });
+        let mut changes = Changes::default();
+        queries::check_templates(
+            &json!({ "TaskGroups": [{ "Tasks": [task] }] }),
+            &mut changes,
+        );
+        assert_eq!(changes.all()[0].kind, kind, "{path}");
+        template_data::fit(&mut task, ("j", "g"), &features, &mut changes);
+        assert!(task.to_string().contains(text), "{task}");
+    }
+}
+
+#[test]
+fn a_made_up_host_volume_leaves_a_node_for_each_instance() {
+    let volume = |source: &str| json!({ "Type": "host", "Source": source });
+    let apart = json!([{ "Operand": "distinct_hosts" }]);
+    for (more, clients, mounted) in [
+        (json!({}), "client-3", "substitute.a"),
+        (json!({ "Count": 2 }), "", "cluster.a"),
+        (json!({ "Update": { "Canary": 1 } }), "", "cluster.a"),
+        (
+            json!({ "Count": 2, "Constraints": apart }),
+            "",
+            "substitute.a",
+        ),
+        (
+            json!({ "Volumes": { "a": volume("a"), "b": volume("named") } }),
+            "client-1 client-1",
+            "substitute.a",
+        ),
+    ] {
+        let mounts = json!([{ "Volume": "a", "Destination": "/a" }]);
+        let task = json!({ "Name": "t", "Driver": "docker", "Config": { "image": "nginx" }, "VolumeMounts": mounts });
+        let mut group = json!({ "Name": "g", "Volumes": { "a": volume("a") }, "Tasks": [task] });
+        for (key, value) in more.as_object().unwrap() {
+            group[key] = value.clone();
+        }
+        let job = json!({ "ID": "j", "TaskGroups": [group] });
+        let mut features = features_with_containers();
+        features.production.volume_clients =
+            [("named".to_owned(), vec!["client-1".to_owned()])].into();
+        features.share_volumes_of(&job);
+        let group = &fit(job, Changes::default(), &features).job["TaskGroups"][0];
+        let bound = Vec::from_iter(json::field_texts(group, "Constraints", "RTarget"));
+        assert_eq!(bound.join(" "), clients, "{more}");
+        let mount = &group["Tasks"][0]["Config"]["mount"][0];
+        assert_eq!(mount["source"], mounted, "{more}");
+    }
+}
+
+#[test]
+fn a_fact_has_spaces_around_an_operator_that_is_a_word() {
+    for (operator, value, expected) in [
+        ("set_contains_any", "edge", "meta.a set_contains_any edge"),
+        ("is_set", "", "meta.a is_set"),
+        ("=", "edge", "meta.a=edge"),
+    ] {
+        let fact = Fact::Constraint(["${meta.a}", operator, value].map(str::to_owned));
+        assert!(fact.finding("").text.contains(expected), "{expected}");
+        assert!(fact.is_confirmed_by(&[expected.to_owned()]));
+        assert!(fact.is_confirmed_by(&[expected.replace(' ', "")]));
+        assert!(!fact.is_confirmed_by(&["meta.a".to_owned()]));
+    }
 }

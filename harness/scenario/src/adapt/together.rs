@@ -69,7 +69,7 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
         }
         for group in list(written, "TaskGroups") {
             let nodes = candidates(written, group, features);
-            let count = (written["Type"] != "system").then(|| crate::own_job::count(group));
+            let count = (written["Type"] != "system").then(|| super::json::count(group));
             // Constraints may keep groups apart in production, although our clients satisfy all of them.
             let is_known = features.is_adopted()
                 || list(written, "Constraints").is_empty() && list(group, "Constraints").is_empty();
@@ -156,7 +156,7 @@ impl JobsOnCluster {
             let count = if is_system {
                 nodes.len()
             } else {
-                crate::own_job::count(group)
+                super::json::count(group)
             };
             self.reserve_ports(group, (&nodes, count), port_use, &mut adapted.changes);
         }

@@ -1,16 +1,16 @@
-//! Replaces volumes that no client has by Docker volumes, for containers. A host volume exists on one client, so a
-//! group that needs it can only run there. A volume of a storage plugin is shared by the whole cluster, so that a task
+//! Replaces volumes that no client has by Docker volumes, for containers. The host volume of a single instance exists on
+//! one client, so it can only run there. A volume of a storage plugin is shared by the whole cluster, so that a task
 //! finds its data on any client.
 
 use rehearse_tools::docker::{SHARED_VOLUME, SUBSTITUTE_VOLUME};
 use serde_json::{Value, json};
 
+use super::constraints::GROUP_WIDE;
 use super::folders::{is_copy, place_of_copy};
-use super::json::{field_texts, list, list_mut, push, text};
+use super::json::{count, field_texts, list, list_mut, push, text};
 use super::places::{candidates, has_static_port};
 use super::tasks::DOCKER;
 use super::{Changes, ClusterFeatures, Fact, Spot};
-use crate::own_job::count;
 
 /// Returns whether a client has a group's volume.
 pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bool {
@@ -95,31 +95,33 @@ fn note_missing(
     }
 }
 
-/// Lets a group run only on the clients that have its host volumes. Unless the user has named them, that is one
-/// client, or one for each instance if the file keeps them apart. What is only read is on all clients.
+/// Lets a group run only on the clients that have its host volumes. Unless the user has named them, a single instance
+/// that writes gets one client. All others get all clients: with fewer, a drain or a canary would find no node.
 pub(super) fn bind_to_clients(
     group: &mut Value,
     (job, volumes): (&Value, &[Value]),
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let is_apart =
-        wants_distinct_hosts(job) || wants_distinct_hosts(group) || has_static_port(group);
+    let needs_other_clients = has_several_instances(group)
+        || text(job, "Type").starts_with("sys")
+        || is_distinct(job) && list(job, "TaskGroups").len() > 1;
+    let volume_clients = &features.production.volume_clients;
     let ids = candidates(job, group, features);
     let nodes = features.nodes.iter().filter(|node| ids.contains(&node.id));
     let mut names: Vec<String> = nodes.map(|node| node.name.clone()).collect();
     names.sort();
     for volume in volumes {
+        if let Some(named) = volume_clients.get(text(volume, "Source")) {
+            names.retain(|name| named.contains(name));
+        }
+    }
+    for volume in volumes {
         let source = text(volume, "Source");
-        let wanted = if is_apart || volume["PerAlloc"] == true {
-            count(group)
-        } else {
-            1
-        };
-        let clients = match features.production.volume_clients.get(source) {
+        let clients = match volume_clients.get(source) {
             Some(named) => named.join(","),
-            None if text(job, "Type").starts_with("sys") || volume["ReadOnly"] == true => continue,
-            None => names[names.len().saturating_sub(wanted)..].join(","),
+            None if needs_other_clients || volume["ReadOnly"] == true => continue,
+            None => names.last().cloned().unwrap_or_default(),
         };
         if clients.is_empty() {
             continue;
@@ -133,8 +135,34 @@ pub(super) fn bind_to_clients(
     }
 }
 
-fn wants_distinct_hosts(job_or_group: &Value) -> bool {
-    field_texts(job_or_group, "Constraints", "Operand").any(|operand| operand == "distinct_hosts")
+fn has_several_instances(group: &Value) -> bool {
+    count(group) > 1 || group["Update"]["Canary"].as_u64() > Some(0)
+}
+
+fn is_distinct(job_or_group: &Value) -> bool {
+    field_texts(job_or_group, "Constraints", "Operand").any(|operand| GROUP_WIDE.contains(&operand))
+}
+
+impl ClusterFeatures {
+    /// Notes the host volumes to which several instances of a job may write on one client. These then have the same
+    /// data on all clients and for all jobs, like a network file system.
+    #[doc(hidden)]
+    pub fn share_volumes_of(&mut self, job: &Value) {
+        for group in list(job, "TaskGroups") {
+            let is_apart = is_distinct(job) || is_distinct(group) || has_static_port(group);
+            if !has_several_instances(group) || is_apart || text(job, "Type").starts_with("sys") {
+                continue;
+            }
+            for (_, volume) in group["Volumes"].as_object().into_iter().flatten() {
+                let source = text(volume, "Source");
+                if volume["ReadOnly"] != true
+                    && !self.production.volume_clients.contains_key(source)
+                {
+                    self.shared_volumes.insert(source.to_owned());
+                }
+            }
+        }
+    }
 }
 
 /// Returns the mounts of the volumes to which a container can write.
@@ -174,7 +202,7 @@ fn docker_mount(
         (new["type"], new["source"]) = (json!("bind"), json!(place_of_copy(source)));
         return new;
     }
-    let (prefix, sharing) = if is_host {
+    let (prefix, sharing) = if is_host && !features.shared_volumes.contains(source) {
         (SUBSTITUTE_VOLUME, "on its client")
     } else {
         (SHARED_VOLUME, "shared by all clients")

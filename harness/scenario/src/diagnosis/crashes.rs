@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
-use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds, with_clue};
+use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
 use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
-use crate::own_job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
-use crate::probe::service::shortened;
+use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
 use crate::report::allocations::{Allocation, Life, TaskEvent};
 
 /// Restarts that begin within this time of each other count as one event.
@@ -154,7 +153,7 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
         let outline = &version.lines.outline;
         match event.kind.as_str() {
             "Task hook failed" if query.template.change_mode == "script" => {
-                let why = shortened(&event.message);
+                let why = crate::escape::words(&event.message);
                 let place = outline.place(&query.block.join("change_script.command"));
                 Some(problem(format!("the `change_script` of `{name}` fails: {why}")).naming(place))
             }
@@ -184,11 +183,8 @@ fn describe_crash(
         );
         return problem(text).naming(place);
     }
-    let last = alloc.tasks[task]
-        .output
-        .as_ref()
-        .and_then(|lines| lines.get(super::output::cause(lines)?));
-    let output = last.map_or(String::new(), |line| format!(": `{}`", shortened(line)));
+    let last = super::output::message(&alloc.tasks[task]);
+    let output = last.map_or(String::new(), |line| format!(": `{line}`"));
     let text = format!(
         "{title} exited with {}, {after} after its start{output}",
         end.detail("exit_code")
@@ -226,7 +222,7 @@ fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Fin
         return Some(problem("a template had just sent it its `change_signal`").naming(place));
     }
     if end.detail("exit_code") != "0" {
-        return instance.clue(Some(&spot.owner));
+        return instance.clue(task);
     }
     if group.version(alloc).task(group.name, task)["Lifecycle"]["Sidecar"] == true {
         let place = instance.place(&spot.join("lifecycle.sidecar"));
@@ -295,8 +291,7 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
     let mut found = Vec::new();
     for job in &seen.jobs {
         let id = &job.id;
-        let allocations = seen.allocations.iter().filter(|alloc| alloc.job == *id);
-        let Some(first_version) = allocations.map(|alloc| alloc.version).min() else {
+        let Some(first_version) = seen.versions_of(id).min() else {
             continue;
         };
         let Some(failed) = seen.deployments.iter().find(|deployment| {
@@ -316,4 +311,12 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
         });
     }
     found
+}
+
+/// Continues a finding with a clue, if there is one.
+fn with_clue(mut finding: Finding, clue: Option<Finding>) -> Finding {
+    let Some(clue) = clue else { return finding };
+    finding.text += &format!("; {}", clue.text);
+    finding.remedy = finding.remedy.or(clue.remedy);
+    finding.at_all(clue.places)
 }

@@ -6,9 +6,9 @@ use super::instance::Instance;
 use super::requests::{Cause, Incident, LATE_MS, Weight};
 use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
 use crate::adapt::Spot;
-use crate::adapt::json::{group_and_tasks, list};
+use crate::adapt::json::{field_texts, group_and_tasks, list};
+use crate::job::{JobKind, OwnJob, Setting};
 use crate::nomad::cause;
-use crate::own_job::{JobKind, OwnJob, Setting};
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
 
@@ -22,7 +22,7 @@ impl<'s> Group<'s> {
         })
     }
 
-    pub(super) fn starts_ms(&self) -> impl Iterator<Item = f64> {
+    fn starts_ms(&self) -> impl Iterator<Item = f64> {
         self.iter().filter_map(Allocation::started_ms)
     }
 
@@ -45,7 +45,10 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             if group.running_at(at).all(|other| other.node == alloc.node) {
                 found.push(outage(&instance, at, &format!("`{}` was lost", alloc.node)));
             }
-        } else if let Some(at) = alloc.stop_ms {
+        } else if let Some(at) = alloc.stop_ms
+ // The scheduler also stops a failed allocation when it replaces it.
+ && alloc.status != "failed"
+        {
             if group
                 .running_at(at + seen.together_ms)
                 .all(|other| other.created_ms > at - seen.together_ms)
@@ -54,12 +57,18 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
                     .hits
                     .iter()
                     .any(|hit| hit.node == alloc.node && hit.at_ms <= at);
-                let when = if is_drained {
-                    format!("`{}` was drained", alloc.node)
-                } else {
-                    "it was updated".to_owned()
-                };
-                found.push(outage(&instance, at, &when));
+                if is_drained {
+                    found.push(outage(
+                        &instance,
+                        at,
+                        &format!("`{}` was drained", alloc.node),
+                    ));
+                } else if seen
+                    .versions_of(&alloc.job)
+                    .any(|version| version > alloc.version)
+                {
+                    found.push(outage(&instance, at, "it was updated"));
+                }
             }
             found.push(stop(group, alloc, at));
         }
@@ -117,7 +126,7 @@ pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> 
 /// Describes a time without any instance, which began when `alloc` was lost or stopped.
 fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
     let Instance { seen, group, alloc } = instance;
-    let (title, version) = (group.title(), group.version(alloc));
+    let (title, version, last) = (group.title(), group.version(alloc), group.job.last());
     let before: Vec<_> = group.running_at(at_ms - seen.together_ms).collect();
     let is_hit = seen.hits.iter().any(|hit| hit.node == alloc.node);
     let has_moved = group
@@ -129,6 +138,17 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
             "{title} ran nowhere when {when}, because only that client has its host volume"
         );
         problem(text).naming(place)
+    } else if !is_hit && last.group(group.name).is_null() {
+        let mut names = field_texts(&last.job, "TaskGroups", "Name");
+        let added = names.find(|name| version.group(name).is_null());
+        let text = format!(
+            "the new version has no group {title}, so Nomad stopped its allocations without a rolling update"
+        );
+        problem(text).naming(
+            last.lines
+                .outline
+                .place(&Spot::new(added.unwrap_or_default(), "")),
+        )
     } else if group.job.is_single(group.name) {
         only_instance(instance, when, is_hit, has_moved)
     } else if group.job.runs_alone(group.name) {
@@ -156,7 +176,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
             .find(|spot| is_hit && version.lines.outline.has(spot));
         let place = match migrate {
             Some(spot) => version.lines.outline.place(spot),
-            None => group.place(alloc, &Setting::MaxParallel),
+            None => last.lines.of(group.name, &Setting::MaxParallel),
         };
         let text = format!("Nomad stopped all instances of {title} at once when {when}");
         fixable(text, "lower `max_parallel`", place)

@@ -10,12 +10,12 @@ use tokio::task::JoinSet;
 
 use super::data;
 use crate::directory::Directory;
+use crate::job::{JobKind, JobsAtStart, OwnJob};
 use crate::nomad::types::AllocStub;
-use crate::own_job::{JobKind, JobsAtStart, OwnJob};
 use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
-use crate::runner::RunRequest;
 use crate::step::Scene;
+use crate::step::inputs::StepInputs;
 use crate::timeline::{Recorder, millis};
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -34,7 +34,7 @@ pub(crate) struct History {
 struct Reader {
     agents: Directory,
     recorder: Recorder,
-    request: Arc<RunRequest>,
+    inputs: Arc<StepInputs>,
     /// The start of the run, in milliseconds since 1970; `None` if the agents' clocks run faster than this machine's.
     start_ms: Option<f64>,
     seen: Arc<Mutex<BTreeMap<String, Allocation>>>,
@@ -60,7 +60,7 @@ impl History {
         let mut reader = Reader {
             agents: scene.agents.clone(),
             recorder: scene.recorder.clone(),
-            request: Arc::clone(&scene.request),
+            inputs: Arc::clone(&scene.inputs),
             start_ms: scene
                 .target
                 .engine()
@@ -71,19 +71,19 @@ impl History {
             head_start,
             past: Arc::default(),
         };
-        if let Some(application) = &scene.request.application
+        if let Some(application) = &scene.inputs.application
             && application.at_start == JobsAtStart::Running
         {
             reader.read_own_jobs().await;
             reader.past = Arc::new(reader.forget_past());
         }
         let mut tasks = JoinSet::new();
-        if scene.request.application.is_some() {
+        if scene.inputs.application.is_some() {
             let (first, second) = (reader.clone(), reader.clone());
             tasks.spawn(async move {
                 loop {
                     first.read_own_jobs().await;
-                    poll::rest(INTERVAL.max(first.request.pause_between_looks())).await;
+                    poll::rest(INTERVAL.max(first.inputs.pause_between_looks())).await;
                 }
             });
             tasks.spawn(async move {
@@ -127,7 +127,7 @@ impl Reader {
     }
 
     fn own_jobs(&self) -> std::slice::Iter<'_, OwnJob> {
-        let application = self.request.application.as_ref();
+        let application = self.inputs.application.as_ref();
         application.map(|all| all.jobs.iter()).unwrap_or_default()
     }
 

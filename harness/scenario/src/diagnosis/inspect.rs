@@ -1,5 +1,4 @@
-//! Looks at one allocation as an operator would: asks its ports and checks, lists where its programs listen, and reads
-//! what its templates have written.
+//! Looks at one allocation as an operator would: asks its ports and checks, and lists where its programs listen.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -8,12 +7,12 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::adapt::Spot;
 use crate::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
-use crate::adapt::{Spot, path_in_task_dir};
 use crate::companion::Product;
-use crate::own_job::{Endpoint, request_of};
+use crate::job::request::Question;
+use crate::job::{Endpoint, request_of};
 use crate::probe::http::{Port, Refusal};
-use crate::probe::request::Question;
 use crate::probe::service::{place, shortened};
 use crate::report::allocations::Allocation;
 use crate::spec::AgentName;
@@ -35,7 +34,6 @@ pub(super) struct Inspection {
     pub(super) listeners: BTreeMap<String, Vec<SocketAddr>>,
     /// What Nomad or Consul say of checks that fail.
     pub(super) failing_checks: Vec<String>,
-    pub(super) templates: Vec<Rendered>,
 }
 
 impl Inspection {
@@ -63,15 +61,6 @@ pub(super) struct Answer {
     pub(super) is_optional: bool,
 }
 
-/// A file of a template. Its text may be secret, so it is not kept.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Rendered {
-    pub(super) spot: Spot,
-    pub(super) file: String,
-    pub(super) lines: usize,
-    pub(super) lacks_value: bool,
-}
-
 pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value) -> Inspection {
     let mut inspection = Inspection {
         at_ms: millis(scene.recorder.elapsed()),
@@ -91,7 +80,7 @@ pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value
         .answers
         .iter()
         .any(|answer| matches!(&answer.refusal, Some(refusal) if refusal.status().is_none()));
-    for (spot, task) in Vec::from_iter(tasks(group)) {
+    for (_, task) in Vec::from_iter(tasks(group)) {
         let name = text(task, "Name");
         if is_silent && alloc.runs(name) {
             let container = (task["Driver"] == "docker").then(|| format!("{name}-{}", alloc.id));
@@ -103,11 +92,6 @@ pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value
                 open.retain(|address| address.ip() != std::net::IpAddr::from(DOCKER_DNS));
                 inspection.listeners.insert(name.to_owned(), open);
             }
-        }
-        for (spot, template) in blocks(task, &spot, "Templates", "template") {
-            inspection
-                .templates
-                .extend(read_template(scene, alloc, name, text(template, "DestPath"), spot).await);
         }
     }
     let has_script = services(group)
@@ -147,7 +131,7 @@ async fn ask(
         .ask(&question, ANSWER_WITHIN)
         .await
         .err();
-    let application = scene.request.application.as_ref()?;
+    let application = scene.inputs.application.as_ref()?;
     let is_own = |to: &Endpoint| to.service.job == alloc.job && to.service.port == label;
     let is_optional = check.is_null()
         && application
@@ -163,33 +147,6 @@ async fn ask(
         ports: (at.1, to.filter(|to| *to > 0).unwrap_or(at.1)),
         took_ms: millis(began.elapsed()),
         limits_ms: limit("Timeout").zip(limit("Interval")),
-    })
-}
-
-/// Nomad lets nobody read the folder `secrets`.
-async fn read_template(
-    scene: &Scene<'_>,
-    alloc: &Allocation,
-    task: &str,
-    file: &str,
-    spot: Spot,
-) -> Option<Rendered> {
-    let path = &format!("{task}/local/{}", path_in_task_dir(file)?);
-    let content = scene
-        .agents
-        .ask(|api| async move {
-            api.timeout(ANSWER_WITHIN)
-                .allocation_file(&alloc.id, path)
-                .await
-        })
-        .await
-        .ok()?;
-    let content = String::from_utf8_lossy(&content);
-    Some(Rendered {
-        spot,
-        file: file.to_owned(),
-        lines: content.trim().lines().count(),
-        lacks_value: content.contains("<no value>"),
     })
 }
 

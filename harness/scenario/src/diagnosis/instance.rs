@@ -7,7 +7,6 @@ use super::{Group, Seen};
 use crate::adapt::json::{tasks, text};
 use crate::adapt::{NETWORK_TASK, Outline, Spot};
 use crate::finding::{Finding, Kind, Subject};
-use crate::probe::service::shortened;
 use crate::report::allocations::{Allocation, Task};
 
 /// How many lines of a task's output a message has. The page has more.
@@ -87,7 +86,7 @@ impl<'s> Instance<'s> {
             lines.dedup();
             lines.truncate(super::output::cause(&lines).map_or(0, |at| at + 1));
             for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
-                let text = format!("{}: {}", task.name, shortened(line));
+                let text = format!("{}: {}", task.name, line.trim());
                 details.push(Kind::Output.with(text).about(job.clone()));
             }
         }
@@ -128,12 +127,6 @@ impl<'s> Instance<'s> {
             facts.push(format!(
                 "{}, at port {} (`{}`): {result}",
                 answer.subject, answer.ports.1, answer.label
-            ));
-        }
-        for template in &inspection.templates {
-            facts.push(format!(
-                "a template has written `{}` (lines: {})",
-                template.file, template.lines
             ));
         }
         facts

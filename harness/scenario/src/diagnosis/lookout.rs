@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 use super::inspect::inspect;
 use super::instance::Instance;
 use super::{Finding, Group, History, Seen, crashes, data, gaps, observe};
+use crate::adapt::NETWORK_TASK;
 use crate::failure_kind::FailureKind;
-use crate::own_job::{JobsAtStart, healthy_deadline};
+use crate::job::{JobsAtStart, healthy_deadline};
 use crate::poll;
 use crate::probe::{Condition, own_services};
-use crate::report::allocations::{Allocation, TaskEvent};
+use crate::report::allocations::{Allocation, TaskEvent, hide_secrets};
 use crate::step::{Scene, Step, StepError, StepPosition};
 use crate::timeline::{Kind, millis};
 
@@ -22,6 +23,9 @@ const REACTS_WITHIN: Duration = Duration::from_secs(10);
 /// before the run does.
 const INSPECT_AFTER_MS: f64 = 6_000.0;
 const INSPECT_AT_LEAST_EVERY_MS: f64 = 15_000.0;
+/// How long no allocation must have become healthy before the rest count as stragglers. Twice this time must be left
+/// until their deadline, so that another cluster pays off.
+const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
 /// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
 pub const SUSPECTED: &str = "suspected: ";
 
@@ -38,7 +42,7 @@ pub(crate) struct Lookout {
 impl Lookout {
     pub(crate) async fn start(scene: &Scene<'_>, head_start: Duration) -> Self {
         let mut seen = Seen::default();
-        if let Some(application) = &scene.request.application {
+        if let Some(application) = &scene.inputs.application {
             (seen.jobs, seen.mistakes) = (application.jobs.clone(), application.mistakes.clone());
             seen.is_app = application.is_app;
             seen.were_running = application.at_start == JobsAtStart::Running;
@@ -137,6 +141,7 @@ impl Lookout {
         if scene.ledger.ever_touched().is_empty() {
             self.inspect_late_instances(scene).await;
             self.update_suspicions(scene, patience);
+            self.report_stragglers(scene);
             let mut jobs = self.cannot_start(patience);
             jobs.extend(self.dead_jobs(scene).await);
             if !jobs.is_empty() {
@@ -197,9 +202,51 @@ impl Lookout {
         dead
     }
 
+    fn report_stragglers(&self, scene: &Scene<'_>) {
+        let application = scene.inputs.application.as_ref();
+        let Some(sender) = application.and_then(|application| application.stragglers.as_ref())
+        else {
+            return;
+        };
+        let scaled = |time| millis(scene.target.engine().time_scale.exact(time));
+        let (groups, now, lag) = (
+            self.seen.groups(),
+            self.seen.end_ms,
+            scaled(STRAGGLES_AFTER),
+        );
+        let is_settled = groups
+            .iter()
+            .flat_map(|group| group.ready_times(now))
+            .all(|ready| now > ready + lag);
+        let mut has_straggler = false;
+        for group in groups.iter().filter(|group| group.job.is_service()) {
+            for alloc in group
+                .unready(now)
+                .filter(|alloc| !alloc.has_crashed() && alloc.status != "failed")
+            {
+                let (written, age) = (group.written(alloc), now - alloc.created_ms);
+                let min_healthy =
+                    Duration::from_nanos(written["Update"]["MinHealthyTime"].as_u64().unwrap_or(0));
+                has_straggler |= age > lag + scaled(min_healthy)
+                    && age + 2.0 * lag < scaled(healthy_deadline(written));
+            }
+        }
+        if is_settled && has_straggler {
+            let waiting = self.seen.jobs.iter().filter(|job| {
+                let mut own = groups
+                    .iter()
+                    .filter(|group| group.job.id == job.id)
+                    .peekable();
+                own.peek().is_none() || own.any(|group| group.unready(now).next().is_some())
+            });
+            // Only the first message is read.
+            let _full = sender.try_send(waiting.map(|job| job.id.clone()).collect());
+        }
+    }
+
     /// Prints each new suspicion at once.
     fn update_suspicions(&mut self, scene: &Scene<'_>, patience_ms: f64) {
-        crate::runner::hide::in_allocations(scene.recorder.secrets(), &mut self.seen.allocations);
+        hide_secrets(scene.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
         let groups = seen.groups();
         for group in &groups {
@@ -356,10 +403,19 @@ fn is_stuck(
         .collect();
     let first = crashes.iter().find(|start| **start >= settled_ms);
     // With several tasks, one may wait for another. A batch job may be meant to try again.
-    let keeps_crashing = alloc.tasks.len() == 1
+    let is_alone = alloc
+        .tasks
+        .keys()
+        .filter(|name| *name != NETWORK_TASK)
+        .count()
+        == 1;
+    // Otherwise, it may have crashed because its template did not know a new instance yet.
+    let is_undisturbed = |start: f64| settled_ms == 0.0 || start > settled_ms + patience_ms;
+    let is_one_enough = group.job.ends_at_first_crash && group.job.has_next();
+    let keeps_crashing = is_alone
         && group.job.is_service()
-        && first
-            .zip(crashes.last())
-            .is_some_and(|(first, last)| last - first > patience_ms);
+        && first.zip(crashes.last()).is_some_and(|(first, last)| {
+            last - first > patience_ms || is_one_enough && is_undisturbed(*last)
+        });
     waits_in_vain || keeps_crashing || alloc.is_unhealthy && crashes.is_empty()
 }

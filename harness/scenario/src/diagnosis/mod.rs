@@ -5,6 +5,7 @@
 //! seen.
 
 mod clues;
+mod comparable;
 mod crashes;
 mod data;
 mod gaps;
@@ -14,11 +15,12 @@ mod instance;
 mod lookout;
 mod observe;
 mod output;
+pub(crate) mod reporting;
 mod requests;
 mod unready;
 mod untested;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
@@ -28,14 +30,11 @@ pub use self::lookout::SUSPECTED;
 pub(crate) use self::observe::{Seen, observe};
 pub(crate) use self::untested::{states, suspects, take_untested};
 use crate::adapt::json::{list, text};
-use crate::adapt::{NETWORK_TASK, Spot, is_stand_in};
+use crate::adapt::{NETWORK_TASK, Spot};
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
-use crate::own_job::{OwnJob, Setting, Version};
+use crate::job::{OwnJob, Setting, Version};
 use crate::report::allocations::Allocation;
-use crate::runner::RunRequest;
-use crate::scenario::Scenario;
-use crate::step::Step;
 use crate::workload::Sent;
 use crate::workload::load::Loss;
 
@@ -78,19 +77,13 @@ fn fixable(text: impl Into<String>, remedy: &str, place: &str) -> Finding {
     problem(text).with_remedy(": ", remedy).naming(place)
 }
 
-/// Continues a finding with a clue, if there is one.
-fn with_clue(mut finding: Finding, clue: Option<Finding>) -> Finding {
-    let Some(clue) = clue else { return finding };
-    finding.text += &format!("; {}", clue.text);
-    finding.remedy = finding.remedy.or(clue.remedy);
-    finding.at_all(clue.places)
-}
-
 /// A group of a job, and its allocations.
 struct Group<'s> {
     job: &'s OwnJob,
     name: &'s str,
     allocations: Vec<&'s Allocation>,
+    /// The oldest job version among the allocations of all groups, because a new version may add a group.
+    first_version: u64,
 }
 
 impl Seen {
@@ -104,11 +97,21 @@ impl Seen {
                         job,
                         name: &alloc.group,
                         allocations: Vec::new(),
+                        first_version: self.versions_of(&job.id).min().unwrap_or(0),
                     });
                 group.allocations.push(alloc);
             }
         }
         groups.into_values().collect()
+    }
+
+    /// Returns the job version of each of its allocations.
+    fn versions_of(&self, job: &str) -> impl Iterator<Item = u64> {
+        let own = self
+            .allocations
+            .iter()
+            .filter(move |alloc| alloc.job == job);
+        own.map(|alloc| alloc.version)
     }
 
     /// Returns whether Nomad may have given this port of a client to one of the jobs.
@@ -146,7 +149,7 @@ impl<'s> Group<'s> {
     }
 
     fn is_updated(&self, alloc: &Allocation) -> bool {
-        self.iter().any(|other| other.version < alloc.version)
+        alloc.version > self.first_version
     }
 
     /// Returns the version of the job that an allocation runs.
@@ -360,63 +363,4 @@ fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
             }
         }
     }
-}
-
-/// Returns how much of the user's application a run has tested.
-pub(crate) fn tested(
-    scenario: &Scenario,
-    request: &RunRequest,
-    allocations: &[Allocation],
-) -> Vec<Finding> {
-    if request.ignores_jobs {
-        return vec![Kind::Tested.with("your jobs did not run")];
-    }
-    let Some(application) = &request.application else {
-        return Vec::new();
-    };
-    let mut started = BTreeSet::new();
-    for alloc in allocations {
-        for (name, task) in &alloc.tasks {
-            if task.last_life().is_some() {
-                started.insert((alloc.job.as_str(), alloc.group.as_str(), name.as_str()));
-            }
-        }
-    }
-    let (mut all, mut own) = (0, 0);
-    for job in &application.jobs {
-        for group in list(&job.first.job, "TaskGroups") {
-            let name = text(group, "Name");
-            for task in list(group, "Tasks")
-                .iter()
-                .filter(|task| task["Name"] != NETWORK_TASK)
-            {
-                let task_name = text(task, "Name");
-                let is_own = !is_stand_in(task) && !is_stand_in(job.last().task(name, task_name));
-                all += 1;
-                own += usize::from(is_own && started.contains(&(job.id.as_str(), name, task_name)));
-            }
-        }
-    }
-    let mut text = format!("{own} of {all} tasks ran their own program");
-    if own == 0 {
-        text.push_str(", so this shows nothing about your programs");
-    }
-    let has_http = application
-        .endpoints()
-        .any(|endpoint| matches!(endpoint.check, crate::probe::request::Question::Http(_)));
-    let loads = scenario.steps.iter().filter_map(|step| match step {
-        Step::Load(load) => Some(load.is_check),
-        _ => None,
-    });
-    let requests = match loads.min() {
-        None if !application.requests.is_empty() => return vec![Kind::Tested.with(text)],
-        Some(false) => return vec![Kind::Tested.with(text)],
-        Some(true) if application.check.is_none() && has_http => Kind::OnlyChecks
-            .with("only health checks were asked")
-            .with_remedy(" (", "add `--request URL`")
-            .followed_by(")"),
-        Some(true) => Kind::NoRequests.with("only health checks were asked"),
-        None => Kind::NoRequests.with("no requests were sent"),
-    };
-    vec![Kind::Tested.with(text), requests]
 }

@@ -9,15 +9,14 @@ use super::Lookout;
 use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::directory::Directory;
 use crate::fault::Fault;
+use crate::job::request::Question;
+use crate::job::{Application, Endpoint, OwnJob};
 use crate::nomad::Query;
 use crate::nomad::types::{Deployment, Evaluation};
-use crate::own_job::{Application, Endpoint, OwnJob};
 use crate::probe::http::{Port, Refusal};
 use crate::probe::own_services::ask_all;
-use crate::probe::request::Question;
 use crate::probe::{Condition, Request, service};
-use crate::report::allocations::Allocation;
-use crate::runner::hide;
+use crate::report::allocations::{Allocation, hide_secrets};
 use crate::step::{DroppedJob, Phase, Scene, Step};
 use crate::timeline::{Kind, Timeline, millis};
 use crate::workload::Sent;
@@ -66,6 +65,9 @@ pub(crate) struct Seen {
     /// By the ID of the allocation.
     #[serde(default)]
     pub(super) unsaved: BTreeMap<String, Option<super::data::Unsaved>>,
+    /// See [`Target::blocked_egress`](crate::target::Target::blocked_egress).
+    #[serde(default)]
+    pub(super) blocked: Vec<(String, Option<String>)>,
 }
 
 /// A fault on an agent.
@@ -105,11 +107,11 @@ pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<
         ),
         ..lookout.seen
     };
-    if let Some(application) = &scene.request.application {
+    if let Some(application) = &scene.inputs.application {
         Box::pin(look_at_jobs(scene, application, failed, &mut seen)).await;
     }
     // Now, because a finding may quote only the start of a line.
-    hide::in_allocations(scene.recorder.secrets(), &mut seen.allocations);
+    hide_secrets(scene.recorder.secrets(), &mut seen.allocations);
     seen
 }
 
@@ -144,6 +146,11 @@ async fn look_at_jobs(
     seen.inspect_instances(scene).await;
     if has_failed {
         seen.read_outputs(scene).await;
+    }
+    let has_crashed = seen.allocations.iter().any(Allocation::has_crashed);
+    let starts_baseline = !seen.were_running && seen.jobs.iter().any(|job| job.is_baseline);
+    if has_failed || has_crashed || starts_baseline {
+        seen.blocked = scene.target.blocked_egress().await;
     }
 }
 

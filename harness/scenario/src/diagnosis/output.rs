@@ -2,8 +2,16 @@
 
 use regex::regex;
 
+use crate::report::allocations::Task;
+
 /// How many of the last lines of each output are kept.
 const KEPT: usize = 10;
+
+/// Returns that line of a task, whole.
+pub(super) fn message(task: &Task) -> Option<&str> {
+    let lines = task.output.as_ref()?;
+    Some(lines[cause(lines)?].trim())
+}
 
 /// Returns the position of that line.
 pub(super) fn cause(lines: &[String]) -> Option<usize> {

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use super::instance::Instance;
 use super::observe::WrongAnswer;
-use super::{Diagnosis, Group, Seen, problem, with_clue};
+use super::{Diagnosis, Group, Seen, problem};
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
-use crate::own_job::{Endpoint, Setting};
+use crate::job::request::Question;
+use crate::job::{Endpoint, Setting};
 use crate::plural::counted;
 use crate::probe::http::{GetError, Refusal};
-use crate::probe::request::Question;
 use crate::report::allocations::Allocation;
 use crate::workload::load::Loss;
 use crate::workload::{Failure, Sent};
@@ -249,8 +249,7 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
     }
     let place = group.place(alloc, &Setting::Check(to.service.name.clone()));
     let instance = Instance { seen, group, alloc };
-    let clue = instance.clue(None);
-    let mut details = instance.details(clue.is_none());
+    let mut details = instance.details(true);
     if answer.passes_check {
         let check = match &to.check {
             Question::Http(check) => {
@@ -264,7 +263,7 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
     }
     let text = format!("`{}` fails `{request}`: {refusal}", alloc.name);
     let cause = Cause::WrongAnswer(refusal.status()?);
-    let finding = with_clue(problem(text), clue);
+    let finding = problem(text);
     Some(Incident::new(group, cause, (0.0, None), finding, Weight::Fails).with_details(details))
 }
 
@@ -275,7 +274,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::own_job::{OwnJob, OwnService};
+    use crate::job::{OwnJob, OwnService};
 
     #[test]
     fn a_batch_job_is_not_blamed_for_failed_requests() {
@@ -306,6 +305,7 @@ mod tests {
                 job,
                 name: "g",
                 allocations: Vec::new(),
+                first_version: 0,
             };
             let restart = Incident::new(
                 &group,

@@ -6,11 +6,11 @@ use serde_json::Value;
 
 use super::inspect::{Answer, Inspection};
 use super::instance::Instance;
-use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds, with_clue};
+use super::{Diagnosis, Finding, Group, Seen, problem, seconds};
 use crate::adapt::json::{blocks, list, services, strings, text};
 use crate::adapt::{Spot, has_word, queries};
 use crate::failure_kind::FailureKind;
-use crate::own_job::healthy_deadline;
+use crate::job::healthy_deadline;
 use crate::probe::http::{GetError, Refusal};
 use crate::spelling::nearest;
 use crate::timeline::millis;
@@ -83,12 +83,17 @@ pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> 
 impl Instance<'_> {
     /// Returns what seems to keep it from becoming healthy.
     pub(super) fn suspicion(&self, patience_ms: f64) -> Option<Finding> {
+        const PRESTART_MS: f64 = 20_000.0;
+        let age_ms = self.seen.end_ms - self.alloc.created_ms;
         // On a busy machine, a template also waits a moment for what exists.
         let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
         let has_waited = waits.any(|event| self.seen.end_ms > event.at_ms + patience_ms);
         if let Some(why) = self
             .start_error()
             .or(self.missing_data().filter(|_| has_waited))
+            .or(self
+                .waits_for_prestart()
+                .filter(|_| age_ms > PRESTART_MS.max(patience_ms)))
         {
             return Some(why);
         }
@@ -115,22 +120,15 @@ impl Instance<'_> {
                 _ if event.message.to_lowercase().contains("vault") => "vault",
                 _ => "",
             };
-            let (mut label, mut places) = match self.line_named_in(&event.message, &task.spot) {
-                Some((_, places)) => ("", places),
-                None => ("", vec![self.place(&task.spot.join(setting))]),
+            let mut places = match self.line_named_in(&event.message, &task.spot) {
+                Some((_, places)) => places,
+                None => vec![self.place(&task.spot.join(setting))],
             };
             if let Some(place) = self.template_line(&task, &event.message, false) {
                 places = vec![place];
             }
-            for (template, written) in blocks(task.written, &task.spot, "Templates", "template") {
-                if event.message.contains("permission denied")
-                    && event.message.contains(text(written, "DestPath"))
-                {
-                    (label, places) = ("`perms`, ", vec![self.place(&template.join("perms"))]);
-                }
-            }
-            let (title, why) = (self.title(&task), end_of(&event.message));
-            let text = format!("{title} cannot start ({label}{}): {why}", places.join(", "));
+            let (title, why) = (self.title(&task), crate::escape::words(&event.message));
+            let text = format!("{title} cannot start ({}): {why}", places.join(", "));
             Some(problem(text).at_all(places))
         })
     }
@@ -186,8 +184,7 @@ impl Instance<'_> {
         Some(problem(text).naming(self.place(&leader.spot.join("leader"))))
     }
 
-    fn not_healthy(&self) -> (Finding, FailureKind) {
-        let name = &self.alloc.name;
+    fn waits_for_prestart(&self) -> Option<Finding> {
         let waiting = self
             .tasks()
             .find(|task| task.written["Lifecycle"].is_null() && task.seen.lives().is_empty());
@@ -199,26 +196,28 @@ impl Instance<'_> {
                     .last_life()
                     .is_some_and(|life| life.end.is_none() || life.request.is_some())
         });
-        if let (Some(waiting), Some(blocking)) = (waiting, blocking) {
-            let why = format!(
-                "{} never started, because the prestart task `{}` has not ended",
-                self.title(&waiting),
-                blocking.name,
-            );
-            let place = self.place(&blocking.spot.join("lifecycle"));
-            let why = fixable(why, "one that keeps running needs `sidecar = true`", place);
-            let clue = self.clue(Some(&blocking.spot.owner));
-            return (with_clue(why, clue), FailureKind::CannotRun);
+        let (title, blocking) = (self.title(&waiting?), blocking?);
+        let why = format!(
+            "{title} never started, because the prestart task `{}` has not ended",
+            blocking.name
+        );
+        Some(problem(why).naming(self.place(&blocking.spot.join("lifecycle"))))
+    }
+
+    fn not_healthy(&self) -> (Finding, FailureKind) {
+        let name = &self.alloc.name;
+        if let Some(why) = self.waits_for_prestart() {
+            return (why, FailureKind::CannotRun);
         }
         if let Some(explained) = self.first_wrong_answer().or_else(|| self.given_up()) {
             return explained;
         }
-        let start = match self.inspection().and_then(Inspection::first_refused) {
-            Some(answer) => format!("`{name}` fails {}; ", answer.subject),
-            None => format!("`{name}` did not become healthy; "),
+        let why = match self.inspection().and_then(Inspection::first_refused) {
+            Some(answer) => problem(format!("`{name}` fails {}", answer.subject))
+                .naming(self.place(&answer.spot)),
+            None => problem(format!("`{name}` did not become healthy")),
         };
-        let why = self.clue(None).unwrap_or(problem("the cause is not known"));
-        (why.after(start), FailureKind::TooLate)
+        (why, FailureKind::TooLate)
     }
 
     fn first_wrong_answer(&self) -> Option<(Finding, FailureKind)> {
@@ -243,32 +242,20 @@ impl Instance<'_> {
         };
         // A page of HTML says no more than its status.
         let answered = refusal.to_string();
-        let (refused, clue) = (problem(answered.split(": <").next()?), self.clue(None));
+        let refused = problem(answered.split(": <").next()?);
         Some(match (refusal, refusal.status()) {
-            (_, Some(500..)) => (with_clue(refused, clue), FailureKind::NoAnswer),
-            (_, Some(_)) => (
-                with_clue(refused.naming(place("path")), clue),
-                FailureKind::WrongAnswer,
-            ),
+            (_, Some(500..)) => (refused.naming(place("path")), FailureKind::NoAnswer),
+            (_, Some(_)) => (refused.naming(place("path")), FailureKind::WrongAnswer),
             (Refusal::Error(GetError::Connect(_)), _) => {
                 (self.wrong_address(answer)?, FailureKind::CannotRun)
             }
-            (Refusal::Error(GetError::TimedOut(_)), _) => (
-                with_clue(refused.naming(place("timeout")), clue),
-                FailureKind::NoAnswer,
-            ),
-            _ => {
-                let setting = if self.outline().has(&answer.spot.join("protocol")) {
-                    "protocol"
-                } else {
-                    "type"
-                };
-                let (label, place) = (&answer.label, place(setting));
-                let why = format!(
-                    "port `{label}` is open, but does not speak the protocol of the check ({place}): {refusal}"
-                );
-                (problem(why).at(place), FailureKind::WrongAnswer)
+            (Refusal::Error(GetError::TimedOut(_)), _) => {
+                (refused.naming(place("timeout")), FailureKind::NoAnswer)
             }
+            _ => (
+                refused.naming(self.place(&answer.spot)),
+                FailureKind::WrongAnswer,
+            ),
         })
     }
 
@@ -298,6 +285,7 @@ impl Instance<'_> {
                     || !AGENT_PORTS.contains(&address.port())
                         && !self.seen.may_be_assigned(address.port())
             });
+            open.sort();
             let wanted = if is_mapped { inner } else { outer };
             if let Some(address) = open.iter().find(|address| address.port() == wanted) {
                 if !address.ip().is_loopback() {
@@ -331,8 +319,9 @@ impl Instance<'_> {
                 places.push(self.place(&answer.spot.join("port")));
             }
             let why = format!(
-                "port `{label}` ({}) {leads}, but the program listens on {first}",
-                places.join(", asked in ")
+                "port `{label}` ({}) {leads}, but the program listens on {}",
+                places.join(", asked in "),
+                Vec::from_iter(open.iter().map(ToString::to_string)).join(", ")
             );
             let (number, variable) = (first.port().to_string(), format!("NOMAD_HOST_PORT_{label}"));
             return Some(self.naming_lines(problem(why).at_all(places), &[&number, &variable]));
@@ -340,7 +329,7 @@ impl Instance<'_> {
         None
     }
 
-    /// Names the setting by which Nomad has restarted the instance, or has stopped waiting for it.
+    /// Names the setting by which Nomad has stopped waiting for the instance.
     fn given_up(&self) -> Option<(Finding, FailureKind)> {
         let (name, written) = (&self.alloc.name, self.group.written(self.alloc));
         let checks: Vec<_> = services(written)
@@ -350,9 +339,6 @@ impl Instance<'_> {
                     .chain([(spot, service)])
             })
             .collect();
-        if let Some(why) = self.restarted_by_check(&checks) {
-            return Some((why, FailureKind::GivenUp));
-        }
         let (inspection, deadline_ms) = (self.inspection()?, millis(healthy_deadline(written)));
         if self.alloc.healthy_ms.is_some() {
             return None;
@@ -400,26 +386,7 @@ impl Instance<'_> {
         );
         let why = problem(why).at(place).at_all(state.places);
         let is_overdue = self.alloc.has_event("Alloc Unhealthy");
-        is_overdue.then(|| (with_clue(why, self.clue(None)), FailureKind::GivenUp))
-    }
-
-    fn restarted_by_check(&self, checks: &[(Spot, &Value)]) -> Option<Finding> {
-        let name = &self.alloc.name;
-        let (start, request) = self
-            .alloc
-            .lives()
-            .filter_map(|life| Some((life.start, life.request?)))
-            .find(|(_, request)| {
-                request.is_restart() && !request.message.starts_with("Template")
-            })?;
-        let mut blocks = checks.iter().map(|(spot, _)| spot.join("check_restart"));
-        let block = blocks.find(|block| self.outline().has(block))?;
-        let why = format!(
-            "Nomad restarted `{name}` {} after its start, before it had passed its check",
-            seconds(request.at_ms - start.at_ms),
-        );
-        let place = self.place(&block.join("grace"));
-        Some(fixable(why, "raise `grace` in `check_restart`", place))
+        is_overdue.then_some((why, FailureKind::GivenUp))
     }
 
     fn update_place(&self, setting: &str) -> &str {
@@ -438,14 +405,4 @@ impl Instance<'_> {
 /// Returns whether a task lists the port in its `config.ports`.
 fn publishes(task: &Value, label: &str) -> bool {
     strings(&task["Config"], "ports").contains(&label)
-}
-
-/// An error of a driver names each layer that it has passed, and ends with its cause.
-fn end_of(message: &str) -> String {
-    const END: usize = 170;
-    let message = crate::escape::words(message);
-    match message.char_indices().rev().nth(END) {
-        Some((at, _)) => format!("...{}", &message[at..]),
-        None => message,
-    }
 }

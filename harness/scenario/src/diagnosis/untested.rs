@@ -1,10 +1,12 @@
 //! Decides which jobs are neither passed nor failed. A task that got a substitute and does not start is not tested,
 //! unless the cause is surely another one. Nor is a job tested whose programs have not run.
 
+use std::collections::BTreeSet;
+
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Finding, Group, Kind, Seen, Subject, crashes, gaps};
-use crate::adapt::{Stage, Substitute, queries};
-use crate::own_job::OwnJob;
+use crate::adapt::{Stage, Substitute, queries, runs_in_client_network};
+use crate::job::OwnJob;
 use crate::report::allocations::{Allocation, TaskEvent};
 
 /// Takes the failures that a substitute can explain out of the diagnoses. Returns what to report in their place: for
@@ -29,49 +31,94 @@ pub(crate) fn take_untested(seen: &Seen, diagnoses: &mut Vec<Diagnosis>) -> Vec<
     findings
 }
 
-/// Returns the substitutes that may have kept a job from starting.
+/// Describes the substitutes that may have kept a job from starting.
 pub(crate) fn suspects(seen: &Seen, job: &OwnJob) -> Vec<Finding> {
+    let substitutes = suspected_substitutes(seen, job).into_iter();
+    substitutes
+        .map(|substitute| substitute.finding.about(Subject::Job(job.id.clone())))
+        .collect()
+}
+
+pub(super) fn suspected_substitutes(seen: &Seen, job: &OwnJob) -> Vec<Substitute> {
     if gaps::unplaced(seen).any(|found| found.finding.is_about(&job.id)) {
         return Vec::new();
     }
-    let mut findings = Vec::new();
+    let mut suspects = Vec::new();
+    // A job that has worked loses another one whose new version does not run here.
+    for other in missing_jobs(seen, job).filter(|other| other.has_next() && seen.were_running) {
+        suspects.push(Substitute::missing_job(&other.id));
+    }
     for group in seen.groups().iter().filter(|group| group.job.id == job.id) {
         for alloc in group
             .iter()
             .filter(|alloc| has_never_worked(seen, group, alloc))
         {
-            let mut substitutes = group.version(alloc).lines.substitutes.clone();
-            substitutes.extend(missing_jobs(seen, job));
-            for task in (Instance { seen, group, alloc }).tasks() {
+            let instance = Instance { seen, group, alloc };
+            let substitutes = untried_substitutes(&instance);
+            for task in instance.tasks() {
                 let Some(own) = suspects_of_task(&task, &substitutes) else {
                     return Vec::new();
                 };
                 for substitute in own {
-                    let finding = substitute
-                        .finding
-                        .clone()
-                        .about(Subject::Job(job.id.clone()));
-                    if !findings.contains(&finding) {
-                        findings.push(finding);
+                    if suspects
+                        .iter()
+                        .all(|known| known.finding != substitute.finding)
+                    {
+                        suspects.push(substitute.clone());
                     }
                 }
             }
         }
     }
-    findings
+    suspects
 }
 
-/// If two jobs need each other, neither excuses the other.
-fn missing_jobs<'s>(seen: &'s Seen, job: &'s OwnJob) -> impl Iterator<Item = Substitute> {
-    let needed = seen.jobs.iter().filter(|other| {
+/// Returns the substitutes of an instance, without those with which the programs of the old version have worked.
+fn untried_substitutes(instance: &Instance<'_>) -> Vec<Substitute> {
+    let Instance { seen, group, alloc } = instance;
+    let job = group.job;
+    let mut substitutes = group.version(alloc).lines.substitutes.clone();
+    substitutes.extend(missing_jobs(seen, job).map(|other| Substitute::missing_job(&other.id)));
+    substitutes.extend(blocked_egress(instance));
+    if group.is_updated(alloc) && job.has_next() && job.first.stand_ins() <= job.last().stand_ins()
+    {
+        let tried = BTreeSet::from_iter(job.first.substitute_keys().chain(&job.worked_with));
+        substitutes.retain(|substitute| substitute.keys.iter().any(|key| !tried.contains(key)));
+    }
+    substitutes
+}
+
+/// Returns what the closed network has kept an instance from reaching.
+pub(super) fn blocked_egress(instance: &Instance<'_>) -> Vec<Substitute> {
+    let Instance { seen, alloc, .. } = instance;
+    let shares_network = instance
+        .tasks()
+        .any(|task| runs_in_client_network(task.written))
+        || alloc.has_event("Failed Artifact Download");
+    let mut substitutes = Vec::new();
+    for (network, name) in &seen.blocked {
+        let is_of_client = shares_network && *network == alloc.node;
+        // The driver names a container after its task and its allocation.
+        if is_of_client || network.ends_with(&alloc.id) {
+            substitutes.push(Substitute::closed_network(name.as_deref(), is_of_client));
+        }
+    }
+    substitutes
+}
+
+/// Returns the jobs that it needs, and whose programs are gone. If two jobs need each other, neither excuses the other.
+fn missing_jobs<'s>(seen: &'s Seen, job: &'s OwnJob) -> impl Iterator<Item = &'s OwnJob> {
+    seen.jobs.iter().filter(|other| {
+        let is_down = seen
+            .dropped
+            .get(&other.id)
+            .is_some_and(|job| job.has_waited);
+        let becomes_stand_in =
+            seen.were_running && other.last().stand_ins() > other.first.stand_ins();
         job.needs.contains(&other.id)
             && !other.needs.contains(&job.id)
-            && seen
-                .dropped
-                .get(&other.id)
-                .is_some_and(|job| job.has_waited)
-    });
-    needed.map(|other| Substitute::missing_job(&other.id))
+            && (is_down || becomes_stand_in)
+    })
 }
 
 /// Returns `None` if the task has surely failed for another reason.
@@ -96,23 +143,26 @@ fn suspects_of_task<'s>(
     (stage == Stage::Program || !own.is_empty()).then_some(own)
 }
 
-/// Returns whether an instance has failed, and nothing shows that its group can work with its substitutes. If an old
-/// version has worked with them, they do not excuse the new one.
+/// Returns whether an instance has failed, and nothing shows that its group can work with its substitutes.
 fn has_never_worked(seen: &Seen, group: &Group<'_>, alloc: &Allocation) -> bool {
     let is_updated = group.is_updated(alloc);
-    if is_updated && group.job.has_next() || seen.struck_ms(alloc).is_some() {
+    if seen.struck_ms(alloc).is_some() {
         return false;
     }
-    let was_ready = group.ready_times(seen.end_ms).next().is_some();
     if !group.job.is_service() {
-        return !was_ready;
+        return group.ready_times(seen.end_ms).next().is_none();
     }
     let is_first_start = !seen.were_running && !is_updated && seen.hits.is_empty();
     let answers_wrongly = seen
         .wrong_answers
         .iter()
         .any(|wrong| wrong.alloc == alloc.id);
-    is_first_start && (!was_ready || alloc.is_unhealthy || answers_wrongly)
+    let is_next_version = is_updated && group.job.has_next();
+    let has_no_ready_peer = group.iter().all(|other| {
+        other.version != alloc.version || group.ready_ms(other, seen.end_ms).is_none()
+    });
+    (is_first_start || is_next_version)
+        && (has_no_ready_peer || alloc.is_unhealthy || answers_wrongly)
         || crashes::has_ended_by_itself(alloc)
 }
 

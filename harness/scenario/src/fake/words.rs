@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::directory::Directory;
 use crate::fault::{Effect, FaultWord};
 use crate::grammar::{Arg, Type, Word};
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::poll::Look;
 use crate::probe::evidence::{Grounds, first_hand};
 use crate::probe::{AnyProbe, Probe};
-use crate::scenario::ClusterNeed;
 use crate::step::Scene;
 use crate::target::Capability;
 

@@ -14,7 +14,7 @@ mod full_disk;
 mod gossip_key;
 mod isolate;
 mod little_memory;
-mod node;
+pub(crate) mod node;
 mod pause;
 mod process;
 mod released;
@@ -31,7 +31,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub(crate) use self::trace::Effect;
 use crate::companion::Product;
-use crate::scenario::ClusterNeed::{self, Released};
+use crate::need::ClusterNeed::{self, Released};
 use crate::spec::AgentName;
 use crate::target::{AgentInfo, AgentState, ControlError, Target};
 

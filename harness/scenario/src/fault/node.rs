@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 
 use super::{Effect, FaultWord, failure};
 use crate::directory::Directory;
-use crate::guard::drain_mark;
 use crate::nomad::types::DrainSpec;
 use crate::nomad::{Api, ApiError, Query};
 use crate::poll::{self, Look};
@@ -148,4 +147,12 @@ where
     updated
         .await
         .map_err(|error| failure(target, agent, action, error))
+}
+
+/// The message of our drains.
+pub(crate) const DRAIN_MARK: &str = "rehearse";
+
+/// Returns the metadata for a drain of this node.
+fn drain_mark(node: &crate::nomad::types::Node) -> serde_json::Value {
+    json!({ "message": DRAIN_MARK, "update": node.drain.to_string() })
 }

@@ -7,12 +7,11 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use crate::fault::node::DRAIN_MARK;
 use crate::nomad::types::{Job, Node};
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::spec::AgentName;
 
-/// The message of our drains.
-const DRAIN_MARK: &str = "rehearse";
 /// The message of a client that drains itself (`client/drain.go`).
 const SHUTDOWN_MARK: &str = "shutting down";
 /// The events of a node for a new drain, and for a change of one in progress (`nomad/node_endpoint.go`).
@@ -241,11 +240,6 @@ impl OwnNode {
             Some(_) => false,
         }
     }
-}
-
-/// Returns the metadata for a drain of this node.
-pub(crate) fn drain_mark(node: &Node) -> Value {
-    json!({ "message": DRAIN_MARK, "update": node.drain.to_string() })
 }
 
 /// Returns the names and IDs of the nodes that are ineligible, and whose last drain was one of ours.

@@ -17,8 +17,8 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 pub use self::census::{Census, CountedJob, JobName, listed};
+pub(crate) use self::changes::versions;
 pub use self::changes::{Changes, marked_nodes};
-pub(crate) use self::changes::{drain_mark, versions};
 pub use self::health::ClusterHealth;
 pub(crate) use self::jobs::Ownership;
 pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
@@ -26,11 +26,10 @@ pub use self::limits::Limits;
 use self::limits::refusal;
 use self::others::Others;
 use crate::directory::Directory;
-use crate::finding::Kind;
+use crate::finding::Finding;
 use crate::mutex::lock;
 use crate::poll::{self, Look};
 use crate::probe::look::answer;
-use crate::report::{FullReport, Verdict};
 use crate::spec::AgentName;
 use crate::step::{Scene, Step, StepError};
 use crate::workload::Workload;
@@ -285,38 +284,14 @@ impl Guard {
         }
     }
 
-    /// Says what has happened to the other jobs. With `differences` from the beginning, the run does not pass.
-    pub(crate) fn complete(&self, report: &mut FullReport, differences: &[String]) {
-        report.findings.splice(0..0, self.state().others.findings());
-        let reopened = listed(&self.state().reopened);
-        if !reopened.is_empty() {
-            report.findings.push(Kind::Warning.with(format!(
-                "{reopened} came back ineligible, as with `drain_on_shutdown`. The run has changed that; after a real restart, you would have to"
-            )));
-        }
-        let mut reasons = self.left_to_others();
-        // Somebody else's change can explain any failure.
-        let overrules = !reasons.is_empty() || report.verdict == Verdict::Passed;
-        reasons.extend(self.alarm());
-        if !differences.is_empty() {
-            reasons.push(format!(
-                "the cluster is not as it was before the run: {}",
-                differences.join("; ")
-            ));
-        }
-        report.cluster_fit &= reasons.is_empty();
-        if overrules && !reasons.is_empty() {
-            report.findings.retain(|finding| {
-                ![Kind::Cause, Kind::Line, Kind::PassedJobs].contains(&finding.kind)
-            });
-            report.verdict = Verdict::Inconclusive;
-            let earlier = report.reason.replace(reasons[0].clone());
-            reasons.extend(earlier.filter(|earlier| !reasons.contains(earlier)));
-        }
-        reasons.retain(|reason| Some(reason) != report.reason.as_ref());
-        report
-            .findings
-            .extend(reasons.into_iter().map(|reason| Kind::Problem.with(reason)));
+    /// Says what has happened to the other jobs.
+    pub(crate) fn other_jobs(&self) -> Vec<Finding> {
+        self.state().others.findings()
+    }
+
+    /// Lists the nodes that the run has made eligible again.
+    pub(crate) fn reopened_nodes(&self) -> String {
+        listed(&self.state().reopened)
     }
 }
 

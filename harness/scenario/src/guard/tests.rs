@@ -10,8 +10,8 @@ use crate::fault::Fault;
 use crate::nomad::Api;
 use crate::pick::Pick;
 use crate::probe::Condition;
-use crate::runner::RunRequest;
 use crate::spec::Role;
+use crate::step::inputs::StepInputs;
 use crate::step::{Ledger, StepPosition, heal_all};
 use crate::target::{AgentState, Target as _};
 use crate::timeline::Recorder;
@@ -47,9 +47,9 @@ impl Cluster {
         lease.continue_with(Changes::new("abc", "default"), file);
         let before = Census::take(&self.api).await.unwrap();
         let mut scene = Scene::new(&self.target, Recorder::new(None), Ledger::default(), seed);
-        scene.request = Arc::new(RunRequest {
+        scene.inputs = Arc::new(StepInputs {
             guard: Some(Guard::new(lease, before, limits)),
-            ..RunRequest::default()
+            ..StepInputs::default()
         });
         scene
     }

@@ -1,16 +1,18 @@
 //! Tests scenarios whose sample service is replaced.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use regex::Regex;
+use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
+use crate::job::request::{Question, Request};
 use crate::pick::Pick;
-use crate::probe::request::{Question, Request};
 use crate::scenario::Scenario;
 use crate::scenario::built_in_scripts;
 use crate::step::Step;

@@ -156,7 +156,9 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
         None
     };
     let runs = reports.into_iter().filter(|report| !report.not_run).map(
-        |FullReport { report, findings }| Run {
+        |FullReport {
+             report, findings, ..
+         }| Run {
             report,
             findings,
             timeline: timeline.clone(),

@@ -9,9 +9,9 @@ use super::evidence::Grounds;
 use super::{Condition, log, node, placement};
 use crate::directory::Directory;
 use crate::grammar::Word;
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::poll::Look;
-use crate::scenario::ClusterNeed;
 use crate::step::Scene;
 
 /// What `expect` checks. `Display` completes the sentence "expect ...".

@@ -14,9 +14,9 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
 use super::any_certificate;
-use super::request::{Question, Request};
 use super::service::shortened;
 use crate::directory::Directory;
+use crate::job::request::{Question, Request};
 
 /// The maximum number of bytes that are read from an answer.
 const BODY_LIMIT: usize = 4 << 20;

@@ -21,7 +21,6 @@ mod node;
 pub mod nodes;
 pub mod own_services;
 mod placement;
-pub(crate) mod request;
 pub mod same_allocations;
 pub mod service;
 mod tasks;
@@ -35,10 +34,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::directory::Directory;
 use crate::grammar::Word;
-use crate::own_job::{Endpoint, Expected, OwnService};
+use crate::job::{Endpoint, Expected, OwnService};
+use crate::need::ClusterNeed;
 use crate::plural::counted;
 use crate::poll::Look;
-use crate::scenario::ClusterNeed;
 use crate::spec::Role;
 use crate::step::{Scene, fresh};
 use crate::target::Capability;
@@ -46,7 +45,7 @@ use crate::target::Capability;
 use self::evidence::{Grounds, first_hand, of_scheduler};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
-pub use self::request::Request;
+pub use crate::job::request::Request;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
 /// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.

@@ -11,9 +11,9 @@ use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::poll::Look;
-use crate::scenario::ClusterNeed;
 use crate::step::Scene;
 use crate::target::Capability;
 

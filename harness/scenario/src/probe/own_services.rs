@@ -7,12 +7,12 @@ use futures::future::join_all;
 
 use super::allocations::in_words;
 use super::http::{Port, Refusal};
-use super::request::{Question, Request};
 use super::service::place;
 use crate::directory::Directory;
+use crate::job::request::{Question, Request};
+use crate::job::{Endpoint, Expected, JobKind, OwnService};
 use crate::nomad::ApiError;
 use crate::nomad::types::{AllocStub, Evaluation};
-use crate::own_job::{Endpoint, Expected, JobKind, OwnService};
 use crate::poll::Look;
 use crate::probe::look::{answer, done_if};
 use crate::spec::AgentName;

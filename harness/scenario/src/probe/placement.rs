@@ -12,9 +12,9 @@ use super::{AnyProbe, Probe};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::quoted;
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::poll::Look;
-use crate::scenario::ClusterNeed;
 use crate::step::{Scene, fresh};
 use crate::target::Capability;
 

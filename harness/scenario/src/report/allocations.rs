@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::secrets::RunSecrets;
+
 /// An allocation. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Allocation {
@@ -68,6 +70,12 @@ pub(crate) struct Life<'t> {
     pub(crate) end: Option<&'t TaskEvent>,
     /// Whether it ended by itself, and should not have.
     pub(crate) has_crashed: bool,
+}
+
+impl Life<'_> {
+    pub(crate) fn length_ms(&self, now_ms: f64) -> f64 {
+        self.end.map_or(now_ms, |end| end.at_ms) - self.start.at_ms
+    }
 }
 
 impl TaskEvent {
@@ -167,6 +175,10 @@ impl Allocation {
         self.tasks.values().flat_map(|task| &task.events)
     }
 
+    pub(crate) fn has_crashed(&self) -> bool {
+        self.tasks.values().any(Task::has_crashed)
+    }
+
     pub(crate) fn has_event(&self, kind: &str) -> bool {
         self.events().any(|event| event.kind == kind)
     }
@@ -214,6 +226,18 @@ impl Allocation {
             "pending" | "running" => None,
             "lost" | "unknown" => self.stop_ms,
             _ => ends.reduce(f64::max).or(self.stop_ms),
+        }
+    }
+}
+
+pub(crate) fn hide_secrets(secrets: &RunSecrets, allocations: &mut [Allocation]) {
+    for task in allocations
+        .iter_mut()
+        .flat_map(|alloc| alloc.tasks.values_mut())
+    {
+        let messages = task.events.iter_mut().map(|event| &mut event.message);
+        for text in messages.chain(task.output.iter_mut().flatten()) {
+            secrets.hide(text);
         }
     }
 }

@@ -1,11 +1,13 @@
 //! A report together with its findings. The released [`Report`] cannot get a field for them.
 
+use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Serialize};
 
 use super::{Report, notes};
 use crate::finding::{Finding, Kind};
+use crate::job::observed::Observed;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -16,6 +18,9 @@ pub struct FullReport {
     pub report: Report,
     /// What the run has found.
     pub findings: Vec<Finding>,
+    /// By the ID of the job.
+    #[serde(skip)]
+    pub observed: BTreeMap<String, Observed>,
 }
 
 #[derive(Deserialize)]
@@ -28,14 +33,22 @@ struct Stored {
 impl From<Stored> for FullReport {
     fn from(Stored { report, findings }: Stored) -> Self {
         let findings = findings.unwrap_or_else(|| notes::findings_of(&report));
-        Self { report, findings }
+        Self {
+            report,
+            findings,
+            observed: BTreeMap::new(),
+        }
     }
 }
 
 impl From<Report> for FullReport {
     fn from(report: Report) -> Self {
         let findings = notes::findings_of(&report);
-        Self { report, findings }
+        Self {
+            report,
+            findings,
+            observed: BTreeMap::new(),
+        }
     }
 }
 
@@ -74,6 +87,11 @@ impl FullReport {
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
         self.all(Kind::Jobs).flat_map(Finding::jobs).collect()
+    }
+
+    /// Returns whether it is the first run of `job test` or `app`.
+    pub(super) fn starts_jobs(&self) -> bool {
+        self.scenario == crate::scenario::JOB_START && !self.not_run && !self.jobs().is_empty()
     }
 
     /// Returns why a job has not passed, if the run has found that in the job itself.

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use super::app::AppTable;
 use super::text::MINOR;
 use super::{FullReport, Verdict};
 use crate::escape::xml as escape;
@@ -23,7 +22,7 @@ pub(super) struct Case<'r> {
 #[must_use]
 pub fn junit_suite(reports: &[FullReport]) -> String {
     let mut cases = Vec::new();
-    let is_app = AppTable::of(reports).is_some();
+    let is_app = reports.iter().any(FullReport::starts_jobs);
     let mut seen: BTreeMap<(&str, String), usize> = BTreeMap::new();
     let mut turns: BTreeMap<&str, usize> = BTreeMap::new();
     for report in reports {

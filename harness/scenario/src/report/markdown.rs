@@ -1,12 +1,13 @@
 //! Reports for the summary page of a build, in GitHub's Markdown.
 
+use super::app::AppTable;
 use super::text::{failed_step, format_limits, format_number};
 use super::{FullReport, Verdict, outages};
 use crate::escape::markdown as plain;
 
 /// Returns a table of the runs, and a table with the measurements of each.
 #[must_use]
-pub fn markdown_summary(reports: &[FullReport]) -> String {
+pub fn markdown_summary(reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
     let mut text = String::new();
     if reports.iter().any(|report| report.engine.simulated) {
         text.push_str(
@@ -14,7 +15,10 @@ pub fn markdown_summary(reports: &[FullReport]) -> String {
              simulator.\n\n",
         );
     }
-    text.extend(super::app::AppTable::of(reports).map(|table| table.markdown()));
+    text.extend(jobs.map(AppTable::markdown));
+    if jobs.is_some() && reports.is_empty() {
+        return text;
+    }
     text.push_str("| scenario | verdict | engine | on | took | seed |\n");
     text.push_str("|---|---|---|---|--:|--:|\n");
     for report in reports {

@@ -9,9 +9,9 @@ use super::html::{escaped, escaped_with_code, page, tables};
 use super::text::details_of_cause;
 use super::{FullReport, Verdict, markdown};
 use crate::escape;
+use crate::files::PAGE;
 use crate::finding::Kind;
 use crate::parity::{self, Comparison, Side, Tolerances};
-use crate::runner::PAGE;
 
 #[derive(Serialize)]
 pub struct CellReport {

@@ -1,5 +1,6 @@
 //! The formats of reports that come without their findings.
 
+use super::app::{AppTable, JobOutcomes};
 use super::{FullReport, Report, html, junit, markdown, text};
 use crate::timeline::Timeline;
 
@@ -22,7 +23,11 @@ pub fn to_junit(reports: &[Report]) -> String {
 /// Returns a table of the runs, and a table with the measurements of each.
 #[must_use]
 pub fn to_markdown(reports: &[Report]) -> String {
-    markdown::markdown_summary(&full(reports))
+    let reports = full(reports);
+    markdown::markdown_summary(
+        &reports,
+        AppTable::new(&JobOutcomes::of(&reports), &reports).as_ref(),
+    )
 }
 
 /// Returns the page of one run.
@@ -35,5 +40,10 @@ pub fn to_html(report: &Report, timeline: &Timeline) -> String {
 #[must_use]
 pub fn to_index(runs: &[(&Report, Option<String>)]) -> String {
     let (reports, addresses): (Vec<_>, Vec<_>) = runs.iter().cloned().unzip();
-    html::index_page(&Vec::from_iter(full(reports).iter().zip(addresses)))
+    let reports = full(reports);
+    let runs = Vec::from_iter(reports.iter().zip(addresses));
+    html::index_page(
+        &runs,
+        AppTable::new(&JobOutcomes::of(&reports), &reports).as_ref(),
+    )
 }

@@ -4,10 +4,10 @@
 //! If the disk is full at the end of a run, the report is not lost: files that cannot be written to the folder are
 //! written to the system's folder for temporary files, and the report contains a note about it.
 
-use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::causes::with_causes;
+use crate::files::{FolderError, PAGE, write_whole};
 use crate::report::allocations::Allocation;
 use crate::report::{self, FullReport, Verdict};
 use crate::secrets::RunSecrets;
@@ -18,8 +18,6 @@ use crate::timeline::Recorder;
 const LOG_LINES: usize = 500;
 /// Written to test a folder. It is about as large as the files of a run without logs.
 static TRIAL_CONTENT: [u8; 256 * 1024] = [0; 256 * 1024];
-/// The file name of a run's page.
-pub const PAGE: &str = "report.html";
 
 /// A folder that exists and can be written to.
 #[derive(Debug)]
@@ -36,16 +34,6 @@ struct EarlierRuns {
     note: String,
     /// The command that repeats them and this run.
     again: Option<String>,
-}
-
-/// A run's files cannot be written.
-#[derive(Debug, thiserror::Error)]
-#[error("cannot write `{}`", path.display())]
-pub struct FolderError {
-    /// The file or folder.
-    path: PathBuf,
-    #[source]
-    source: io::Error,
 }
 
 fn add_error(report: &mut FullReport, error: &FolderError) {
@@ -197,26 +185,6 @@ fn display_path(path: &Path) -> String {
 
 fn write_file(folder: &Path, name: &str, text: &str) -> Result<(), FolderError> {
     write_whole(&folder.join(name), text)
-}
-
-/// Writes a file completely or not at all. Creates its folder if necessary.
-///
-/// # Errors
-/// [`FolderError`].
-pub fn write_whole(path: &Path, text: &str) -> Result<(), FolderError> {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let partial = path.with_file_name(format!(".{name}.half"));
-    let written = std::fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))
-        .and_then(|()| std::fs::write(&partial, text))
-        .and_then(|()| std::fs::rename(&partial, path));
-    written.map_err(|source| {
-        // An incomplete file is useless.
-        let _gone = std::fs::remove_file(&partial);
-        FolderError {
-            path: path.to_owned(),
-            source,
-        }
-    })
 }
 
 #[cfg(test)]

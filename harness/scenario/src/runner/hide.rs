@@ -4,7 +4,6 @@ use serde_json::Value;
 
 use crate::finding::{Finding, Subject};
 use crate::report::FullReport;
-use crate::report::allocations::Allocation;
 use crate::scenario::Scenario;
 use crate::secrets::RunSecrets;
 use crate::step::Step;
@@ -39,7 +38,9 @@ impl Scenario {
 }
 
 pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
-    let FullReport { report, findings } = full;
+    let FullReport {
+        report, findings, ..
+    } = full;
     in_findings(secrets, findings);
     for text in report.reason.iter_mut().chain(&mut report.again) {
         secrets.hide(text);
@@ -84,18 +85,6 @@ pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [Finding]) {
                 } => in_value(secrets, value),
                 _ => {}
             }
-        }
-    }
-}
-
-pub(crate) fn in_allocations(secrets: &RunSecrets, allocations: &mut [Allocation]) {
-    for task in allocations
-        .iter_mut()
-        .flat_map(|alloc| alloc.tasks.values_mut())
-    {
-        let messages = task.events.iter_mut().map(|event| &mut event.message);
-        for text in messages.chain(task.output.iter_mut().flatten()) {
-            secrets.hide(text);
         }
     }
 }

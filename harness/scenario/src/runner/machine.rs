@@ -48,15 +48,15 @@ pub(super) enum LoadMeter {
 }
 
 impl LoadMeter {
-    pub(super) fn start(scene: &Scene<'_>) -> Self {
+    pub(super) fn start(scene: &Scene<'_>, test: &super::TestInputs) -> Self {
         let (target, recorder) = (scene.target, &scene.recorder);
-        match scene.request.test.load.clone() {
+        match test.load.clone() {
             Some(load) => {
                 if load.busy.is_some() {
                     scene.load.add(strain::LIMIT);
                 }
                 let measure = || Strain::start(Recorder::new(None), scene.load.clone());
-                Self::Given(load, scene.request.test.is_patient.then(measure))
+                Self::Given(load, test.is_patient.then(measure))
             }
             None => Self::Measuring {
                 heartbeat: Heartbeat::start(recorder.clone()),

@@ -7,17 +7,18 @@
 
 mod configuration;
 mod disk;
+mod explain;
 mod fitness;
 mod folder;
 mod gauge;
+mod guarded;
 mod heartbeat;
-pub(crate) mod hide;
+mod hide;
 mod hung;
 mod inject;
 mod jobs;
 mod machine;
 mod observe;
-mod own_jobs;
 mod recording;
 mod request;
 mod residue;
@@ -34,7 +35,7 @@ use std::time::{Duration, Instant};
 use futures::FutureExt as _;
 
 use crate::causes::with_causes;
-use crate::diagnosis::{self, Lookout};
+use crate::diagnosis::{self, Lookout, reporting};
 use crate::finding;
 use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
@@ -49,20 +50,24 @@ use crate::workload::StopReason;
 
 #[doc(hidden)]
 pub use crate::diagnosis::SUSPECTED;
+pub use crate::files::{FolderError, PAGE, write_whole};
 pub use crate::former_types::{Undone, undo_remaining_changes};
-pub use folder::{Folder, FolderError, PAGE, write_whole};
+#[doc(hidden)]
+pub use crate::step::inputs::AgentFiles;
+#[doc(hidden)]
+pub use crate::step::upgrade_check::PROGRESS;
+#[doc(hidden)]
+pub use explain::explain_start;
+pub use folder::Folder;
 #[doc(hidden)]
 pub use inject::inject_and_keep;
 #[doc(hidden)]
 pub use machine::MachineLoad;
 #[doc(hidden)]
-pub use own_jobs::explain_start;
-#[doc(hidden)]
 pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 #[doc(hidden)]
-pub use request::{AgentFiles, RunRequest, TestInputs};
-pub(crate) use strain::LoadHistory;
+pub use request::{RunRequest, TestInputs};
 pub use undo::UndoScope;
 #[doc(hidden)]
 pub use undo::{UndoOutcome, undo_jobs, undo_leftovers};
@@ -73,10 +78,6 @@ use observe::Observer;
 use residue::States;
 use result::StepsResult;
 use watch::Death;
-
-/// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
-#[doc(hidden)]
-pub const PROGRESS: &str = "progress: ";
 
 /// Options for the run of a scenario.
 pub struct Options {
@@ -159,14 +160,17 @@ pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::
 }
 
 async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> FullReport {
-    request.prepare(scenario);
+    request.secrets.add_all(&scenario.secrets());
+    let inputs = request.step_inputs();
     let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
     let recorder = Recorder::hiding(request.secrets.with_tokens_of(target), listener);
     let mut report = FullReport::from(new_report(scenario, target, seed, &recorder));
     report.findings = target.findings();
     report.findings.append(&mut request.findings);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
-    if own_jobs::begin(&request, &mut report) {
+    let application = request.application.as_ref();
+    if reporting::begin(application, &request.mistakes, &mut report) {
+        reporting::add_lines_of_cause(&mut report.findings, application, request.may_be_secret);
         return finish(report, (&recorder, &[]), folder, None).await;
     }
     if let Some(reason) = why_skipped(scenario, target, &request).await {
@@ -191,22 +195,31 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     recorder.record(Kind::RunStarted, None, words);
     let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
     let mut scene = scene.journaled(journal.clone());
-    scene.request = Arc::new(request);
+    scene.inputs = inputs;
     scene.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
-    let meter = LoadMeter::start(&scene);
+    let meter = LoadMeter::start(&scene, &request.test);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
     let configuration_reader = ConfigurationReader::start(&everywhere);
     let mut lookout = Lookout::start(&scene, Duration::ZERO).await;
-    let (result, before) = run_and_heal(scenario, &scene, &mut lookout, &mut report).await;
-    let allocations = judge(scenario, &scene, lookout, meter, result, &mut report).await;
+    let (result, before) =
+        run_and_heal(scenario, &request, &scene, &mut lookout, &mut report).await;
+    let allocations = judge(
+        scenario,
+        &request,
+        &scene,
+        lookout,
+        meter,
+        result,
+        &mut report,
+    )
+    .await;
     report.measures = scene.measures();
-    if let Some(application) = &scene.request.application {
+    if let Some(application) = application {
         application.add_plain_measures(scenario, &mut report.measures);
     }
-    let keeps_jobs =
-        scene.request.keeps_jobs || scene.request.keep_failed && report.verdict != Verdict::Passed;
-    clean_up(&scene, keeps_jobs, before, &mut report).await;
+    let keeps_jobs = request.keeps_jobs || request.keep_failed && report.verdict != Verdict::Passed;
+    clean_up(&request, &scene, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
         journal.end(keeps_jobs && !target.is_live());
@@ -219,6 +232,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
 /// Completes the recording, and puts its verdict into the report. Returns what happened to all allocations.
 async fn judge(
     scenario: &Scenario,
+    request: &RunRequest,
     scene: &Scene<'_>,
     lookout: Lookout,
     meter: LoadMeter,
@@ -236,11 +250,17 @@ async fn judge(
     }
     report.findings.splice(0..0, scene.take_findings());
     let seen = diagnosis::observe(scene, lookout, failed).await;
-    report.findings.extend(diagnosis::tested(
-        scenario,
-        &scene.request,
-        &seen.allocations,
-    ));
+    let application = request.application.as_ref();
+    if request.ignores_jobs {
+        report
+            .findings
+            .push(finding::Kind::Tested.with("your jobs did not run"));
+    } else if let Some(application) = application {
+        report
+            .findings
+            .extend(reporting::tested(scenario, application, &seen.allocations));
+    }
+    report.observed = seen.observed();
     let recording = RunRecording {
         steps,
         seen,
@@ -248,11 +268,11 @@ async fn judge(
         load: meter.stop().await,
     };
     (report.verdict, report.reason) = recording.judge(&mut report.findings);
-    own_jobs::add_lines_of_cause(&mut report.findings, &scene.request);
+    reporting::add_lines_of_cause(&mut report.findings, application, request.may_be_secret);
     if is_complete && scene.judges_each_job() && recording.load.stall.is_none() {
         report.add_passed_jobs();
     }
-    if let Err(error) = scene.request.test.store(&recording) {
+    if let Err(error) = request.test.store(&recording) {
         report.add_notes([format!("cannot store the recording: {error}")]);
     }
     recording.seen.allocations
@@ -302,6 +322,7 @@ async fn why_skipped(
 /// and limits from before the first fault.
 async fn run_and_heal(
     scenario: &Scenario,
+    request: &RunRequest,
     scene: &Scene<'_>,
     lookout: &mut Lookout,
     report: &mut FullReport,
@@ -327,7 +348,8 @@ async fn run_and_heal(
     let before = residue::read_states(scene.target, scenario).shared();
     let scene = &scene.no_fault_before(before.clone().map(drop));
     // If a bug in this program causes a panic, the active faults are still healed.
-    let steps = AssertUnwindSafe(run_and_check(scenario, scene, lookout, report)).catch_unwind();
+    let steps =
+        AssertUnwindSafe(run_and_check(scenario, request, scene, lookout, report)).catch_unwind();
     let (before, result) = futures::join!(before, steps);
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
@@ -345,7 +367,7 @@ async fn run_and_heal(
         .after_own_failure(own_failure);
     let result = result.explained_by(scene.ledger.without_effect());
     let result = result.despite(scene.agents.take_relay_trouble());
-    for change in lasting_changes(scene) {
+    for change in lasting_changes(request, scene) {
         report.cluster_fit = false;
         report.add_notes([format!("{change}: no other scenario uses this cluster")]);
     }
@@ -353,14 +375,14 @@ async fn run_and_heal(
 }
 
 /// Returns what the run has done to the cluster that healing does not undo.
-fn lasting_changes(scene: &Scene<'_>) -> Vec<String> {
+fn lasting_changes(request: &RunRequest, scene: &Scene<'_>) -> Vec<String> {
     let mut changes = Vec::new();
     if let Some(version) = scene.upgraded() {
         changes.push(format!("agents were upgraded to {version}"));
     }
     changes.extend(scene.permanent_changes().pop());
     // Such a server may look healthy, and never end after SIGTERM: see docs/nomad-versions.md.
-    if scene.ledger.has_cut_off_leader() && !scene.request.is_last_on_cluster {
+    if scene.ledger.has_cut_off_leader() && !request.is_last_on_cluster {
         changes.push("the leader was cut off".to_owned());
     }
     changes
@@ -368,12 +390,18 @@ fn lasting_changes(scene: &Scene<'_>) -> Vec<String> {
 
 /// Removes the jobs. Then checks whether effects of a fault remain, and whether the cluster is as healthy as
 /// before.
-async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &mut FullReport) {
+async fn clean_up(
+    request: &RunRequest,
+    scene: &Scene<'_>,
+    keeps_jobs: bool,
+    before: States,
+    report: &mut FullReport,
+) {
     // A new cluster starts sooner than a broken one recovers.
     let is_broken = scene.ledger.is_death_failure()
         || scene.ledger.has_cut_off_leader()
         || scene.has_stayed_wrong() && !keeps_jobs;
-    if scene.request.is_last_on_cluster || scene.request.is_cluster_disposable && is_broken {
+    if request.is_last_on_cluster || request.is_cluster_disposable && is_broken {
         report.cluster_fit = false;
         return;
     }
@@ -414,7 +442,7 @@ async fn clean_up(scene: &Scene<'_>, keeps_jobs: bool, before: States, report: &
         differences.push(unfit.last_seen().to_owned());
     }
     if let Some(guard) = scene.guard() {
-        guard.complete(report, &differences);
+        guarded::complete(guard, report, &differences);
     }
 }
 
@@ -434,14 +462,15 @@ fn new_report(scenario: &Scenario, target: &dyn Target, seed: u64, recorder: &Re
 /// Runs the steps, and checks the agents afterwards.
 async fn run_and_check(
     scenario: &Scenario,
+    request: &RunRequest,
     scene: &Scene<'_>,
     lookout: &mut Lookout,
     report: &mut FullReport,
 ) -> StepsResult {
     last_check::prepare(scene).await;
-    let cut = watch::wait_for_early_end(scene.clone());
+    let cut = watch::wait_for_early_end(scene.clone(), request.interrupt.clone());
     let scene = &scene.cut_by(cut.boxed().shared());
-    match run_steps(scenario, scene, lookout, report).await {
+    match run_steps(scenario, request, scene, lookout, report).await {
         StepsResult::Passed => match Box::pin(last_check::run(scene)).await {
             Ok(()) => StepsResult::Passed,
             Err(error) => StepsResult::of(error, false),
@@ -462,6 +491,7 @@ async fn run_and_check(
 /// Runs the steps until one does not pass, the run is interrupted, or an agent ends unexpectedly.
 async fn run_steps(
     scenario: &Scenario,
+    request: &RunRequest,
     scene: &Scene<'_>,
     lookout: &mut Lookout,
     report: &mut FullReport,
@@ -479,8 +509,7 @@ async fn run_steps(
     for (index, step) in scenario.steps.iter().enumerate() {
         let step = scene.with_own_times(step);
         let number = index + 1;
-        time_is_over |= scene
-            .request
+        time_is_over |= request
             .until
             .is_some_and(|until| scene.recorder.elapsed() >= until)
             && had_fault

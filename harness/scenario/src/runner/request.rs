@@ -11,10 +11,10 @@ use std::time::Duration;
 use super::{Folder, Interrupt, MachineLoad, Options};
 use crate::finding::Finding;
 use crate::guard::Guard;
-use crate::own_job::{Application, OwnJob};
+use crate::job::Application;
 use crate::report::notes;
-use crate::scenario::Scenario;
 use crate::secrets::RunSecrets;
+use crate::step::inputs::{AgentFiles, StepInputs};
 use crate::timeline::Listener;
 
 /// How to run a scenario. The first fields are those of [`Options`].
@@ -26,8 +26,6 @@ pub struct RunRequest {
     pub interrupt: Interrupt,
     pub listener: Option<Listener>,
     pub until: Option<Duration>,
-    /// Where steps save files. The runner sets it, because it takes `folder` for itself.
-    pub folder_path: Option<PathBuf>,
     /// What is known before the run.
     pub findings: Vec<Finding>,
     /// The user's jobs, if the scenario runs them.
@@ -72,7 +70,6 @@ impl From<Options> for RunRequest {
             listener: options.listener,
             until: options.until,
             findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
-            folder_path: None,
             application: None,
             mistakes: Vec::new(),
             ignores_jobs: false,
@@ -93,21 +90,20 @@ impl From<Options> for RunRequest {
 }
 
 impl RunRequest {
-    /// Adds what follows from the other fields, and from the scenario.
-    pub(super) fn prepare(&mut self, scenario: &Scenario) {
-        self.secrets.add_all(&scenario.secrets());
-        self.folder_path = self.folder.as_ref().map(|folder| folder.path().to_owned());
-    }
-
-    /// Returns the user's jobs, if the scenario runs them.
-    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &OwnJob> {
-        self.application.iter().flat_map(|all| &all.jobs)
-    }
-
-    /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.
-    pub(crate) fn pause_between_looks(&self) -> Duration {
-        let jobs = self.own_jobs();
-        jobs.take(25).map(|_| Duration::from_millis(80)).sum()
+    pub(super) fn step_inputs(&self) -> Arc<StepInputs> {
+        Arc::new(StepInputs {
+            folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
+            application: self.application.clone(),
+            is_cluster_new: self.is_cluster_new,
+            command_variables: self.command_variables.clone(),
+            replaceable_jobs: self.replaceable_jobs.clone(),
+            guard: self.guard.clone(),
+            agent_files: self.agent_files.clone(),
+            unsupported: self.unsupported.clone(),
+            is_patient: self.test.is_patient,
+            effect_within: self.test.effect_within,
+            last_check_within: self.test.last_check_within,
+        })
     }
 }
 
@@ -146,13 +142,4 @@ impl TestInputs {
             .open(path)?;
         file.write_all(&serde_json::to_vec(recording)?)
     }
-}
-
-/// The configuration of one of the user's agents.
-#[derive(Clone)]
-pub struct AgentFiles {
-    /// Its name in messages.
-    pub name: String,
-    /// Paths and texts, in the order in which the agent reads them.
-    pub files: Vec<(String, String)>,
 }

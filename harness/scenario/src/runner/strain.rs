@@ -5,50 +5,21 @@
 
 use std::collections::VecDeque;
 use std::hint::black_box;
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
 
 use super::gauge::Gauge;
-use crate::mutex::lock;
+use crate::step::slowdown::{LoadHistory, WINDOW, lower_median};
 use crate::timeline::{Kind, Recorder};
 
 /// How often it computes. This uses 2 % of a core.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// How long it computes. This is longer than the time slice that a scheduler gives to a thread that wakes up.
 const WORK: Duration = Duration::from_millis(10);
-/// The median is taken over this many measurements, which take 3 s. That is longer than a cluster's own load
-/// peaks: after an election, the TLS handshakes of six agents use two cores for less than 1 s.
-const WINDOW: usize = 6;
 /// With this slowdown or a larger one, a run proves nothing about times. Each thread then only gets a quarter of a
 /// core.
 pub(super) const LIMIT: f64 = 4.0;
-
-/// All slowdowns of a run with their times. Clones share them.
-#[derive(Clone, Default)]
-pub(crate) struct LoadHistory(Arc<Mutex<Vec<(Instant, f64)>>>);
-
-impl LoadHistory {
-    pub(super) fn add(&self, slowdown: f64) {
-        lock(&self.0).push((Instant::now(), slowdown));
-    }
-
-    /// Returns the median since a time, but at least of one window.
-    pub(crate) fn slowdown_since(&self, start: Instant) -> f64 {
-        let all = lock(&self.0);
-        let first = all.partition_point(|(time, _)| *time < start);
-        let recent = &all[first.min(all.len().saturating_sub(WINDOW))..];
-        lower_median(recent.iter().map(|(_, slowdown)| *slowdown).collect())
-    }
-}
-
-/// More than half of the measurements were at least this slow.
-fn lower_median(mut slowdowns: Vec<f64>) -> f64 {
-    slowdowns.sort_by(f64::total_cmp);
-    let middle = slowdowns.get(slowdowns.len().saturating_sub(1) / 2);
-    middle.copied().unwrap_or(1.0)
-}
 
 /// A thread that measures how much slower this machine computes than an idle one.
 pub(super) struct Strain(Gauge<Slowdowns>);

@@ -9,11 +9,12 @@ use crate::guard::{self, Guard, Ownership};
 use crate::journal::{self, JournalError};
 use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
+use crate::step::inputs::StepInputs;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry};
 use crate::step::{Left, Scene, heal_all};
 use crate::target::Target;
 
-use super::{RunRequest, fitness, jobs};
+use super::{fitness, jobs};
 
 /// Which changes to undo.
 #[derive(Clone, Copy, Debug)]
@@ -107,9 +108,9 @@ pub async fn undo_jobs(
     journal: &[RunEntry],
 ) -> Result<UndoOutcome, ApiError> {
     let mut scene = Scene::without_run(target);
-    scene.request = Arc::new(RunRequest {
+    scene.inputs = Arc::new(StepInputs {
         guard: Some(guard.clone()),
-        ..RunRequest::default()
+        ..StepInputs::default()
     });
     let (mut outcome, mut ours) = (UndoOutcome::default(), Vec::new());
     for (id, job) in &guard.lease.changes().jobs {

@@ -39,10 +39,10 @@ impl Death {
 }
 
 /// Waits until the run must end early, and returns the reason.
-pub(super) async fn wait_for_early_end(scene: Scene<'_>) -> String {
+pub(super) async fn wait_for_early_end(scene: Scene<'_>, interrupt: super::Interrupt) -> String {
     tokio::select! {
         biased;
-        () = scene.request.interrupt.raised() => "interrupted".to_owned(),
+        () = interrupt.raised() => "interrupted".to_owned(),
         Some(why) = alarm(&scene) => why,
         death = first_death(&scene) => death.record(&scene.recorder),
     }

@@ -123,7 +123,9 @@ fn align(lines: &mut [Line]) {
         let width = widths.max().unwrap_or(0);
         for (line, (key, value)) in neighbours.iter_mut().zip(arguments) {
             let indent = "  ".repeat(line.depth.unwrap_or(0));
-            line.text = format!("{indent}{key:<width$} = {value}");
+            // `format!` panics at a width above 65,535.
+            let padding = " ".repeat(width - key.chars().count());
+            line.text = format!("{indent}{key}{padding} = {value}");
         }
     }
 }

@@ -11,7 +11,6 @@ mod format;
 mod incident;
 mod job_file;
 mod library;
-mod need;
 mod problem;
 mod reader;
 mod reference;
@@ -29,6 +28,8 @@ use crate::step::{ExactCluster, Step, all_steps};
 use crate::target::{Capability, Target};
 use crate::time_scale::TimeScale;
 
+#[doc(hidden)]
+pub use crate::need::ClusterNeed;
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
 pub use incident::{Incident, OUTAGES};
@@ -39,8 +40,6 @@ pub use library::{
     script_names,
 };
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
-#[doc(hidden)]
-pub use need::ClusterNeed;
 pub use problem::{Problem, ScriptError};
 pub use reference::reference;
 #[doc(hidden)]

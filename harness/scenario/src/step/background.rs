@@ -1,8 +1,8 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
 use super::{Form, Label, Scene, Step, StepError};
+use crate::job::request::Question;
 use crate::plural::counted;
-use crate::probe::request::Question;
 use crate::workload::{Context, Load, Running, Workload, load, rollout};
 
 pub(super) const START: Form = Form {

@@ -4,8 +4,8 @@
 use super::table::Entry;
 use super::{AddedStep, ExactCluster, Step};
 use crate::fault::AnyFault;
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::scenario::ClusterNeed;
 use crate::spec::Role;
 use crate::target::Capability;
 

@@ -98,7 +98,7 @@ pub(super) async fn run(
     phase: Option<Phase>,
     within: Duration,
 ) -> Result<String, StepError> {
-    let Some(variables) = &scene.request.command_variables else {
+    let Some(variables) = &scene.inputs.command_variables else {
         let why = "commands on this machine are not allowed".to_owned();
         return Err(StepError::Inconclusive { why });
     };

@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use super::Scene;
 use crate::directory::Directory;
-use crate::own_job::{OwnJob, as_word};
+use crate::job::{OwnJob, as_word};
 use crate::probe::own_services::addresses;
 
 /// The addresses of the services. They work until this is dropped.
@@ -36,7 +36,7 @@ impl Addresses {
         }
         let mut ids = BTreeSet::from_iter(scene.jobs().into_iter().map(|job| job.id));
         // An earlier run of `app` may have started them.
-        ids.extend(scene.request.own_jobs().map(|job| job.id.clone()));
+        ids.extend(scene.inputs.own_jobs().map(|job| job.id.clone()));
         for id in &ids {
             let job = match agents
                 .ask(|api| async move { api.job_whole(id).await })

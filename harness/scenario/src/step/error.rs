@@ -89,3 +89,11 @@ impl From<JournalError> for StepError {
         Self::inconclusive(with_causes(&error))
     }
 }
+
+impl FailureKind {
+    /// Returns the failure of a step.
+    pub(crate) fn error(self, why: String) -> StepError {
+        let timed = self.load_can_explain();
+        StepError::Failed { why, timed }
+    }
+}

@@ -62,7 +62,7 @@ impl Unchecked {
         if look().await == Look::Done(()) {
             return Ok(());
         }
-        let within = scene.request.test.effect_within.unwrap_or(SHOWS_WITHIN);
+        let within = scene.inputs.effect_within.unwrap_or(SHOWS_WITHIN);
         let seen = eventually(scene.allowed(within), LOOK_AGAIN, "an effect", look).await;
         seen.map_err(|_| match fault.released() {
             Some(Fault::Ec2Away) => {

@@ -160,7 +160,7 @@ pub(super) async fn run(
     let interval = that
         .released()
         .map_or(INTERVAL, interval)
-        .max(scene.request.pause_between_looks());
+        .max(scene.inputs.pause_between_looks());
     let wait = scene.wait_for_state(within, interval, &what, || {
         Box::pin(fresh::look_with_evidence(scene, that, &agents))
     });

@@ -6,9 +6,9 @@ use std::time::Duration;
 use super::{Scene, StepError};
 use crate::causes::with_causes;
 use crate::failure_kind::FailureKind;
+use crate::files::write_whole;
 use crate::nomad::{Api, Exchange};
 use crate::poll;
-use crate::runner::write_whole;
 use crate::spec::AgentName;
 use crate::target::ControlError;
 
@@ -26,7 +26,7 @@ pub(super) async fn save_if_killed(
     // Simulated agents have no goroutines, and reading them would briefly freeze an agent of the user.
     let is_own_nomad =
         !target.engine().simulated && !target.is_live() && target.agent(agent).is_some();
-    let Some(folder) = scene.request.folder_path.as_ref().filter(|_| is_own_nomad) else {
+    let Some(folder) = scene.inputs.folder_path.as_ref().filter(|_| is_own_nomad) else {
         return Ok(stop.await?);
     };
     let read = async {

@@ -102,7 +102,7 @@ pub(super) async fn inject_into(
             entry.agent, entry.fault
         )));
     }
-    if scene.request.is_cluster_new && cuts_off_leader(scene, fault, picked).await {
+    if scene.inputs.is_cluster_new && cuts_off_leader(scene, fault, picked).await {
         scene.ledger.record_cut_off_leader();
     }
     scene.record_faults(fault, picked).await?;

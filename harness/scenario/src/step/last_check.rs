@@ -105,7 +105,7 @@ async fn wait_for(scene: &Scene<'_>, agent: &Entry) -> Result<(), StepError> {
 }
 
 fn limit(scene: &Scene<'_>) -> Duration {
-    scene.allowed(scene.request.test.last_check_within.unwrap_or(WITHIN))
+    scene.allowed(scene.inputs.last_check_within.unwrap_or(WITHIN))
 }
 
 async fn compare_servers(scene: &Scene<'_>, region: &Directory) -> Result<(), StepError> {

@@ -12,7 +12,9 @@ use rand::rngs::StdRng;
 use semver::Version;
 use serde_json::Value;
 
+use super::inputs::StepInputs;
 use super::journal::Journal;
+use super::slowdown::LoadHistory;
 use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
 use crate::companion::Product;
 use crate::directory::Directory;
@@ -23,7 +25,6 @@ use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::mutex::lock;
 use crate::pick::{Pick, PickError, agent_names};
-use crate::runner::{LoadHistory, RunRequest};
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
@@ -44,7 +45,7 @@ pub struct Scene<'t> {
     /// The active faults.
     pub ledger: Ledger,
     /// The user's application, and what commands get.
-    pub(crate) request: Arc<RunRequest>,
+    pub(crate) inputs: Arc<StepInputs>,
     /// The requests to the user's services that have failed.
     pub(crate) losses: Losses,
     pub(crate) load: LoadHistory,
@@ -128,7 +129,7 @@ impl<'t> Scene<'t> {
             agents: Directory::of(target).of_region(None),
             recorder,
             ledger,
-            request: Arc::default(),
+            inputs: Arc::default(),
             losses: Losses::default(),
             load: LoadHistory::default(),
             bootstraps_itself: false,
@@ -174,7 +175,7 @@ impl<'t> Scene<'t> {
     }
 
     pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {
-        self.request.guard.as_ref()
+        self.inputs.guard.as_ref()
     }
 
     /// Returns the word by which the run knows its jobs; empty unless the cluster is a live one.
@@ -499,7 +500,7 @@ impl<'t> Scene<'t> {
 
     /// Returns whether the run has a job with containers. The user's jobs may be left from the run before.
     pub(crate) fn has_containers(&self) -> bool {
-        let mut own = self.request.own_jobs();
+        let mut own = self.inputs.own_jobs();
         self.lock().has_containers || own.any(|own| crate::adapt::has_containers(&own.first.job))
     }
 

@@ -116,7 +116,7 @@ pub(super) async fn register(
 /// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
 /// read there.
 fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
-    let Some(own) = scene.request.own_jobs().find(|own| own.id == id) else {
+    let Some(own) = scene.inputs.own_jobs().find(|own| own.id == id) else {
         return Value::Null;
     };
     let next = own.next.as_ref().filter(|_| own.first.job != *job);
@@ -177,7 +177,7 @@ async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), Step
     }
     let existing = existing_job(scene, api, id).await?;
     if existing.is_some()
-        && let Some(replaceable) = &scene.request.replaceable_jobs
+        && let Some(replaceable) = &scene.inputs.replaceable_jobs
         && !replaceable.iter().any(|allowed| allowed == id)
     {
         let why = format!(

@@ -1,7 +1,7 @@
 //! The macro for the tables of steps in `mod.rs`.
 
+use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::scenario::ClusterNeed;
 
 /// What a table says about a step, without the steps inside it.
 pub(super) trait Entry {

@@ -13,7 +13,7 @@ const MILLIS: &str = "_ms";
 impl Scene<'_> {
     /// Returns the factor by which upper limits of time get shorter.
     pub(crate) fn scale_of_limits(&self) -> TimeScale {
-        if self.request.test.is_patient {
+        if self.inputs.is_patient {
             TimeScale::default()
         } else {
             self.target.engine().time_scale

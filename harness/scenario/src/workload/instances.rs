@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 
 use super::{Context, Load};
+use crate::job::Endpoint;
+use crate::job::request::Question;
 use crate::mutex::lock;
 use crate::nomad::types::AllocStub;
 use crate::nomad::{Api, Query};
-use crate::own_job::Endpoint;
 use crate::poll;
 use crate::probe::http::Port;
-use crate::probe::request::Question;
 use crate::probe::service;
 
 /// How often the list is read.

@@ -13,9 +13,9 @@ use super::instances::{Instance, Instances};
 use super::load_result::{Attempt, RequestLog};
 use super::{Context, Outcome, Workload};
 use crate::grammar::{Arg, Args, Number, Type, Word};
-use crate::own_job::Endpoint;
+use crate::job::Endpoint;
+use crate::job::request::{Question, Request};
 use crate::probe::http::{GetError, Port, Refusal};
-use crate::probe::request::{Question, Request};
 use crate::probe::{own_services, service};
 
 /// How long to wait for a static port to accept a connection before the next instance is tried.

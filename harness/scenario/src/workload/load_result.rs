@@ -13,10 +13,10 @@ use super::instances::{Instance, Instances};
 use super::load::{Load, Loss};
 use super::{Context, Outcome};
 use crate::failure_kind::FailureKind;
+use crate::job::Endpoint;
 use crate::lists::{joined, tally};
 use crate::measure::{Measure, longest_pause};
 use crate::mutex::lock;
-use crate::own_job::Endpoint;
 use crate::probe::http::{GetError, Refusal};
 use crate::timeline::{Kind, Recorder, Sample, Series, millis};
 

@@ -26,8 +26,8 @@ use tokio::task::JoinHandle;
 use crate::directory::{Directory, Entry};
 use crate::failure_kind::FailureKind;
 use crate::grammar::Word;
+use crate::job::{Endpoint, OwnService};
 use crate::measure::{Measure, quantile};
-use crate::own_job::{Endpoint, OwnService};
 use crate::slowness::Slowness;
 use crate::step::Ledger;
 use crate::target::Target;
@@ -356,5 +356,13 @@ impl Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.task.abort();
+    }
+}
+
+impl FailureKind {
+    /// Returns the failure of a workload.
+    pub(crate) fn breach(self, what: String) -> Breach {
+        let timed = self.load_can_explain();
+        Breach { what, timed }
     }
 }

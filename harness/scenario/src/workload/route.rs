@@ -7,9 +7,9 @@ use super::instances::Instances;
 use super::load::{self, CONNECT_WITHIN, Loss};
 use super::{Context, Load, Outcome, Running};
 use crate::directory::Directory;
-use crate::own_job::Endpoint;
+use crate::job::Endpoint;
+use crate::job::request::{Question, Request};
 use crate::probe::http::Port;
-use crate::probe::request::{Question, Request};
 use crate::target::Target;
 use crate::timeline::Recorder;
 

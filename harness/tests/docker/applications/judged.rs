@@ -14,6 +14,16 @@ use crate::{Sandbox, recordings};
 pub(crate) fn tests() -> Vec<Test> {
     let mut tests = vec![
         Test::new(
+            "applications::edited::rules",
+            &[],
+            super::rules::each_other_rule_finds_its_planted_mistake,
+        ),
+        Test::new(
+            "applications::recorded::rules",
+            &[],
+            super::rules::each_rule_speaks_for_its_own_cases_and_no_others,
+        ),
+        Test::new(
             "applications::edited::out-of-memory",
             &[],
             a_task_that_is_out_of_memory_is_named,
@@ -58,11 +68,14 @@ pub(crate) fn tests() -> Vec<Test> {
     tests
 }
 
-fn file(case: &Case) -> String {
+pub(super) fn file(case: &Case) -> String {
     format!("runs/{}", case.name)
 }
 
-fn findings(recording: &Value, load: MachineLoad) -> (Verdict, Option<String>, Vec<Finding>) {
+pub(super) fn findings(
+    recording: &Value,
+    load: MachineLoad,
+) -> (Verdict, Option<String>, Vec<Finding>) {
     let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
     recording.load = load;
     let mut findings = Vec::new();
@@ -188,10 +201,11 @@ fn a_volume_that_stays_behind_is_named() {
     assert_line(&text, &["data may be lost", "`/db` stayed behind"]);
 }
 
-/// Gives all jobs of all cases a substitute that can make their programs fail, as the closed network does.
+/// Gives all jobs of all cases a substitute that can make their programs fail.
 fn a_substitute_excuses_only_a_job_that_has_never_worked() {
-    let finding = Kind::Substitute.with("a closed network");
-    let substitutes = json!([{ "owner": "", "stage": "Program", "finding": finding }]);
+    let finding = Kind::Substitute.with("an empty directory");
+    let substitutes =
+        json!([{ "owner": "", "stage": "Program", "finding": finding, "keys": ["a"] }]);
     let mut excused = Vec::new();
     for case in CASES {
         let mut recording = recordings::read(&file(case));
@@ -207,11 +221,19 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
         assert_causes(case, &text);
         if verdict != before {
             assert_eq!(verdict, Verdict::Inconclusive, "{text}");
-            assert_line(&text, &["possible cause: a closed network"]);
+            assert_line(&text, &["possible cause: an empty directory"]);
             excused.push(case.name);
         }
     }
-    assert_eq!(excused, ["wrong-answer", "never-healthy"]);
+    assert_eq!(
+        excused,
+        [
+            "wrong-answer",
+            "never-healthy",
+            "wrong-checks",
+            "rescheduled"
+        ]
+    );
 }
 
 /// Only a task in a container loses data with it, and that would need an image.

@@ -165,8 +165,64 @@ pub const CASES: &[Case] = &[
             &["did you mean `nomad/jobs/waits`", "waits.nomad.hcl:36"],
             &["`healthy_deadline`", "slow.nomad.hcl:3"],
             &["must keep running in the foreground", "ends.nomad.hcl:32"],
-            &["`local/app.cfg`", "lost.nomad.hcl:35"],
+            &["its output names `local/app.conf`", "lost.nomad.hcl:32"],
         ],
+    },
+    Case {
+        name: "wrong-checks",
+        arguments: "job-start --servers=1",
+        jobs: &[
+            ("good", &[SINGLE]),
+            ("port", &[SINGLE, GIVES_UP_SOON, (ARGS, r#"["workload", "-port", "8099"]"#)]),
+            ("late", &[SINGLE, GIVES_UP_SOON, ("/health", "/wait/2s")]),
+            ("rare", &[SINGLE, GIVES_UP_SOON, SLOW, ("interval = \"1s\"", "interval = \"60s\"")]),
+            ("hurried", &[SINGLE, GIVES_UP_SOON, SLOW, ("time = \"1s\"", "time = \"11s\"")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["the program listens on", ":8099", "port.nomad.hcl:14"], &["its `timeout`", "late.nomad.hcl:24"], &["`interval`", "rare.nomad.hcl:23"], &["`min_healthy_time`", "hurried.nomad.hcl:5"]],
+    },
+    // The healthy job keeps the run going until Nomad has rescheduled the others.
+    Case {
+        name: "rescheduled",
+        arguments: "job-start --servers=1",
+        jobs: &[
+            ("good", &[SINGLE, ("time = \"1s\"", "time = \"15s\""), ("port \"http\" {}", "port \"http\" {}\n port \"udp\" {}")]),
+            ("flag", &[RESCHEDULED, (ARGS, r#"["workload", "-verbose"]"#), (MORE, "template {\n destination = \"local/a\"\n data = \"{{ if false }}a{{ end }}\"\n }")]),
+            ("script", &[SINGLE, RESCHEDULED, BASH, (ARGS, r#"["local/run.sh"]"#), (MORE, "template {\n destination = \"local/run.sh\"\n data = <<E\ntrue\ncd /$(printf 'long%.0s' {1..50})/end\nE\n }")]),
+            ("led", &[SINGLE, GIVES_UP_SOON, RESCHEDULED, (MORE, "}\n task \"first\" {\n leader = true\n lifecycle { hook = \"poststart\" }\n driver = \"raw_exec\"\n config { command = \"true\" }")]),
+            ("sidecar", &[SINGLE, RESCHEDULED, (MORE, "}\n task \"once\" {\n lifecycle {\n hook = \"poststart\"\n sidecar = true\n }\n driver = \"raw_exec\"\n config { command = \"true\" }")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["its output names `-verbose`", "flag.nomad.hcl:36"], &["long/end: No such file or directory`", "script.nomad.hcl:42"], &["their `leader`", "led.nomad.hcl:42"], &["a `sidecar`", "sidecar.nomad.hcl:42"]],
+    },
+    Case {
+        name: "wrong-reloads",
+        arguments: "job-template --servers=1",
+        jobs: &[
+            ("signal", &[SINGLE, (MORE, RELOADS), ("# how", "change_mode = \"signal\"\n change_signal = \"SIGKILL\"\n }\n restart {\n delay = \"1s\"")]),
+            ("script", &[SINGLE, (MORE, RELOADS), ("# how", "change_mode = \"script\"\n change_script { command = \"/no/reload\" }")]),
+        ],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["`change_signal`", "signal.nomad.hcl:37"], &["`change_script`", "script.nomad.hcl:37"]],
+    },
+    Case {
+        name: "renamed-group",
+        arguments: "job-rollout --servers=1",
+        jobs: &[("web", &[])],
+        next: Some(&[SLOW, ("group \"g\"", "group \"h\"")]),
+        expected: Expected::Fails,
+        lines: &[&["has no group `web.g`", "next.hcl:5"]],
+    },
+    Case {
+        name: "one-instance",
+        arguments: "job-rollout --servers=1 --request=http://web/",
+        jobs: &[("web", &[SINGLE, SLOW])],
+        next: None,
+        expected: Expected::Fails,
+        lines: &[&["has one instance", "web.nomad.hcl:6"]],
     },
     Case {
         name: "batch-cannot-start",
@@ -229,3 +285,9 @@ const MOUNT: Change = (
     MORE,
     "volume_mount {\n volume = \"data\"\n destination = \"/data\"\n }",
 );
+
+const RESCHEDULED: Change = (
+    "network {",
+    "restart { attempts = 0 }\n reschedule {\n delay = \"5s\"\n delay_function = \"constant\"\n unlimited = true\n }\n network {",
+);
+const RELOADS: &str = "template {\n destination = \"local/a\"\n splay = \"0s\"\n data = \"{{ nomadVarExists `nomad/jobs` }}\"\n # how\n }";

@@ -4,6 +4,7 @@ pub mod folders;
 pub mod judged;
 mod mistakes;
 pub mod results;
+mod rules;
 pub mod surroundings;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -24,6 +25,8 @@ crate::tests! {
     a_made_up_value_excuses_only_the_mistake_that_it_causes: [Agents],
     an_image_that_the_registry_lacks_is_a_mistake: [Docker],
     nomad_judges_the_users_policy: [Docker, Nomad, Nightly],
+    a_private_image_is_no_mistake_and_its_reason_is_printed_once: [Docker],
+    an_image_for_another_architecture_is_a_mistake_only_if_one_was_named: [Docker, Nightly],
 }
 
 /// A well-made job. Each mistake replaces a part of it.
@@ -240,13 +243,21 @@ async fn a_scenario_runs_commands_only_if_that_is_allowed() {
 
 /// Starts a registry that answers each request for an image with this error.
 async fn registry(status: &'static str, code: &str) -> std::net::SocketAddr {
+    let body = format!(r#"{{"errors":[{{"code":"{code}","message":"no"}}]}}"#);
+    registry_with(status, "application/json", body).await
+}
+
+async fn registry_with(
+    status: &'static str,
+    kind: &'static str,
+    body: String,
+) -> std::net::SocketAddr {
     let registry = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = registry.local_addr().unwrap();
-    let body = format!(r#"{{"errors":[{{"code":"{code}","message":"no"}}]}}"#);
     tokio::spawn(async move {
         let answer = format!(
             "HTTP/1.1 {status}\r\nWww-Authenticate: Basic realm=\"test\"\r\nConnection: close\r\n\
-             Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
+             Content-Type: {kind}\r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );
         while let Ok((mut stream, _)) = registry.accept().await {
@@ -478,4 +489,56 @@ async fn nomad_judges_the_users_policy() {
         assert_eq!(code, expected, "{out}{err}");
         assert_line(&out, &[line]);
     }
+}
+
+fn job_with_image(sandbox: &Sandbox, name: &str, image: &str) {
+    let config = format!("image = \"{image}\"\n ports = [\"http\"]");
+    let command = "command = \"/usr/local/bin/rehearse-agent\"";
+    job(
+        sandbox,
+        name,
+        &[mistakes::SINGLE, ("raw_exec", "docker"), (command, &config)],
+    );
+}
+
+const START_WITH_PULLS: [&str; 5] = [
+    "job-start",
+    "--job=.",
+    "--servers=1",
+    "--clients=1",
+    "--pull=missing",
+];
+
+async fn a_private_image_is_no_mistake_and_its_reason_is_printed_once() {
+    let sandbox = Sandbox::new().await;
+    let image = format!("{}/web:1", registry("403 Forbidden", "DENIED").await);
+    job_with_image(&sandbox, "a", &image);
+    job_with_image(&sandbox, "b", &image);
+    let (code, text) = run(&sandbox, &START_WITH_PULLS).await;
+    assert_eq!(code, 0, "{text}");
+    let warning = format!("warning: cannot pull `{image}`: ");
+    assert_eq!(text.matches(&warning).count(), 1, "{text}");
+}
+
+async fn an_image_for_another_architecture_is_a_mistake_only_if_one_was_named() {
+    const INDEX: &str = "application/vnd.oci.image.index.v1+json";
+    let sandbox = Sandbox::new().await;
+    let manifest = serde_json::json!({
+        "mediaType": "application/vnd.oci.image.manifest.v1+json",
+        "size": 2,
+        "digest": format!("sha256:{}", "0".repeat(64)),
+        "platform": { "architecture": "riscv64", "os": "linux" },
+    });
+    let index =
+        serde_json::json!({ "schemaVersion": 2, "mediaType": INDEX, "manifests": [manifest] });
+    let address = registry_with("200 OK", INDEX, index.to_string()).await;
+    job_with_image(&sandbox, "web", &format!("{address}/web:1"));
+    let (code, text) = run(&sandbox, &START_WITH_PULLS).await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["stand-in", "docker pull --platform linux/riscv64"]);
+
+    let arch = format!("--arch={}", nomad_harness::spec::Arch::host().unwrap());
+    let (code, text) = run(&sandbox, &[&START_WITH_PULLS[..], &[&arch]].concat()).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["was found only for riscv64"]);
 }

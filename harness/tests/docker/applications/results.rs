@@ -9,10 +9,16 @@ use crate::needs::find;
 crate::tests! {
     only_a_job_whose_programs_have_run_passes: [Agents],
     only_what_a_change_makes_worse_counts: [Agents],
+    a_rejected_file_gets_its_result_without_a_cluster: [],
+    only_a_substitute_that_the_old_version_lacked_excuses_a_change: [Agents],
+    stand_ins_alone_are_only_started: [Agents],
+    an_old_version_that_crashes_after_its_check_does_not_fail_its_fix: [Agents, Nightly],
+    a_distant_deadline_does_not_hold_up_the_other_jobs: [Agents, Nightly],
     processes_are_refused_unless_the_network_may_be_open: [Agents],
     a_dead_job_ends_its_own_wait: [Agents],
     nomad_itself_writes_the_templates_of_a_stand_in: [Docker, Nomad, Nightly],
     nomad_itself_need_not_call_a_group_without_updates_healthy: [Docker, Nomad, Nightly],
+    var_and_var_file_set_the_variables_of_jobs: [Agents],
 }
 
 const STAND_IN: Change = ("/usr/local/bin/rehearse-agent", "/no/such/program");
@@ -47,6 +53,16 @@ async fn on_nomad(sandbox: &Sandbox) -> (i32, String) {
     job_test(sandbox, &["--engine=binary", &binary]).await
 }
 
+fn commit(sandbox: &Sandbox) {
+    let script =
+        "git init -q && git add jobs && git -c user.name=a -c user.email=a@b commit -qm jobs";
+    let mut shell = std::process::Command::new("sh");
+    shell
+        .args(["-c", script])
+        .current_dir(sandbox.folder.path());
+    assert!(shell.status().unwrap().success());
+}
+
 fn template(data: &str) -> String {
     format!(
         "template {{\n destination = \"local/a\"\n change_mode = \"noop\"\n data = \"{data}\"\n }}"
@@ -79,6 +95,7 @@ async fn only_a_job_whose_programs_have_run_passes() {
         &["not tested: ", "`tls.g[0]` exited with 1", "bad file"],
         &["possible cause: ", "--nomad-var nomad/jobs/tls:KEY=VALUE"],
         &["::warning file=jobs/tls.nomad"],
+        &["--skip-job private --skip-job purge --skip-job tls"],
         &["rerun: rehearse job test jobs "],
         &["jobs: 1 passed, 0 failed, 3 not tested"],
     ] {
@@ -121,23 +138,22 @@ async fn only_what_a_change_makes_worse_counts() {
         ],
     );
     add(&sandbox, "broken", &broken);
-    let script =
-        "git init -q && git add jobs && git -c user.name=a -c user.email=a@b commit -qm jobs";
-    let mut shell = std::process::Command::new("sh");
-    shell
-        .args(["-c", script])
-        .current_dir(sandbox.folder.path());
-    assert!(shell.status().unwrap().success());
+    commit(&sandbox);
     let since = [&SIMULATED[..], &["--since=HEAD"]].concat();
 
     add(
         &sandbox,
         "broken",
-        &[&broken[..], &[("exit 7", "exit 8")]].concat(),
+        &[&broken[..], &[("exit 7", "true; exit 7")]].concat(),
     );
     let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["broken ", "failed", "no worse than before"]);
+    assert!(
+        text.starts_with("not tested: the change to `broken` did not run"),
+        "{text}"
+    );
+    assert_line(&text, &["::warning file=jobs/broken.nomad", "did not run"]);
     assert!(
         !text.contains("::error") && !text.contains("front"),
         "{text}"
@@ -148,9 +164,112 @@ async fn only_what_a_change_makes_worse_counts() {
     let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["deleted: backend"]);
-    assert_line(&text, &["before the change: it passed"]);
+    assert_line(&text, &["before the change: it started"]);
     assert_line(&text, &["::error file=jobs/front.nomad"]);
     assert_line(&text, &["jobs: 0 passed, 1 failed, 0 not tested"]);
+}
+
+async fn a_rejected_file_gets_its_result_without_a_cluster() {
+    let sandbox = Sandbox::without_docker().await;
+    add(&sandbox, "web", &[("count ", "cuont ")]);
+    // This value is for `lint`.
+    std::fs::write(
+        sandbox.folder.path().join("rehearse.hcl"),
+        "fail_on = \"broken\"\n",
+    )
+    .unwrap();
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--format=json"]].concat()).await;
+    assert_eq!(code, 2, "{text}");
+    assert_line(&text, &["::error file=jobs/web.nomad,line=6::", "cuont"]);
+    assert_line(&text, &["\"result\": \"failed\""]);
+    let read = |name| {
+        std::fs::read_to_string(sandbox.folder.path().join("target/rehearsals").join(name)).unwrap()
+    };
+    assert_line(&read("junit.xml"), &["name=\"web\"", "<failure"]);
+    assert_line(&read("summary.md"), &["| web | failed | check |"]);
+    assert_eq!(read("results.json").trim(), "[]");
+}
+
+async fn only_a_substitute_that_the_old_version_lacked_excuses_a_change() {
+    let sandbox = Sandbox::without_docker().await;
+    let version = |job: &str, items: &str, program: Change| {
+        let secret = template(&format!(
+            "{{{{ with nomadVar `nomad/jobs/{job}` }}}}{items}{{{{ end }}}}"
+        ));
+        let unset = ("job \"", "variable \"unset\" {}\njob \"");
+        add(
+            &sandbox,
+            job,
+            &[SINGLE, NO_RESTART, BASH, program, (MORE, &secret), unset],
+        );
+    };
+    for job in ["more", "same"] {
+        version(
+            job,
+            "{{ .user }}",
+            (ARGS, r#"["-c", "exec rehearse-agent workload"]"#),
+        );
+    }
+    commit(&sandbox);
+    version("more", "{{ .user }}{{ .key }}", NEEDS_FILE);
+    version("same", "{{ .user }}", NEEDS_FILE);
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--since=HEAD"]].concat()).await;
+    assert_eq!(code, 30, "{text}");
+    assert!(
+        text.starts_with("failed: `same`; the change to `more` did not run"),
+        "{text}"
+    );
+    assert_line(&text, &["possible cause: ", "--nomad-var nomad/jobs/more:"]);
+}
+
+async fn stand_ins_alone_are_only_started() {
+    let sandbox = Sandbox::without_docker().await;
+    add(&sandbox, "web", &[SINGLE, STAND_IN]);
+    let (code, text) = job_test(&sandbox, &SIMULATED).await;
+    assert_eq!(code, 31, "{text}");
+    assert_line(&text, &["not tested: ", "/no/such/program"]);
+    assert!(!text.contains("rollout"), "{text}");
+
+    commit(&sandbox);
+    add(&sandbox, "web", &[SINGLE, STAND_IN, ("workload", "two")]);
+    let required = [&SIMULATED[..], &["--since=HEAD", "--fail-on=untested"]].concat();
+    let (code, text) = job_test(&sandbox, &required).await;
+    assert_eq!(code, 31, "{text}");
+    assert_line(&text, &["web ", "not tested", "no worse than before"]);
+    assert!(!text.contains("to compare"), "{text}");
+}
+
+async fn an_old_version_that_crashes_after_its_check_does_not_fail_its_fix() {
+    let sandbox = Sandbox::without_docker().await;
+    let usual = ("time = \"1s\"", "time = \"10s\"");
+    add(
+        &sandbox,
+        "web",
+        &[usual, (ARGS, r#"["workload", "-fail-after", "6s"]"#)],
+    );
+    commit(&sandbox);
+    add(&sandbox, "web", &[usual]);
+    let (code, text) = job_test(
+        &sandbox,
+        &["--engine=simulator", "--job-network=open", "--since=HEAD"],
+    )
+    .await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["the old version of `web` does not start"]);
+}
+
+async fn a_distant_deadline_does_not_hold_up_the_other_jobs() {
+    let sandbox = Sandbox::without_docker().await;
+    add(&sandbox, "good", &[SINGLE]);
+    add(&sandbox, "sick", &[SINGLE, ("/health", "/none")]);
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &["--verbose"]].concat()).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["good ", "passed", "start, rollout, restart"]);
+    let position = |part: &str| text.find(part).expect(&text);
+    assert!(
+        position("job-rollout of good") < position("`job-start` failed"),
+        "{text}"
+    );
 }
 
 async fn processes_are_refused_unless_the_network_may_be_open() {
@@ -200,4 +319,52 @@ async fn nomad_itself_need_not_call_a_group_without_updates_healthy() {
     add(&sandbox, "wiki", &[SINGLE, ("group \"g\" {", other)]);
     let (code, text) = on_nomad(&sandbox).await;
     assert_eq!(code, 0, "{text}");
+}
+
+async fn var_and_var_file_set_the_variables_of_jobs() {
+    let sandbox = Sandbox::without_docker().await;
+    let variables = ["a", "b", "watch", "word"]
+        .map(|name| format!("variable \"{name}\" {{\n default = \"0\"\n}}\n"))
+        .concat()
+        + "job \"";
+    let exits = r#"["-c", "test ${var.watch} = yes && exit ${var.a}${var.b}"]"#;
+    add(
+        &sandbox,
+        "web",
+        &[
+            SINGLE,
+            NO_RESTART,
+            BASH,
+            (ARGS, exits),
+            ("job \"", &variables),
+        ],
+    );
+    let directory = sandbox.folder.path();
+    std::fs::write(directory.join("values"), "a = \"1\"\nb = \"2\"\n").unwrap();
+    std::fs::write(directory.join("rehearse.hcl"), "job_var = [\"a=3\"]\n").unwrap();
+    // A scenario has `watch`, too, with another type.
+    let options = [
+        "-var=a=4",
+        "-var-file=values",
+        "-var=watch=yes",
+        "-var=word=OpenSesame",
+        "-var=writes=300",
+    ];
+    let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &options].concat()).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["exited with 42"]);
+    assert_line(&text, &["rerun: ", "SECRET_WORD", "--var writes=300"]);
+    assert!(!text.contains("OpenSesame"), "{text}");
+
+    for (option, error) in [
+        (
+            "-var=wort=1",
+            "no job declares this variable (did you mean `word`?)",
+        ),
+        ("-var=writes=many", "writes"),
+    ] {
+        let (code, text) = job_test(&sandbox, &[&SIMULATED[..], &[option]].concat()).await;
+        assert_eq!(code, 2, "{text}");
+        assert_line(&text, &[error]);
+    }
 }

@@ -11,6 +11,7 @@ use crate::{Sandbox, containers};
 
 crate::tests! {
     tasks_of_a_closed_cluster_reach_only_the_allowed_host: [Docker, Routes, Namespaces],
+    the_closed_network_excuses_only_a_task_that_it_has_blocked: [Docker],
     tasks_on_the_users_own_machines_are_kept_inside_too: [Docker, Routes, Namespaces, Nightly],
     only_an_open_cluster_lets_tasks_out_by_ipv6: [Docker, Routes, Namespaces, Nightly],
     nomad_itself_gets_an_artifact_from_a_host_that_its_task_cannot_reach: [Docker, Routes, Namespaces, Nomad],
@@ -136,6 +137,58 @@ fn batch_job(sandbox: &Sandbox, id: &str, groups: &str) -> String {
 
 async fn tasks_of_a_closed_cluster_reach_only_the_allowed_host() {
     assert_tasks_stay_inside("closed", &["--servers=1", "--clients=1"], "client-1").await;
+}
+
+async fn the_closed_network_excuses_only_a_task_that_it_has_blocked() {
+    let sandbox = Sandbox::new().await;
+    let up =
+        "up egress --engine=simulator --format=json --job-network=closed --servers=1 --clients=1";
+    let up = sandbox.run_ok(&Vec::from_iter(up.split(' '))).await;
+    let up: serde_json::Value = serde_json::from_str(&up).unwrap();
+    let subnet: nomad_harness::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
+    let image = containers::image(&sandbox, "egress").await;
+    // Nothing listens there, so no query leaves the container.
+    let config = format!("image = \"{image}\"\n dns_servers = [\"127.0.0.1\"]");
+    let connects = format!(": </dev/udp/{}/9; sleep 1; exit 1", subnet.gateway());
+    for (id, driver, script, excuse) in [
+        ("program-typo", "raw_exec", "exit 1", None),
+        (
+            "program",
+            "raw_exec",
+            &connects,
+            Some("its client refused a connection"),
+        ),
+        (
+            "container",
+            "docker",
+            &connects,
+            Some("its closed network refused a connection"),
+        ),
+        (
+            "name",
+            "docker",
+            "curl -s db.shop.test",
+            Some("`--allow-host db.shop.test`"),
+        ),
+        ("closed-port", "docker", "curl 127.0.0.1:9", None),
+    ] {
+        let config = if driver == "docker" { &config } else { "" };
+        let job = batch_job(&sandbox, id, &group("g", driver, [config, ""], script));
+        let (code, out, err) = sandbox.run(&["job", "run", &job, "--cluster=egress"]).await;
+        let text = out + &err;
+        assert_eq!(code, 30, "{text}");
+        assert_eq!(
+            text.contains("--allow-host"),
+            excuse.is_some(),
+            "{id}: {text}"
+        );
+        assert!(
+            text.contains(excuse.unwrap_or("exited with")),
+            "{id}: {text}"
+        );
+    }
+    sandbox.run_ok(&["down", "egress"]).await;
+    sandbox.assert_nothing_left("egress").await;
 }
 
 async fn tasks_on_the_users_own_machines_are_kept_inside_too() {

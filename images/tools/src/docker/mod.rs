@@ -21,6 +21,8 @@ pub use engine::{Engine, EngineError};
 pub use frames::{Frames, Stream};
 pub use proxy::{allows_capability, allows_security_option};
 
+#[doc(hidden)]
+pub use crate::tools::net::egress::BlockedEgress;
 use crate::workload::say;
 
 /// Label of a task's container and volume: the container of its client.
@@ -34,6 +36,9 @@ pub const SUBSTITUTE_VOLUME: &str = "substitute.";
 /// Label of a client whose tasks reach only their cluster. Its value lists the exceptions, as `NAME:IP,NAME:IP`.
 #[doc(hidden)]
 pub const CLOSED: &str = "rehearse.closed";
+/// Label of a container that runs `net egress`, and so logs what its network blocks.
+#[doc(hidden)]
+pub const WATCHES_EGRESS: &str = "rehearse.egress";
 /// Label of all objects of a cluster: the run that created them.
 pub const RUN: &str = "rehearse.run";
 /// Label with the purpose of an object in its cluster.

@@ -15,6 +15,43 @@ pub(in crate::docker) fn wrap(action: &'static str, object: &str, error: Error) 
     classify(&error, &message).error(action, object, message)
 }
 
+/// Like [`wrap`], for the pull of a job's image. The kind is `Permission` if the registry denies access, and `NotFound`
+/// only if it says that the image does not exist.
+pub(super) fn wrap_pull(image: &str, error: Error) -> DockerError {
+    let status = match &error {
+        Error::DockerResponseServerError { status_code, .. } => Some(*status_code),
+        _ => None,
+    };
+    let mut error = wrap("pull image", image, error);
+    let is_denied = match status {
+        Some(401 | 403) => true,
+        // Engines send 404 also for a private repository, and older ones 500 for a wrong password. An error in the
+        // stream has no status.
+        Some(404 | 500) | None => quotes_denial(&error.source.0),
+        Some(_) => false,
+    };
+    if is_denied {
+        error.trouble = DockerErrorKind::Permission;
+    }
+    error
+}
+
+/// Returns whether the engine quotes a registry that denies access. Parts of the image's name do not count.
+fn quotes_denial(message: &str) -> bool {
+    const PHRASES: [&str; 4] = [
+        "access denied",
+        "is denied",
+        "401 unauthorized",
+        "403 forbidden",
+    ];
+    let message = message.to_lowercase();
+    PHRASES.iter().any(|phrase| message.contains(phrase))
+        || message
+            .lines()
+            .flat_map(|line| line.split(": "))
+            .any(|code| matches!(code, "denied" | "unauthorized"))
+}
+
 /// Waits for the answer to a request, and [wraps](wrap) its error.
 pub(in crate::docker) async fn ask<T>(
     action: &'static str,
@@ -116,6 +153,34 @@ pub(super) fn ignore_not_found(outcome: Result<(), DockerError>) -> Result<(), D
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_denied_pull_is_recognised_with_each_image_store() {
+        use DockerErrorKind::{NotFound, Other, Permission};
+        for (status_code, message, expected) in [
+            (
+                401,
+                "authentication required - incorrect username",
+                Permission,
+            ),
+            (403, "error from registry: no", Permission),
+            (
+                500,
+                "Head \"a\": unauthorized: incorrect username",
+                Permission,
+            ),
+            (404, "pull access denied for acme/private", Permission),
+            (404, "manifest for acme/denied:1 not found", NotFound),
+            (429, "toomanyrequests: access denied for now", Other),
+            (500, "dial tcp: connect: permission denied", Other),
+        ] {
+            let error = Error::DockerResponseServerError {
+                status_code,
+                message: message.to_owned(),
+            };
+            assert_eq!(wrap_pull("a", error).trouble, expected, "{message}");
+        }
+    }
 
     #[test]
     fn the_kind_of_error_is_found_in_the_engines_message() {

@@ -22,7 +22,7 @@ use self::convert::{
     ALL_MEMORY, bare_name, death, filters, image_facts, labels, limits, network_facts, output,
     state, summary, volume_facts,
 };
-use self::error::ignore_not_found;
+use self::error::{ignore_not_found, wrap_pull};
 use self::late_answers::{retry_unknown_state, with_silence_limit};
 use super::login::{self, Login};
 use super::{
@@ -295,7 +295,7 @@ impl DockerEngine for Docker {
         let mut pulling = self.patient.create_image(Some(options), None, credentials);
         let mut layers = HashMap::new();
         while let Some(news) = pulling.next().await {
-            let news = news.map_err(|error| wrap("pull image", reference, error))?;
+            let news = news.map_err(|error| wrap_pull(reference, error))?;
             let detail = news.progress_detail.unwrap_or_default();
             if let (Some(layer), Some(here), Some(all)) = (news.id, detail.current, detail.total)
                 && news.status.as_deref() == Some("Downloading")

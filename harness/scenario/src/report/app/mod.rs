@@ -1,42 +1,57 @@
 //! The result of `rehearse job test` and `rehearse run app`: one row for each job, and then what to change.
 
+mod annotations;
+mod outcome;
 mod row;
 #[cfg(test)]
 mod tests;
+mod trial;
 
 use serde_json::{Value, json};
 
-pub use self::row::JobResult;
-use self::row::{Row, short_name};
+pub use self::annotations::annotations;
+pub use self::outcome::JobOutcomes;
+use self::outcome::{JobOutcome, JobResult};
+use self::row::{did_not_run, names, short_name};
+use self::trial::Evidence;
 use super::html::{escaped, escaped_with_code, tables};
 use super::text::total_line;
 use super::{FullReport, Verdict, assumptions, distinct};
 use crate::escape;
 use crate::finding::{Finding, Kind, to_notes};
 use crate::plural::counted;
-use crate::scenario::JOB_START;
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
 pub struct AppTable<'r> {
     reports: Vec<&'r FullReport>,
-    rows: Vec<Row<'r>>,
+    outcomes: &'r JobOutcomes,
+    /// Whether all planned runs have taken place.
+    is_complete: bool,
+    /// The worst first.
+    rows: Vec<&'r JobOutcome>,
     assumptions: Vec<&'r Finding>,
     /// All else that the user should read.
     remarks: Vec<String>,
 }
 
 impl<'r> AppTable<'r> {
-    /// Returns `None` unless these are the runs of `app`.
-    pub fn of(reports: impl IntoIterator<Item = &'r FullReport>) -> Option<Self> {
-        let mut reports = Vec::from_iter(reports);
-        let start = reports
-            .iter()
-            .find(|run| run.scenario == JOB_START && !run.not_run && !run.jobs().is_empty())?;
-        let mut rows = Vec::from_iter(start.jobs().into_iter().map(|job| Row::of(job, &reports)));
-        rows.sort_by_key(|row| (std::cmp::Reverse(row.result()), row.is_no_worse(), row.job));
-        reports.retain(|run| !run.not_run);
-        let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.cause));
+    /// Returns `None` if there are no jobs.
+    pub fn new(outcomes: &'r JobOutcomes, reports: &'r [FullReport]) -> Option<Self> {
+        if outcomes.jobs.is_empty() {
+            return None;
+        }
+        let mut rows = Vec::from_iter(&outcomes.jobs);
+        rows.sort_by_key(|row| {
+            (
+                std::cmp::Reverse(row.result()),
+                row.is(Kind::NoWorse),
+                &row.job,
+            )
+        });
+        let is_complete = reports.iter().all(|run| !run.not_run);
+        let reports = Vec::from_iter(reports.iter().filter(|run| !run.not_run));
+        let mut shown = Vec::from_iter(rows.iter().filter_map(|row| row.now.reason.as_ref()));
         let mut remarks = Vec::new();
         for run in &reports {
             if let Some(reason) = &run.reason
@@ -64,6 +79,8 @@ impl<'r> AppTable<'r> {
         Some(Self {
             assumptions: distinct(Kind::Assumed, reports.clone()),
             reports,
+            outcomes,
+            is_complete,
             rows,
             remarks,
         })
@@ -71,7 +88,7 @@ impl<'r> AppTable<'r> {
 
     pub(super) fn title(&self) -> String {
         match &self.rows[..] {
-            [row] => row.job.to_owned(),
+            [row] => row.job.clone(),
             rows => counted(rows.len(), "job"),
         }
     }
@@ -83,66 +100,106 @@ impl<'r> AppTable<'r> {
             let rows = self.rows.iter().filter(|row| row.result() == result);
             format!("{} {result}", rows.count())
         });
-        match self.rows.iter().filter(|row| row.is_no_worse()).count() {
+        match self.rows.iter().filter(|row| row.is(Kind::NoWorse)).count() {
             0 => counts.join(", "),
             same => format!("{} ({same} no worse than before)", counts.join(", ")),
         }
     }
 
-    /// Returns the worst result of the jobs that count. Those that are no worse than before do not.
-    pub fn worst(&self) -> Option<JobResult> {
-        let rows = self.rows.iter().filter(|row| !row.is_no_worse());
-        rows.map(Row::result).max()
+    fn engine_label(&self) -> &'r str {
+        self.reports
+            .first()
+            .map_or("no cluster", |run| &run.engine_label)
     }
 
-    /// Returns the verdict at the top of the page. It is green only if all jobs have passed.
-    pub(super) fn headline(&self, of_runs: Verdict) -> (Verdict, String) {
-        let has_old_problem = self.rows.iter().any(Row::is_no_worse);
-        match self.worst() {
-            None | Some(JobResult::Passed) if has_old_problem => {
-                (Verdict::Skipped, "no worse than before".to_owned())
-            }
-            None | Some(JobResult::Passed) => (of_runs, of_runs.to_string()),
-            Some(result) => (result.verdict(), result.to_string()),
-        }
-    }
-
-    /// Returns the result of a job; `None` if it is no worse than before, or not in the table.
-    pub fn new_result_of(&self, job: &str) -> Option<JobResult> {
-        let row = self.rows.iter().find(|row| row.job == job)?;
-        (!row.is_no_worse()).then(|| row.result())
-    }
-
-    /// Returns each job that has not passed, with the scenario that would show whether it did before a change.
-    pub fn to_compare(&self) -> Vec<(&'r str, &'r str)> {
-        let rows = self.rows.iter();
-        rows.filter_map(|row| Some((row.job, row.scenario_to_compare()?)))
+    fn rows_with(&self, verdict: Verdict) -> Vec<&'r JobOutcome> {
+        let rows = self.rows.iter().copied();
+        rows.filter(|row| self.outcomes.verdict_of(row) == verdict)
             .collect()
     }
 
-    /// Returns a finding for each job that is worse than in the runs before a change, or no worse.
-    pub fn compared_with(&self, old: &AppTable<'_>) -> Vec<Finding> {
-        let mut findings = Vec::new();
-        for row in &self.rows {
-            let same = old.rows.iter().find(|other| other.job == row.job);
-            findings.extend(same.and_then(|same| row.compared_with(same)));
+    /// Returns the colour, the result and its subject, for the top of each output. It is green only if all jobs have passed.
+    pub(super) fn headline(&self) -> (Verdict, &'static str, String) {
+        let untested = Vec::from_iter(
+            self.rows
+                .iter()
+                .copied()
+                .filter(|row| row.is_untested_change()),
+        );
+        let verdicts = self.rows.iter().map(|row| self.outcomes.verdict_of(row));
+        let worst = verdicts.max().unwrap_or(Verdict::Passed);
+        let jobs = names(&self.rows_with(worst));
+        match (worst, untested.is_empty()) {
+            (Verdict::Failed, true) => (worst, "failed", jobs),
+            (Verdict::Failed, false) => (
+                worst,
+                "failed",
+                format!("{jobs}; {}", did_not_run(&untested)),
+            ),
+            (_, false) => (Verdict::Inconclusive, "not tested", did_not_run(&untested)),
+            (Verdict::Inconclusive, true) => (worst, "not tested", jobs),
+            (Verdict::Skipped, true) => (worst, "no worse than before", jobs),
+            (Verdict::Passed, true) if !self.is_complete => (
+                Verdict::Inconclusive,
+                "inconclusive",
+                "some runs did not take place".to_owned(),
+            ),
+            (Verdict::Passed, true) => (worst, "passed", jobs),
         }
-        findings
+    }
+
+    /// Returns the headline of `job test` as one line.
+    fn first_line(&self) -> Option<String> {
+        let (_, result, subject) = self.headline();
+        let is_simulated = self.reports.iter().any(|run| run.engine.simulated);
+        let mark = if is_simulated { " (SIMULATED)" } else { "" };
+        self.outcomes
+            .decide_exit
+            .then(|| format!("{result}: {subject}{mark}"))
+    }
+
+    fn hints(&self) -> Vec<String> {
+        let mut hints = Vec::new();
+        if !self.outcomes.decide_exit {
+            return hints;
+        }
+        let mut lacking = self.rows_with(Verdict::Inconclusive);
+        lacking.retain(|row| row.now.evidence == Evidence::Unproven || row.now.has_failed());
+        if !lacking.is_empty() {
+            let options = lacking
+                .iter()
+                .map(|row| format!("--skip-job {}", escape::shell(&row.job)));
+            hints.push(format!(
+                "hint: to leave out what cannot run here, add `{}`",
+                Vec::from_iter(options).join(" ")
+            ));
+        }
+        if self
+            .rows_with(Verdict::Skipped)
+            .iter()
+            .any(|row| row.is_untested_change())
+        {
+            hints.push(
+                "hint: to exit with 31 if a change did not run, add `--fail-on untested`"
+                    .to_owned(),
+            );
+        }
+        hints
     }
 
     /// Returns an object for each job.
     pub fn json(&self) -> Vec<Value> {
         let mut objects = Vec::new();
         for row in &self.rows {
-            let substitutes = distinct(Kind::Substitute, row.runs.clone()).into_iter();
             objects.push(json!({
                 "job": row.job,
                 "result": row.result(),
-                "no_worse_than_before": row.is_no_worse(),
-                "engine_label": self.reports[0].engine_label,
-                "runs": Vec::from_iter(row.runs.iter().map(|run| &run.scenario)),
-                "reason": row.reason(),
-                "substitutes": Vec::from_iter(substitutes.filter(|found| found.is_about(row.job))),
+                "no_worse_than_before": row.is(Kind::NoWorse),
+                "untested_change": row.is_untested_change(),
+                "engine_label": self.engine_label(),
+                "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
+                "reason": row.now.reason,
+                "substitutes": Vec::from_iter(row.now.all(Kind::Substitute)),
             }));
         }
         objects
@@ -151,16 +208,12 @@ impl<'r> AppTable<'r> {
     /// Returns a test suite with a test case for each job.
     pub fn junit(&self) -> String {
         let cases = self.rows.iter().map(|row| {
-            let verdict = if row.is_no_worse() {
-                Verdict::Skipped
-            } else {
-                row.result().verdict()
-            };
+            let verdict = self.outcomes.verdict_of(row);
             let cells = row.cells(true);
             super::junit::Case {
-                class: &self.reports[0].engine_label,
-                name: row.job.to_owned(),
-                took_ms: row.runs.iter().map(|run| run.took_ms).sum(),
+                class: self.engine_label(),
+                name: row.job.clone(),
+                took_ms: row.now.runs.iter().map(|run| run.took_ms).sum(),
                 verdict,
                 reason: format!("{}: {}", cells[1], cells[3]),
                 output: row.lines_below(),
@@ -178,10 +231,23 @@ impl<'r> AppTable<'r> {
         else {
             return Vec::new();
         };
-        let tasks = Kind::Tested.with(format!(
-            "on {}, {}",
-            self.reports[0].engine_label, tasks.text
-        ));
+        let mut text = tasks.text.clone();
+        if self.outcomes.decide_exit {
+            // The start also counts old versions, and programs that exit at once.
+            let trials = self.rows.iter().map(|row| &row.now);
+            let started = trials
+                .filter(|now| {
+                    now.has_started
+                        && now.evidence != Evidence::Unproven
+                        && now.stand_ins().next().is_none()
+                })
+                .count();
+            text = format!(
+                "{started} of {} started and ran without a stand-in",
+                counted(self.rows.len(), "job")
+            );
+        }
+        let tasks = Kind::Tested.with(format!("on {}, {text}", self.engine_label()));
         let last = self
             .reports
             .iter()
@@ -194,28 +260,48 @@ impl<'r> AppTable<'r> {
 
     /// Returns the text for a terminal. `all` includes the runs that did not start, and `table` lays out rows.
     pub fn text(&self, all: &[FullReport], table: fn(&[&str], &[Vec<String>]) -> String) -> String {
-        let mut lines = Vec::new();
+        let (mut lines, mut assumed) = (Vec::new(), self.assumptions.clone());
         for row in &self.rows {
-            if let Some(reason) = row.own_reason() {
+            if let Some(reason) = &row.now.reason
+                && (reason.kind != Kind::Assumed || self.outcomes.decide_exit)
+            {
+                assumed.retain(|other| {
+                    (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
+                });
                 lines.push(format!("{}: {}", row.result(), reason.text));
+                lines.extend(row.lines_below());
             }
-            lines.extend(row.lines_below());
         }
         lines.extend_from_slice(&self.remarks);
-        lines.extend(assumptions::lines(&self.assumptions));
+        lines.extend(assumptions::lines(&assumed));
         lines.extend(self.tested());
+        lines.extend(self.hints());
         let failed = self
             .reports
             .iter()
             .find(|run| run.verdict > Verdict::Skipped);
         lines.extend(failed.and_then(|run| Some(format!("rerun: {}", run.again.as_ref()?))));
-        lines.push(format!("jobs: {}; runs: {}", self.tally(), total_line(all)));
+        let runs = if all.is_empty() {
+            "none".to_owned()
+        } else {
+            total_line(all)
+        };
+        lines.push(format!("jobs: {}; runs: {runs}", self.tally()));
         let rows = Vec::from_iter(self.rows.iter().map(|row| row.cells(false)));
-        format!("{}\n\n{}", table(&HEAD, &rows), escape::joined(&lines))
+        let head = self.first_line().map(|line| escape::line(&line) + "\n\n");
+        format!(
+            "{}{}\n\n{}",
+            head.unwrap_or_default(),
+            table(&HEAD, &rows),
+            escape::joined(&lines)
+        )
     }
 
     pub(super) fn markdown(&self) -> String {
-        let mut text = format!("**Jobs: {}**\n\n", self.tally());
+        let head = self
+            .first_line()
+            .map(|line| format!("## {}\n\n", escape::markdown(&line)));
+        let mut text = format!("{}**Jobs: {}**\n\n", head.unwrap_or_default(), self.tally());
         text += &format!("| {} |\n{}|\n", HEAD.join(" | "), "|---".repeat(HEAD.len()));
         for row in &self.rows {
             text += &super::markdown::table_row(&row.cells(true));
@@ -225,14 +311,15 @@ impl<'r> AppTable<'r> {
             .iter()
             .filter(|row| row.result() == JobResult::NotTested)
         {
-            for found in distinct(Kind::Substitute, row.runs.clone()) {
-                if found.is_about(row.job) {
-                    text += &format!(
-                        "\n- {}",
-                        escape::markdown(&format!("`{}`, {found}", row.job))
-                    );
-                }
+            for found in row.now.all(Kind::Substitute) {
+                text += &format!(
+                    "\n- {}",
+                    escape::markdown(&format!("`{}`, {found}", row.job))
+                );
             }
+        }
+        for hint in self.hints() {
+            text += &format!("\n- {}", escape::markdown(&hint));
         }
         for (sentence, _) in assumptions::grouped(&self.assumptions) {
             text += &format!("\n- assumed: {}", escape::markdown(&sentence));
@@ -243,7 +330,7 @@ impl<'r> AppTable<'r> {
     /// `runs` has the address of the page of each run.
     pub(super) fn html(&self, runs: &[(&FullReport, Option<String>)]) -> String {
         let link =
-            |run: &&FullReport| match runs.iter().find(|(other, _)| std::ptr::eq(*other, *run)) {
+            |run: &FullReport| match runs.iter().find(|(other, _)| other.report == run.report) {
                 Some((_, Some(address))) => format!(
                     "<a href=\"{}\">{}</a>",
                     escaped(address),
@@ -255,7 +342,9 @@ impl<'r> AppTable<'r> {
         for row in &self.rows {
             let mut cells =
                 Vec::from_iter(row.cells(true).iter().map(|cell| escaped_with_code(cell)));
-            cells[2] = Vec::from_iter(row.runs.iter().map(link)).join(", ");
+            if !row.now.runs.is_empty() {
+                cells[2] = Vec::from_iter(row.now.runs.iter().map(|run| link(run))).join(", ");
+            }
             cells[3] += &preformatted(&row.lines_below());
             rows += &format!(
                 "<tr class=\"app {}\"><td>{}</td></tr>\n",
@@ -264,14 +353,16 @@ impl<'r> AppTable<'r> {
             );
         }
         let mut html = tables::section(
-            &format!("Your jobs on {}", escaped(&self.reports[0].engine_label)),
+            &format!("Your jobs on {}", escaped(self.engine_label())),
             &tables::table(&HEAD, &rows),
         );
-        let others = self
-            .reports
-            .iter()
-            .filter(|run| self.rows.iter().all(|row| !row.runs.contains(run)));
-        let others = Vec::from_iter(others.map(link)).join(", ");
+        let others = self.reports.iter().filter(|run| {
+            self.rows
+                .iter()
+                .flat_map(|row| &row.now.runs)
+                .all(|own| own.report != run.report)
+        });
+        let others = Vec::from_iter(others.copied().map(link)).join(", ");
         let mut assumed = String::new();
         for (sentence, group) in assumptions::grouped(&self.assumptions) {
             let items = list(group.iter().map(|finding| &finding.text));
@@ -281,7 +372,12 @@ impl<'r> AppTable<'r> {
             );
         }
         assumed += &preformatted(&assumptions::answers(&self.assumptions));
-        let remarks = list(self.tested().iter().chain(&self.remarks));
+        let remarks = list(
+            self.tested()
+                .iter()
+                .chain(&self.remarks)
+                .chain(&self.hints()),
+        );
         html += &tables::section("Remarks", &remarks);
         html += &tables::section("Assumptions", &assumed);
         html + &tables::section("Other runs", &others)

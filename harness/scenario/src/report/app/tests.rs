@@ -1,99 +1,292 @@
 use super::*;
 use crate::adapt::Fact;
 use crate::finding::Subject;
-use crate::report::Report;
-use crate::scenario::built_in;
+use crate::job::observed::Observed;
+use crate::report::{Report, index_page, markdown_summary};
+use crate::scenario::{JOB_START, Scenario};
+use Verdict::{Failed, Inconclusive, Passed};
 
-/// Returns the report of a run of the job `web`.
-fn run(scenario: &str, verdict: Verdict, findings: Vec<Finding>) -> FullReport {
-    let mut report = FullReport::from(Report::not_started(&built_in()[0], 1, "", None));
-    (report.scenario, report.verdict) = (scenario.to_owned(), verdict);
-    report.not_run = false;
-    report.findings = vec![Kind::Jobs.listing(&["web".to_owned()])];
+fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<Finding>) -> FullReport {
+    let mut report = FullReport::from(Report::not_started(
+        &Scenario::new(scenario, ""),
+        1,
+        "",
+        None,
+    ));
+    (report.verdict, report.reason, report.not_run) = (verdict, None, false);
+    report.findings = vec![Kind::Jobs.listing(&[job.to_owned()])];
     for finding in findings {
         report
             .findings
-            .push(finding.about(Subject::Job("web".to_owned())));
+            .push(finding.about(Subject::Job(job.to_owned())));
     }
     report
 }
 
-/// Returns the runs of a job that ends in this way.
-fn runs(outcome: &str) -> Vec<FullReport> {
-    use Verdict::{Failed, Inconclusive, Passed};
-    let cause = Kind::Cause.with("why");
-    let start = |verdict, findings| vec![run(JOB_START, verdict, findings)];
+/// Returns the runs of the job `web`, if it ends in this way.
+fn runs(ending: &str) -> Vec<FullReport> {
+    let cause = Kind::Cause.with("why").at("web.hcl:3");
+    let start = |verdict, findings| vec![run("web", JOB_START, verdict, findings)];
     let rollout = |findings| {
-        let started = run(JOB_START, Passed, Vec::new());
-        vec![started, run("job-rollout", Failed, findings)]
+        vec![
+            run("web", JOB_START, Passed, Vec::new()),
+            run("web", "job-rollout", Failed, findings),
+        ]
     };
-    match outcome {
+    let mut observed = Observed {
+        substitutes: ["directory".to_owned()].into(),
+        ..Observed::default()
+    };
+    let (ending, error) = ending.split_once(": ").unwrap_or((ending, "no key"));
+    observed.errors.insert(error.to_owned());
+    let mut runs = match ending {
+        "rejected" | "no cluster" => Vec::new(),
         "works" => start(Passed, Vec::new()),
-        "stand-in" => start(
-            Passed,
-            vec![Fact::Program("a".to_owned()).finding("a.hcl:1")],
-        ),
+        "only the old version" => {
+            observed.has_next = true;
+            start(Passed, Vec::new())
+        }
+        "stand-in" => {
+            (observed.first_stand_ins, observed.last_stand_ins) = (1, 1);
+            start(
+                Passed,
+                vec![Fact::Program("a".to_owned()).finding("web.hcl:1")],
+            )
+        }
         "registered" => start(Passed, vec![Kind::Unproven.with("only registered")]),
-        "substitute" => start(Inconclusive, vec![cause, Kind::Substitute.with("a folder")]),
+        "directory" | "secret" => {
+            observed.suspects.insert(ending.to_owned());
+            start(Inconclusive, vec![cause, Kind::Substitute.with(ending)])
+        }
         "busy" => start(Inconclusive, vec![cause]),
         "broken" => start(Failed, vec![cause]),
         "loses requests" => rollout(vec![cause]),
         "loses data" => rollout(vec![cause.with_remedy(": ", "mount it")]),
-        "crashes" => rollout(vec![cause, Kind::Down.with("web")]),
+        "crashes" | "crashes at once" => {
+            observed.fails_where_old_started = ending == "crashes at once";
+            rollout(vec![cause, Kind::Down.with("web")])
+        }
         other => panic!("{other}"),
+    };
+    for run in &mut runs {
+        run.observed.insert("web".to_owned(), observed.clone());
+    }
+    runs
+}
+
+/// Returns the outcome of `web` before it is compared. It is a changed job if it has an old version.
+fn outcomes(old: Option<&str>, new: &str) -> JobOutcomes {
+    let mut outcomes = JobOutcomes {
+        decide_exit: true,
+        ..JobOutcomes::default()
+    };
+    outcomes.add_job("web", "web.hcl", old.is_some());
+    if new == "rejected" {
+        outcomes.reject(&Kind::Problem.with("a typo").of_job("web"));
+    }
+    if let Some(mut start) = old.and_then(|old| runs(old).into_iter().next()) {
+        start.observed.get_mut("web").unwrap().is_baseline = true;
+        outcomes.record_old_start(&start);
+    }
+    for run in runs(new) {
+        outcomes.record(&run);
+    }
+    outcomes
+}
+
+/// What all outputs must say: the row, the headline, the annotation, and the verdict without and with `--fail-on untested`.
+#[derive(Clone, Copy)]
+struct Expected(
+    &'static str,
+    &'static str,
+    Option<&'static str>,
+    [Verdict; 2],
+);
+
+const PASSED: Expected = Expected("passed", "passed: ", None, [Passed; 2]);
+const FAILED: Expected = Expected("failed", "failed: `web`", Some("error"), [Failed; 2]);
+const NOT_TESTED: Expected = Expected(
+    "not tested",
+    "not tested: `web`",
+    Some("warning"),
+    [Inconclusive; 2],
+);
+const DID_NOT_RUN: &str = "not tested: the change to `web` did not run";
+const UNTESTED_CHANGE: Expected = Expected(
+    "not tested",
+    DID_NOT_RUN,
+    Some("warning"),
+    [Inconclusive; 2],
+);
+const UNTESTED_AS_BEFORE: Expected = Expected(
+    "not tested",
+    DID_NOT_RUN,
+    Some("warning"),
+    [Passed, Inconclusive],
+);
+const STOPS_AS_BEFORE: Expected = Expected(
+    "failed",
+    DID_NOT_RUN,
+    Some("warning"),
+    [Passed, Inconclusive],
+);
+const NO_WORSE: Expected = Expected("failed", "no worse than before: `web`", None, [Passed; 2]);
+
+const CASES: &[(Option<&str>, &str, Expected)] = &[
+    (None, "works", PASSED),
+    (None, "rejected", FAILED),
+    (None, "broken", FAILED),
+    (None, "loses data", FAILED),
+    (None, "no cluster", NOT_TESTED),
+    (None, "stand-in", NOT_TESTED),
+    (None, "registered", NOT_TESTED),
+    (None, "secret", NOT_TESTED),
+    (None, "busy", NOT_TESTED),
+    (Some("works"), "works", PASSED),
+    (Some("works"), "rejected", FAILED),
+    (Some("works"), "broken", FAILED),
+    (Some("works"), "directory", FAILED),
+    (Some("works"), "secret", UNTESTED_CHANGE),
+    (Some("works"), "stand-in", UNTESTED_CHANGE),
+    (Some("works"), "busy", UNTESTED_CHANGE),
+    (Some("works"), "only the old version", UNTESTED_CHANGE),
+    (Some("stand-in"), "stand-in", UNTESTED_AS_BEFORE),
+    (Some("stand-in"), "directory", UNTESTED_CHANGE),
+    (Some("stand-in"), "broken", FAILED),
+    (Some("registered"), "registered", UNTESTED_AS_BEFORE),
+    (Some("secret"), "secret", UNTESTED_AS_BEFORE),
+    (Some("secret"), "secret: a typo", UNTESTED_CHANGE),
+    (Some("secret"), "stand-in", UNTESTED_CHANGE),
+    (Some("secret"), "broken: a typo", FAILED),
+    (Some("secret"), "loses requests", FAILED),
+    (Some("busy"), "broken", FAILED),
+    (Some("rejected"), "rejected", STOPS_AS_BEFORE),
+    (Some("broken"), "works", PASSED),
+    (Some("broken"), "broken", STOPS_AS_BEFORE),
+    (Some("broken"), "broken: a typo", FAILED),
+    (Some("broken"), "busy", UNTESTED_CHANGE),
+    (Some("broken"), "loses requests", NO_WORSE),
+    (Some("loses requests"), "loses requests", NO_WORSE),
+    (Some("loses requests"), "loses data", FAILED),
+    (Some("loses requests"), "crashes", FAILED),
+    (Some("loses requests"), "directory", FAILED),
+    (Some("crashes"), "crashes", NO_WORSE),
+    (Some("crashes"), "crashes: a typo", FAILED),
+];
+
+#[test]
+fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
+    for &(old, new, expected) in CASES {
+        let (mut jobs, mut reports) = (outcomes(old, new), runs(new));
+        if let Some(old) = old {
+            jobs.compare(&outcomes(None, old));
+        }
+        for is_alone in [true, false] {
+            if !is_alone {
+                reports.push(run("other", JOB_START, Passed, Vec::new()));
+                jobs.record(reports.last().unwrap());
+            }
+            for is_strict in [false, true] {
+                jobs.fails_on_untested = is_strict;
+                let case =
+                    format!("from {old:?} to {new:?}, alone: {is_alone}, strict: {is_strict}");
+                assert_outputs(&jobs, &reports, expected, &case);
+            }
+        }
+    }
+}
+
+fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected, case: &str) {
+    let Expected(result, headline, level, verdicts) = expected;
+    let verdict = verdicts[usize::from(jobs.fails_on_untested)];
+    assert_eq!(jobs.worst().unwrap_or(Passed), verdict, "{case}");
+
+    let table = AppTable::new(jobs, reports).unwrap();
+    let text = table.text(reports, |_, rows| rows.concat().join("|"));
+    assert!(
+        text.starts_with(headline) && text.contains(&format!("web|{result}|")),
+        "{case}: {text}"
+    );
+
+    let summary = markdown_summary(reports, Some(&table));
+    let word = headline.split(':').next().unwrap();
+    assert!(
+        summary.starts_with(&format!("## {word}")),
+        "{case}: {summary}"
+    );
+    assert!(
+        summary.contains(&format!("| web | {result} |")),
+        "{case}: {summary}"
+    );
+
+    let page = index_page(
+        &Vec::from_iter(reports.iter().map(|run| (run, None))),
+        Some(&table),
+    );
+    assert!(page.contains(&format!("\"verdict\">{word}<")), "{case}");
+    assert!(
+        page.contains(&format!("<td>web</td><td>{result}</td>")),
+        "{case}"
+    );
+
+    let objects = table.json();
+    let web = objects
+        .iter()
+        .find(|object| object["job"] == "web")
+        .unwrap();
+    assert_eq!(web["result"], result.replace(' ', "-"), "{case}");
+    assert_eq!(web["untested_change"], headline == DID_NOT_RUN, "{case}");
+
+    let counts = format!(
+        "tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\"",
+        jobs.jobs.len(),
+        u8::from(verdict == Failed),
+        u8::from(verdict == Inconclusive),
+        u8::from(verdict == Passed && result != "passed"),
+    );
+    assert!(table.junit().contains(&counts), "{case}: {}", table.junit());
+
+    let annotations = annotations(jobs, reports);
+    let levels = Vec::from_iter(annotations.iter().map(|(level, _)| *level));
+    assert_eq!(levels, level.as_slice(), "{case}");
+    for (_, finding) in annotations {
+        assert_eq!(finding.places[0].file, "web.hcl", "{case}");
+        assert_eq!(
+            finding.text.contains("did not run"),
+            headline == DID_NOT_RUN,
+            "{case}"
+        );
     }
 }
 
 #[test]
-fn passed_and_failed_need_evidence() {
-    for (outcome, tally) in [
-        ("works", "1 passed, 0 failed, 0 not tested"),
-        ("stand-in", "0 passed, 0 failed, 1 not tested"),
-        ("registered", "0 passed, 0 failed, 1 not tested"),
-        ("substitute", "0 passed, 0 failed, 1 not tested"),
-        ("busy", "0 passed, 0 failed, 1 not tested"),
-        ("broken", "0 passed, 1 failed, 0 not tested"),
-        ("loses data", "0 passed, 1 failed, 0 not tested"),
-    ] {
-        let reports = runs(outcome);
-        let table = AppTable::of(&reports).unwrap();
-        assert_eq!(table.tally(), tally, "{outcome}");
-        let is_green = table.headline(Verdict::Passed).0 == Verdict::Passed;
-        assert_eq!(is_green, outcome == "works", "{outcome}");
-        let has_complaint = table.junit().contains("message=");
-        assert_eq!(has_complaint, outcome != "works", "{outcome}");
-    }
-}
-
-#[test]
-fn a_change_counts_unless_the_job_is_known_to_be_no_worse() {
-    use JobResult::{Failed, NotTested, Passed};
+fn the_old_version_runs_again_only_if_its_start_does_not_decide() {
     for (old, new, expected) in [
-        ("works", "works", Some(Passed)),
-        ("works", "substitute", Some(Failed)),
-        ("works", "broken", Some(Failed)),
-        ("works", "stand-in", Some(NotTested)),
-        ("works", "busy", Some(NotTested)),
-        ("stand-in", "stand-in", None),
-        ("stand-in", "substitute", Some(NotTested)),
-        ("stand-in", "broken", Some(Failed)),
-        ("substitute", "substitute", None),
-        ("substitute", "broken", Some(Failed)),
-        ("busy", "broken", Some(Failed)),
-        ("broken", "works", Some(Passed)),
+        ("works", "works", None),
+        ("works", "crashes at once", None),
+        ("works", "stand-in", None),
         ("broken", "broken", None),
-        ("broken", "busy", Some(NotTested)),
-        ("broken", "loses requests", None),
-        ("loses requests", "loses requests", None),
-        ("loses requests", "loses data", Some(Failed)),
-        ("loses requests", "crashes", Some(Failed)),
-        ("loses requests", "substitute", Some(Failed)),
+        ("secret", "loses requests", None),
+        ("works", "crashes", Some("job-rollout")),
+        ("works", "loses requests", Some("job-rollout")),
+        ("busy", "broken", Some(JOB_START)),
+        ("no cluster", "broken", Some(JOB_START)),
     ] {
-        let (before, mut reports) = (runs(old), runs(new));
-        let table = AppTable::of(&reports).unwrap();
-        let findings = table.compared_with(&AppTable::of(&before).unwrap());
-        reports[0].findings.extend(findings);
-        let worst = AppTable::of(&reports).unwrap().worst();
-        assert_eq!(worst, expected, "from `{old}` to `{new}`");
+        let open = outcomes(Some(old), new).to_compare();
+        assert_eq!(
+            open.first().map(|(_, scenario)| scenario.as_str()),
+            expected,
+            "from {old} to {new}"
+        );
     }
+}
+
+#[test]
+fn the_headline_is_not_green_while_a_run_is_missing() {
+    let (jobs, mut reports) = (outcomes(None, "works"), runs("works"));
+    reports.push(Report::not_started(&Scenario::new("leader-failover", ""), 1, "", None).into());
+    assert_eq!(
+        AppTable::new(&jobs, &reports).unwrap().headline().0,
+        Inconclusive
+    );
 }

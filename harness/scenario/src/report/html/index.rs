@@ -10,25 +10,27 @@ use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_coun
 
 /// Returns a page for several runs, each with the address of its own page if it has one.
 #[must_use]
-pub fn index_page(runs: &[(&FullReport, Option<String>)]) -> String {
+pub fn index_page(runs: &[(&FullReport, Option<String>)], app: Option<&AppTable<'_>>) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
     let verdict = combined_verdict(runs.iter().map(|(full, _)| &full.report));
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
-    let app = AppTable::of(reports.clone());
-    let tally = app.as_ref().map_or(tally, AppTable::tally);
-    let (verdict, word) = match &app {
-        Some(app) => app.headline(verdict),
-        None => (verdict, verdict.to_string()),
+    let tally = app.map_or(tally, AppTable::tally);
+    let (verdict, word, lead) = match app.map(AppTable::headline) {
+        None | Some((Verdict::Passed, ..)) => (verdict, verdict.to_string(), tally.clone()),
+        Some((verdict, word, subject)) => {
+            let lead = format!("{word}: {}<br>{tally}", escaped_with_code(&subject));
+            (verdict, word.to_owned(), lead)
+        }
     };
-    let title = app.as_ref().map_or("Rehearsal".to_owned(), |app| {
+    let title = app.map_or("Rehearsal".to_owned(), |app| {
         format!("Rehearsal of {}", app.title())
     });
     let mut body = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{word}</p>\n\
          <h1>{}</h1>\n<p class=\"lead\">{}</p>\n{}</header>\n",
         escaped(&title),
-        tally,
+        lead,
         if simulated {
             "<p class=\"banner simulated\"><strong>SIMULATED</strong> These runs did not use Nomad itself, but the built-in simulator.</p>\n"
         } else {

@@ -208,10 +208,10 @@ fn the_first_page_shows_what_other_jobs_have_lost() {
     let mut full = crate::report::FullReport::from(report());
     full.findings
         .push(Kind::OtherJobs.with("1 of 2 lost an allocation"));
-    assert!(!index::index_page(&[(&full, None)]).contains("Other people"));
+    assert!(!index::index_page(&[(&full, None)], None).contains("Other people"));
     full.findings
         .push(Kind::OtherJobs.with("`<db>` lost 1 allocation"));
-    let html = index::index_page(&[(&full, None)]);
+    let html = index::index_page(&[(&full, None)], None);
     assert!(
         html.contains("<code>&lt;db&gt;</code> lost 1 allocation"),
         "{html}"

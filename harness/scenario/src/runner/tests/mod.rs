@@ -8,6 +8,7 @@ use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::spec::{AgentName, Role};
+use crate::step::slowdown::LoadHistory;
 use crate::step::{Call, Certificate, Step, TokenSent};
 use crate::target::{AgentState, Capability};
 use crate::workload::Workload;

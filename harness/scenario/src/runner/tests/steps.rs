@@ -485,7 +485,7 @@ async fn a_patient_test_keeps_the_written_limits_but_not_the_waits() {
         let mut request = RunRequest::default();
         request.test.is_patient = is_patient;
         let mut scene = Scene::without_run(&target);
-        scene.request = Arc::new(request);
+        scene.inputs = request.step_inputs();
         assert_eq!(
             scene.with_own_times(&expect(Condition::Leader, 90_000)),
             expect(Condition::Leader, limit)

@@ -8,7 +8,7 @@ use semver::Version;
 use super::{Forecast, one_line};
 use crate::finding::Kind;
 use crate::lists::joined;
-use crate::runner::AgentFiles;
+use crate::step::inputs::AgentFiles;
 use crate::step::{Scene, StepError};
 
 impl AgentFiles {
@@ -76,7 +76,7 @@ pub(super) async fn compare(
     new: &Version,
     found: &mut Forecast,
 ) -> Result<(), StepError> {
-    let all = &scene.request.agent_files;
+    let all = &scene.inputs.agent_files;
     if all.is_empty() {
         found.add(
             Kind::NotTested,

@@ -7,12 +7,12 @@ use std::time::{Duration, Instant};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::{Value, json};
 
+use super::PROGRESS;
 use super::refusal::{ask, without_values};
 use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of, state};
 use crate::adapt::json::{drop_nulls, list, list_mut, text};
 use crate::finding::Kind;
 use crate::nomad::{Api, ApiError, Exchange, cause, segment};
-use crate::runner::PROGRESS;
 use crate::timeline::{self, Recorder};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);

@@ -141,7 +141,7 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     let now = state::read(&api).await.map_err(StepError::inconclusive)?;
     state::compare(&before.state, &now, &mut found);
     let agents = scene
-        .request
+        .inputs
         .agent_files
         .iter()
         .map(|agent| (agent.name.as_str(), agent.config()))
@@ -162,10 +162,10 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     Box::pin(clients::compare(scene, &upgrade, &mut found)).await;
     files::compare(scene, &new, &mut found).await?;
     guide::apply(&upgrade, &mut found);
-    for why in &scene.request.unsupported {
+    for why in &scene.inputs.unsupported {
         found.add(Kind::Problem, why);
     }
-    if scene.request.unsupported.is_empty() {
+    if scene.inputs.unsupported.is_empty() {
         found.add(
             Kind::Note,
             format!("Nomad supports an upgrade of servers from {old} to {new}"),
@@ -212,3 +212,7 @@ async fn try_way_back(
     }
     Ok(())
 }
+
+/// The beginning of a note on how far a long step is. The kinds of events are released, so there is none for it.
+#[doc(hidden)]
+pub const PROGRESS: &str = "progress: ";

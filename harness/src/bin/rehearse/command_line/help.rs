@@ -134,8 +134,9 @@ fn with_options_arranged(command: Command) -> Command {
             Some("as-written") if is_run => arg.help_heading("From Terraform").hide_short_help(true),
             Some("since" | "strict" | "check" | "job-var") if is_run => with_heading(arg).hide_short_help(false),
             Some("jobs" | "seed" | "report" | "servers" | "clients") if is_run => with_heading(arg).hide_short_help(true),
-            Some("since" | "skip-job" | "job-var" | "nomad-var" | "client-files" | "allow-host" | "job-network") if is_job_test => arg.help_heading("Your jobs"),
-            Some("var" | "seed" | "report" | "target" | "servers" | "clients") if is_job_test => with_heading(arg).hide_short_help(true),
+            Some("since" | "skip-job" | "fail-on" | "var" | "nomad-var" | "client-files" | "allow-host" | "job-network") if is_job_test => arg.help_heading("Your jobs"),
+            Some("var-file") if is_job_test => arg.help_heading("Your jobs").hide_short_help(true),
+            Some("seed" | "report" | "target" | "servers" | "clients") if is_job_test => with_heading(arg).hide_short_help(true),
             _ if has_headings => with_heading(arg),
             _ => arg,
         }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use nomad_harness::from::values::secret_variables;
+use nomad_harness::runs::Selection;
 use nomad_harness::runs::secrets::{add_from_file, add_header, is_public_header, is_secret_name};
 use nomad_harness::terraform::source::read_text;
 use rehearse_nomad::secrets::{RunSecrets, password_in};
@@ -31,6 +32,7 @@ pub fn of(invocation: &Invocation) -> RunSecrets {
         let text = text.unwrap_or_default();
         let (name, value) = text.split_once('=').unwrap_or_default();
         secrets.add_public(option);
+        let option = meaning(option, name, invocation);
         if is_in(
             "job client-files job-var-file var-file from new-version nomad-binary on",
             option,
@@ -67,7 +69,7 @@ pub fn text_before_secret<'t>(
     let is_count_or_switch = value.parse::<u8>().is_ok() || value.parse::<bool>().is_ok();
     let is_harmless = is_count_or_switch && !is_secret_name(name);
     let has_password = password_in(text).is_some();
-    let is_secret = match option {
+    let is_secret = match meaning(option, name, invocation) {
         "vault-secret" | "nomad-var" => true,
         "consul-key" | "job-var" | "assume" => !is_harmless,
         "var" if invocation.chosen_configuration().is_some() => !is_harmless,
@@ -77,4 +79,16 @@ pub fn text_before_secret<'t>(
         _ => return has_password.then_some(""),
     };
     (is_secret && !value.is_empty()).then(|| &text[..text.len() - value.len()])
+}
+
+/// For `job test`, a `--var` that no scenario declares is a `--job-var`.
+fn meaning<'o>(option: &'o str, name: &str, invocation: &Invocation) -> &'o str {
+    if option == "var"
+        && invocation.name == "job test"
+        && !Selection::app_variables().contains(name)
+    {
+        "job-var"
+    } else {
+        option
+    }
 }

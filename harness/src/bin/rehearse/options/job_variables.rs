@@ -15,10 +15,10 @@ pub struct VariableArgs {
     /// Set a variable of the job. May be repeated. Overrides `--var-file`, which overrides
     /// `NOMAD_VAR_NAME` in the environment.
     #[arg(long = "var", value_name = "NAME=VALUE")]
-    vars: Vec<String>,
+    pub(super) vars: Vec<String>,
     /// File with values of the job's variables. May be repeated; the last one wins.
     #[arg(long, value_name = "FILE")]
-    var_file: Vec<PathBuf>,
+    pub(super) var_file: Vec<PathBuf>,
 }
 
 impl VariableArgs {
@@ -68,7 +68,7 @@ pub struct ProductionArgs {
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
     /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
-    /// repeated [default: one client].
+    /// repeated [default: one client for a single instance, otherwise all].
     #[arg(long, value_name = "NAME=CLIENTS")]
     host_volume: Vec<String>,
     /// Copy a file or folder of yours to a path or a host volume of the clients, e.g. `/srv/docs=test/docs` or

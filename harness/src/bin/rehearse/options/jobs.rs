@@ -8,9 +8,11 @@ use nomad_harness::failure::Failure;
 use nomad_harness::jobs::launch::JobInputs;
 use nomad_harness::jobs::{Files, Jobs, Watched};
 use nomad_harness::own_job::{Application, UserRequest};
+use nomad_harness::runs::Selection;
 use nomad_harness::scenario::duration_or_seconds;
 
-use crate::options::job_variables;
+use crate::context::Context;
+use crate::options::job_variables::{self, VariableArgs};
 use crate::print::output;
 
 /// Options that name the user's own job files.
@@ -108,10 +110,41 @@ impl WatchArgs {
 
     /// Finds the jobs, if any were named.
     pub fn read(&self, existing_cluster: bool, is_app: bool) -> Result<Option<Watched>, Failure> {
-        let names = &self.files.job_files;
-        if names.is_empty() {
+        if !self.has_jobs() {
             return Ok(None);
         }
+        let mut watched = self.find(self.files.given()?, existing_cluster)?;
+        watched.is_app = is_app;
+        self.narrow(&mut watched, existing_cluster)?;
+        Ok(Some(watched))
+    }
+
+    /// Finds the jobs of `job test`, which also get `--var` and `--var-file`, and selects its scenarios.
+    pub fn read_for_test(
+        &self,
+        variables: &VariableArgs,
+        context: &Context,
+    ) -> Result<(Watched, Selection), Failure> {
+        let vars = merged(
+            context,
+            ("var", &variables.vars),
+            ("job-var", &self.files.job_var),
+        );
+        let files = merged(
+            context,
+            ("var-file", &variables.var_file),
+            ("job-var-file", &self.files.job_var_file),
+        );
+        let values = job_variables::values(&vars, &files)?;
+        let mut watched = self.find(self.files.production.inputs(values)?, false)?;
+        let values = job_variables::values(&variables.vars, &[])?.arguments;
+        let selection = Selection::for_job_test(values, &watched)?;
+        watched.is_app = true;
+        self.narrow(&mut watched, false)?;
+        Ok((watched, selection))
+    }
+
+    fn find(&self, given: JobInputs, existing_cluster: bool) -> Result<Watched, Failure> {
         let mut requests = Vec::new();
         for url in &self.request {
             let request =
@@ -126,17 +159,42 @@ impl WatchArgs {
             ..Application::default()
         };
         let new_version = self.new_version.as_deref();
-        let given = self.files.given()?;
-        let mut watched = Watched::find(names, given, new_version, tests, existing_cluster)?;
-        watched.is_app = is_app;
+        Watched::find(
+            &self.files.job_files,
+            given,
+            new_version,
+            tests,
+            existing_cluster,
+        )
+    }
+
+    /// Applies `--skip-job` and `--since`.
+    fn narrow(&self, watched: &mut Watched, existing_cluster: bool) -> Result<(), Failure> {
+        let names = &self.files.job_files;
         output::each_message(&watched.files.left_out(names));
         output::each_message(&watched.skip(&self.skip_job));
         if !self.skip_job.is_empty() && watched.profiles().is_empty() {
             return Err(Failure::input("`--skip-job` leaves no job to test"));
         }
-        if let Some(commit) = self.since.as_ref().filter(|_| is_app && !existing_cluster) {
+        if let Some(commit) = &self.since
+            && watched.is_app
+            && !existing_cluster
+        {
             output::each_message(&watched.compare_with(commit, names)?);
         }
-        Ok(Some(watched))
+        Ok(())
+    }
+}
+
+/// Joins the values of two options, so that those that win come last: the second one's, unless only the first is typed.
+fn merged<T: Clone>(
+    context: &Context,
+    (first, of_first): (&str, &[T]),
+    (second, of_second): (&str, &[T]),
+) -> Vec<T> {
+    if context.invocation.is_typed(first) && !context.invocation.is_typed(second) {
+        [of_second, of_first].concat()
+    } else {
+        [of_first, of_second].concat()
     }
 }

@@ -354,7 +354,11 @@ fn format_row<'c>(cells: impl Iterator<Item = &'c str>, widths: &[usize]) -> Vec
         let padded: Vec<String> = cells
             .iter()
             .zip(widths)
-            .map(|(cell, width)| format!("{:<width$}", cell.get(index).map_or("", String::as_str)))
+            .map(|(cell, width)| {
+                let text = cell.get(index).map_or("", String::as_str);
+                // `format!` panics at a width above 65,535.
+                text.to_owned() + &" ".repeat(width.saturating_sub(text.chars().count()))
+            })
             .collect();
         lines.push(padded.join(&" ".repeat(GAP)).trim_end().to_owned());
     }

@@ -2,6 +2,7 @@
 //! keeps only faults and failures. A log gets the same, and all steps if one does not pass.
 
 use std::io::IsTerminal as _;
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Mutex;
 
@@ -10,7 +11,7 @@ use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::lock;
 use nomad_harness::progress::Progress;
-use nomad_harness::report::app::{AppTable, JobResult};
+use nomad_harness::report::app::{AppTable, annotations};
 use nomad_harness::report::{FullReport, Verdict};
 use nomad_harness::runner::{PROGRESS, SUSPECTED};
 use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary};
@@ -145,10 +146,11 @@ fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
 /// Prints the results of all runs.
 pub fn print_summary(summary: &Summary, format: Format) {
     let reports = &summary.reports;
-    let nothing_ran = reports.iter().all(|report| report.not_run);
-    let table = AppTable::of(reports);
+    let nothing_ran = reports.iter().all(|report| report.not_run)
+        && summary.jobs.worst() != Some(Verdict::Failed);
+    let table = AppTable::new(&summary.jobs, reports);
     match format {
-        Format::Json if summary.judges_jobs => {
+        Format::Json if summary.jobs.decide_exit => {
             output::json(&table.as_ref().map(AppTable::json).unwrap_or_default());
         }
         Format::Json => output::json(reports),
@@ -175,29 +177,20 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Ok(_) if nothing_ran => {}
         Ok(page) => output::progress(&format!("page: {}", page.display())),
     }
-    output::add_to_build_summary(&report::markdown_summary(reports));
-    annotate(reports, table.as_ref());
+    output::add_to_build_summary(&report::markdown_summary(reports, table.as_ref()));
+    annotate(summary);
 }
 
-/// Marks the lines of the findings in a pull request. Only a job that has failed, and did not before, gets an error.
-fn annotate(reports: &[FullReport], table: Option<&AppTable<'_>>) {
-    use finding::Kind::{Cause, Doubt, Problem, Warning};
-    let mut annotated = Vec::new();
-    for kind in [Cause, Problem, Doubt, Warning] {
-        for finding in report::distinct(kind, reports) {
-            let of_job = table.zip(finding.jobs().next());
-            let level = match (kind, of_job.map(|(table, job)| table.new_result_of(job))) {
-                (Warning, _) => "warning",
-                (Cause | Problem, None) | (_, Some(Some(JobResult::Failed))) => "error",
-                (_, Some(Some(_))) => "warning",
-                _ => continue,
-            };
-            if let Some(place) = finding.places.first()
-                && !annotated.contains(&(place, &finding.remedy))
-            {
-                annotated.push((place, &finding.remedy));
-                output::annotate(level, &place.file, place.line, &finding.text);
-            }
+/// Marks the lines of the findings in a pull request.
+fn annotate(summary: &Summary) {
+    for (level, finding) in annotations(&summary.jobs, &summary.reports) {
+        // A place may be in the old version of a file.
+        if let Some(place) = finding
+            .places
+            .iter()
+            .find(|place| Path::new(&place.file).exists())
+        {
+            output::annotate(level, &place.file, place.line, &finding.text);
         }
     }
 }

@@ -1,7 +1,8 @@
 //! Keeps the containers of a closed cluster inside it. A container's network exists only while it runs, and its program
 //! must not run before the way out is closed. So another container, the *holder*, owns the network, and the task joins
-//! it. The driver sees only the task.
+//! it. The driver sees only the task. The holder also logs what its network blocks.
 
+use axum::body::Body;
 use axum::http::{Method, StatusCode};
 use serde_json::{Map, Value, json};
 use tokio::io::AsyncReadExt as _;
@@ -10,8 +11,10 @@ use super::Proxy;
 use super::create::Client;
 use super::requests::Refusal;
 use crate::BUILT_IN;
-use crate::docker::{CLOSED, Frames, NETWORK};
+use crate::docker::engine::read_body;
+use crate::docker::{BlockedEgress, CLOSED, EngineError, Frames, NETWORK, WATCHES_EGRESS};
 use crate::tools::net::WAY_IS_CLOSED;
+use crate::workload::say;
 
 /// Label of a task's container: the name of its holder.
 const HOLDER: &str = "rehearse.holder";
@@ -33,8 +36,14 @@ fn allowed_hosts(label: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 /// Changes a rewritten request of a closed client. If the task has a network of its own, returns the request for its
-/// holder, which must get the name `holder`.
-pub(super) fn split(task: &mut Value, client: &Client, holder: &str, image: &str) -> Option<Value> {
+/// holder, which must get the name `holder`. `name` is that of the task's container.
+pub(super) fn split(
+    task: &mut Value,
+    name: &str,
+    client: &Client,
+    holder: &str,
+    image: &str,
+) -> Option<Value> {
     let allowed = client.labels.get(CLOSED)?;
     drop_raw_sockets(&mut task["HostConfig"]);
     if task["HostConfig"]["NetworkMode"] != client.network {
@@ -42,14 +51,20 @@ pub(super) fn split(task: &mut Value, client: &Client, holder: &str, image: &str
     }
     let mut labels = json!(client.labels);
     labels[HOLDS] = json!("true");
+    labels[WATCHES_EGRESS] = json!("true");
     labels[NETWORK] = take(&mut task["Labels"], NETWORK);
     let mut owner = json!({
         "Image": image,
-        "Entrypoint": [BUILT_IN, "data", "keep"],
-        // Only the command that closes the network runs as root, and so has the capability.
-        "User": "65534",
+        // It opens its socket, and then drops root with all capabilities.
+        "Entrypoint": [BUILT_IN, "net", "egress", name],
+        "User": "0",
+        "StopSignal": "SIGTERM",
         "Labels": labels,
-        "HostConfig": { "CapDrop": ["ALL"], "CapAdd": ["NET_ADMIN"], "LogConfig": { "Type": "none" } },
+        "HostConfig": {
+            "CapDrop": ["ALL"],
+            "CapAdd": ["NET_ADMIN", "NET_RAW", "SETUID"],
+            "LogConfig": { "Type": "json-file" },
+        },
     });
     for key in OF_OWNER {
         owner[key] = take(task, key);
@@ -108,6 +123,15 @@ pub(super) fn holder_of(container: &Value) -> Option<&str> {
     container["Config"]["Labels"][HOLDER].as_str()
 }
 
+fn text_of_frames(received: &[u8]) -> String {
+    let (mut frames, mut output) = (Frames::default(), Vec::new());
+    frames.push(received);
+    while let Some((_, content)) = frames.take() {
+        output.extend(content);
+    }
+    String::from_utf8_lossy(&output).into_owned()
+}
+
 impl Proxy {
     /// Starts the holder of a task, and closes its network. After an error, the task must not start.
     pub(super) async fn close_network_of(&self, task: &Value) -> Result<(), Refusal> {
@@ -132,15 +156,10 @@ impl Proxy {
             .await?
             .read_to_end(&mut received)
             .await;
-        let (mut frames, mut output) = (Frames::default(), Vec::new());
-        frames.push(&received);
-        while let Some((_, content)) = frames.take() {
-            output.extend(content);
-        }
-        if output == WAY_IS_CLOSED.as_bytes() {
+        let output = text_of_frames(&received);
+        if output == WAY_IS_CLOSED {
             return Ok(());
         }
-        let output = String::from_utf8_lossy(&output);
         let why = format!(
             "rehearse cannot close the task's network: {}",
             output.trim()
@@ -161,6 +180,20 @@ impl Proxy {
             }
         }
         task
+    }
+
+    /// Stops a holder, and copies what it has seen to the proxy's log, which outlives it.
+    pub(super) async fn save_log_of(&self, holder: &str) -> Result<(), EngineError> {
+        let path = format!("/containers/{holder}/stop?t=2");
+        // It may have ended with its client.
+        drop(self.engine.ask(Method::POST, &path, None).await);
+        let path = format!("/containers/{holder}/logs?stdout=1");
+        let response = self.engine.stream(Method::GET, &path, None).await?;
+        let log = text_of_frames(&read_body(Body::new(response.into_body())).await?);
+        for blocked in log.lines().filter_map(BlockedEgress::parse) {
+            say(&blocked.to_string());
+        }
+        Ok(())
     }
 
     /// Removes a container of the proxy's own. If that fails, it is removed with the cluster.
@@ -188,7 +221,7 @@ mod tests {
             json!({ "NetworkMode": mode, "CapAdd": ["net_raw", "CHOWN"], "Dns": ["10.0.0.2"] });
         let body = json!({ "Hostname": "web", "HostConfig": host });
         let mut task = rewrite(body, &client, &ResolvedPaths::new()).unwrap().body;
-        let holder = split(&mut task, &client, "h", "tools");
+        let holder = split(&mut task, "web-1", &client, "h", "tools");
         (task, holder)
     }
 

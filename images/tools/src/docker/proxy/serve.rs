@@ -111,7 +111,7 @@ impl Proxy {
                 let query = requests::with_label_filter(query, &format!("{CLIENT}={client}"))?;
                 self.forward(with_query(request, &query)).await
             }
-            Action::Create => self.create(client, request).await,
+            Action::Create => self.create(client, &query, request).await,
             Action::Exec(id) => {
                 let exec = self.ask(&format!("/exec/{id}/json")).await?;
                 self.own_container(client, exec["ContainerID"].as_str().unwrap_or_default())
@@ -135,6 +135,9 @@ impl Proxy {
                         let response = self.forward(with_query(request, &query)).await?;
                         let holder = closed::holder_of(&container);
                         if let Some(holder) = holder.filter(|_| response.status().is_success()) {
+                            if let Err(error) = self.save_log_of(holder).await {
+                                say(&format!("{holder}: {error}"));
+                            }
                             self.remove(holder).await;
                         }
                         Ok(response)
@@ -248,6 +251,7 @@ impl Proxy {
     async fn create(
         &self,
         client: &str,
+        query: &Query,
         request: Request<Body>,
     ) -> Result<Response<Body>, Refusal> {
         let (mut parts, body) = request.into_parts();
@@ -268,8 +272,10 @@ impl Proxy {
             self.wait_until_running(client, other).await?;
         }
         let holder = format!("{client}.network-{}", uuid::Uuid::new_v4().simple());
+        let name = query.iter().find(|(key, _)| key == "name");
         let owner = closed::split(
             &mut rewritten.body,
+            name.map_or(&holder, |(_, name)| name),
             &container,
             &holder,
             &self.options.image,

@@ -24,7 +24,7 @@ pub(super) fn dropped() -> Result<String, NetError> {
 
 /// A table has pairs of lines: the names, and the numbers in the same order. If the kernel does not
 /// have a counter, it is 0.
-fn counter(table: &str, name: &str) -> u64 {
+pub(super) fn counter(table: &str, name: &str) -> u64 {
     let lines: Vec<&str> = table.lines().collect();
     let found = lines.chunks(2).find_map(|pair| {
         let [names, numbers] = pair else { return None };

@@ -15,11 +15,12 @@
 //! permanently closed ports; `net dropped`, which counts lost packets; and `net reach IP:PORT...`,
 //! which tests connections. `net seal UID INTERFACE [IP=...]` is `net filter`, and also closes the way out.
 //! `net close client|task [IP...]` closes it for all users, except to these addresses.
-//! `net listening` lists the open TCP ports.
+//! `net listening` lists the open TCP ports, and `net egress NAME` logs what a closed network blocks.
 
 mod close;
 mod dropped;
 mod effect;
+pub(crate) mod egress;
 mod kernel;
 #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
 pub(crate) mod links;
@@ -54,7 +55,7 @@ pub(crate) enum NetError {
     #[error(
         "expected `net cut IP...`, `net block both|out|in UID all|PORT/tcp,... IP...`, `net shape \
          delay|loss|rate NUMBER`, `net try-block`, `net try-shape delay|loss|rate NUMBER`, `net filter \
-         UID IP=tcp:FIRST-LAST,udp:...`, `net seal UID INTERFACE`, `net close client|task IP...`, `net reach IP:PORT...`, `net heal`, `net dropped`, `net listening` or `net state`, not \
+         UID IP=tcp:FIRST-LAST,udp:...`, `net seal UID INTERFACE`, `net close client|task IP...`, `net reach IP:PORT...`, `net heal`, `net dropped`, `net egress NAME`, `net listening` or `net state`, not \
          `net {0}`"
     )]
     Usage(String),
@@ -74,6 +75,8 @@ pub(crate) enum NetError {
     StillSent { peer: Ipv4Addr },
     #[error("cannot read `{0}`: {1}")]
     Counters(&'static str, std::io::Error),
+    #[error("cannot watch this network: {0}")]
+    Watch(std::io::Error),
     #[error("there is no loopback interface")]
     NoLoopback,
     #[error("there is no default route")]
@@ -146,6 +149,7 @@ pub(super) fn run(args: &[String]) -> Result<String, NetError> {
             Ok(routes::state(&kernel)? + &rules::state(&kernel)? + &queue::state(&kernel)?)
         }
         ["listening"] => listening::listening(),
+        ["egress", network] => egress::run(network).map_err(NetError::Watch),
         ["dropped"] => dropped::dropped(),
         _ => Err(usage()),
     }

@@ -52,7 +52,10 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
         "job test",
         "new-version since skip-job request request-header request-expect check aim",
     ),
-    ("job test", "job-network var seed strict report timeout"),
+    (
+        "job test",
+        "job-network var var-file seed strict fail-on report timeout",
+    ),
     ("job status", "cluster"),
     ("job logs", "cluster task follow tail"),
     ("job promote", "cluster"),

@@ -5,6 +5,7 @@
 //! once.
 
 mod file;
+mod paths;
 
 use std::path::{Path, PathBuf};
 
@@ -85,7 +86,14 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
         }
     });
     let entries = settings.as_ref().map_or(&[][..], |s| s.entries.as_slice());
-    (with_defaults(command, entries, &[]), settings)
+    let mut entries = entries.to_vec();
+    if let Ok(Settings {
+        file: Some(file), ..
+    }) = &settings
+    {
+        paths::resolve(&mut entries, file, folder);
+    }
+    (with_defaults(command, &entries, &[]), settings)
 }
 
 /// Options whose values can be checked one by one. Others, such as `agent_arch`, depend on each other.

@@ -1,4 +1,4 @@
-//! `rehearse job test`: the runs of `rehearse run app`, with defaults for pull requests.
+//! `rehearse job test`: decides one outcome for each job, by a check of its file and then by runs.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -6,20 +6,21 @@ use std::process::ExitCode;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
 use nomad_harness::engine::gateway::AllowedHost;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::Watched;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
-use nomad_harness::scenario::APP_SCENARIOS;
 use nomad_harness::spec::Role;
+use nomad_harness::target::docker::ClusterRequest;
+use nomad_harness::{EngineKind, escape};
+use semver::Version;
 
 use crate::command_line::repeat;
 use crate::context::Context;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines::{self, TargetArgs};
+use crate::options::job_variables::VariableArgs;
 use crate::options::jobs::WatchArgs;
 use crate::options::network::{Network, NetworkArgs};
-use crate::options::scenarios::VariableArgs;
 use crate::print::terminal::{self, StepArgs, Terminal};
 use crate::{app, signals};
 
@@ -27,7 +28,7 @@ use crate::{app, signals};
 ///
 /// Starts the jobs, and takes them through rollouts, restarts and failures. Their tasks reach only
 /// the cluster. Exit code: 30 if a job failed, else 31 if one was not tested. With `--since`, a job
-/// that is no worse than before does not count.
+/// that is no worse than before does not count; see `--fail-on`.
 #[derive(clap::Args)]
 #[command(
     after_help = "Example:\n  rehearse job test jobs --since origin/main",
@@ -50,6 +51,9 @@ pub struct Args {
     /// Exit with 31 if a scenario was skipped, the agents were simulated, or a job needs an assumption.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
+    /// With `--since`, which jobs count for the exit code.
+    #[arg(long, value_enum, default_value_t = FailOn::Worse)]
+    fail_on: FailOn,
     /// Folder for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -59,6 +63,14 @@ pub struct Args {
     target: TargetArgs,
     #[command(flatten)]
     cluster: ClusterArgs,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum FailOn {
+    /// Those that do not pass, unless they are no worse than before.
+    Worse,
+    /// Also each changed job that did not run. Use this for a required check.
+    Untested,
 }
 
 /// Turns the option `--job` into the arguments of this command.
@@ -82,32 +94,39 @@ fn host(text: &str) -> Result<AllowedHost, &'static str> {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     runs::prepare_folder(&args.report)?;
-    let selection = args
-        .variables
-        .selection(APP_SCENARIOS.map(str::to_owned).to_vec(), true);
+    let (mut watched, selection) = args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
-    let mut watched = args
-        .watched
-        .read(false, true)?
-        .expect("the paths are required");
     watched.changes_templates = true;
     if let Some(code) = app::show_changes(&watched, &args.report, context) {
         return Ok(code);
     }
     watched.keep_affected();
-    let clusters = clusters(&args, &mut watched, context).await?;
-    let seed = args.seed.unwrap_or_else(runs::random_seed);
-    let runs = scenarios
-        .into_iter()
-        .map(|(argument, scenario)| ScenarioRun::alone(scenario, argument, seed));
-    let runs = runs::plan_app(runs.collect(), &watched, false);
+    let request = cluster_request(&args, &watched, context)?;
     let terminal = Terminal {
         is_brief: true,
         ..Terminal::new(context.format, args.steps)
     };
     let secrets = runs::secrets::with_jobs(context.secrets(), Some(&watched));
-    let mut reporter = Reporter::open(&args.report, &runs, secrets, terminal);
-    reporter.judges_jobs = true;
+    let mut jobs = watched.outcomes();
+    jobs.fails_on_untested = args.fail_on == FailOn::Untested;
+    if let Some((version, reads_hcl1)) = expected_nomad(&request, context).await
+        && let Err(failure) = watched.check_files(&version, reads_hcl1, &mut jobs, &secrets)
+    {
+        let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
+        return terminal::finish(reporter, Err(failure), context);
+    }
+    watched.check_for(&request).await?;
+    watched.files.add_companions(&request);
+    let clusters = ClusterSource::New {
+        engine: context.host().connect(&request).await?,
+        new: Box::new(NewClusters::like(request)),
+    };
+    let seed = args.seed.unwrap_or_else(runs::random_seed);
+    let runs = scenarios
+        .into_iter()
+        .map(|(argument, scenario)| ScenarioRun::alone(scenario, argument, seed));
+    let runs = runs::plan_app(runs.collect(), &watched, false);
+    let reporter = Reporter::for_jobs(jobs, &args.report, &runs, secrets, terminal);
     let options = RunOptions {
         repeat_options: Some(&|_| repeated_arguments(context)),
         interrupt: signals::interrupt(),
@@ -118,11 +137,11 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     terminal::finish(reporter, outcome, context)
 }
 
-async fn clusters(
+fn cluster_request(
     args: &Args,
-    watched: &mut Watched,
+    watched: &Watched,
     context: &Context,
-) -> Result<ClusterSource, Failure> {
+) -> Result<ClusterRequest, Failure> {
     let mut request = args.cluster.checked_request()?;
     request.runtime = engines::runtime(args.target.target)?;
     request.job_network = args.network.chosen(Some(Network::Closed), context);
@@ -130,12 +149,20 @@ async fn clusters(
     if watched.changed().is_some() && request.fixed_count(Role::Server).is_none() {
         request.fix_count(Role::Server, 1);
     }
-    watched.check_for(&request).await?;
-    watched.files.add_companions(&request);
-    Ok(ClusterSource::New {
-        engine: context.host().connect(&request).await?,
-        new: Box::new(NewClusters::like(request)),
-    })
+    Ok(request)
+}
+
+/// Returns the version to check the files for, and whether the agents may be simulated ones, which also read HCL 1.
+/// `None` if only the cluster will show the version.
+async fn expected_nomad(request: &ClusterRequest, context: &Context) -> Option<(Version, bool)> {
+    let engine = &request.engine;
+    let is_simulated = engine.kind == EngineKind::Simulator;
+    if let Some(version) = engine.named_version().await {
+        return Some((version, is_simulated));
+    }
+    let is_default =
+        !engine.names_nomad() && context.host().environment.find_program("nomad").is_none();
+    (is_simulated || is_default).then_some((agent::jobspec::releases::NEWEST, true))
 }
 
 fn repeated_arguments(context: &Context) -> String {

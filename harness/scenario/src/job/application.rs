@@ -2,13 +2,10 @@
 
 use hyper::Uri;
 
-use super::replacement::{self, SAMPLE_JOB};
-use super::{Endpoint, OwnJob, Setting, Version, additions, endpoint};
+use super::request::Request;
+use super::{Endpoint, OwnJob, Setting, Version, endpoint};
 use crate::finding::{Finding, Kind};
 use crate::grammar::suggest;
-use crate::probe::Request;
-use crate::scenario::Scenario;
-use crate::step::all_steps;
 
 /// What scenarios run in place of their sample service.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +30,8 @@ pub struct Application {
     pub singles_on_node: Vec<String>,
     /// Whether the other jobs go on if one fails.
     pub judges_each: bool,
+    /// Is told which jobs are not ready, when the run only waits for their distant `healthy_deadline`.
+    pub stragglers: Option<tokio::sync::mpsc::Sender<Vec<String>>>,
 }
 
 /// Whether a run starts the jobs itself.
@@ -88,19 +87,6 @@ impl UserRequest {
     }
 }
 
-/// Replaces the sample service of a scenario by these jobs.
-///
-/// # Errors
-/// A description of the reason, if the scenario cannot be used with other jobs.
-pub fn replace_sample_service(scenario: &Scenario, jobs: &[OwnJob]) -> Result<Scenario, String> {
-    let jobs = jobs.to_vec();
-    Application {
-        jobs,
-        ..Application::default()
-    }
-    .put_into(scenario)
-}
-
 impl Application {
     /// Checks that the services and the job that the user has named exist.
     ///
@@ -140,38 +126,6 @@ impl Application {
         }
     }
 
-    /// Returns the scenario with these jobs in place of its sample service.
-    ///
-    /// # Errors
-    /// A description of the reason, if the scenario cannot be used with other jobs.
-    pub fn put_into(&self, scenario: &Scenario) -> Result<Scenario, String> {
-        let name = &scenario.name;
-        let submitted = scenario.steps.iter().position(|step| {
-            all_steps(std::slice::from_ref(step))
-                .any(|inner| replacement::submits(inner, SAMPLE_JOB))
-        });
-        let Some(submitted) = submitted else {
-            return Err(format!(
-                "scenario `{name}` does not submit the sample service `builtin.whoami`, so it ignores your jobs"
-            ));
-        };
-        if let Some(step) = replacement::first_step_for_sample_job(&scenario.steps) {
-            return Err(format!(
-                "scenario `{name}` has a step that only works with its sample job ({step}), so it ignores your jobs"
-            ));
-        }
-        if additions::disturbances(self, scenario).is_some_and(|steps| steps.is_empty()) {
-            return Err(format!(
-                "scenario `{name}` finds nothing to disturb in your jobs"
-            ));
-        }
-        let steps = additions::steps(self, scenario, submitted);
-        Ok(Scenario {
-            steps,
-            ..scenario.clone()
-        })
-    }
-
     /// Returns the jobs that a report is about.
     pub(crate) fn names(&self) -> Finding {
         let aimed = self.jobs.iter().filter(|job| self.is_aimed_at(job));
@@ -186,7 +140,7 @@ impl Application {
     }
 
     /// Returns whether a run watches a job while it disturbs the jobs that it is aimed at.
-    pub(super) fn watches(&self, job: &OwnJob) -> bool {
+    pub(crate) fn watches(&self, job: &OwnJob) -> bool {
         !self.is_app || self.is_aimed_at(job) || job.needs.iter().any(|id| self.aims.contains(id))
     }
 
@@ -196,7 +150,7 @@ impl Application {
     }
 
     /// Returns the jobs that run all the time.
-    pub(super) fn services(&self) -> impl Iterator<Item = &OwnJob> + Clone {
+    pub(crate) fn services(&self) -> impl Iterator<Item = &OwnJob> + Clone {
         self.jobs.iter().filter(|job| job.is_service())
     }
 
@@ -221,7 +175,7 @@ impl Application {
     }
 
     /// Returns a service as the next version of its job has it: maybe with another group, port or check.
-    pub(super) fn next_of(&self, old: &Endpoint) -> Option<Endpoint> {
+    pub(crate) fn next_of(&self, old: &Endpoint) -> Option<Endpoint> {
         let all = endpoint::of_job(&self.next_version(old)?.job, &[]).into_iter();
         all.filter(|new| new.service.name == old.service.name)
             .min_by_key(|new| new.group != old.group)
@@ -234,12 +188,12 @@ impl Application {
     }
 
     /// Returns the job on whose node faults are injected.
-    pub(super) fn aimed_at(&self) -> Option<&OwnJob> {
+    pub(crate) fn aimed_at(&self) -> Option<&OwnJob> {
         self.services().find(|job| self.is_aimed_at(job))
     }
 
     /// Returns the jobs that a rollout updates.
-    pub(super) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
+    pub(crate) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
         let has_next = self.services().any(|job| job.next.is_some());
         self.services().filter(move |job| {
             if has_next && !self.is_app {

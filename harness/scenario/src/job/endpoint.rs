@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::OwnService;
+use super::request::{Question, Request};
 use crate::adapt::is_stand_in;
 use crate::adapt::json::{list, network_ports, strings, text};
 use crate::grammar::suggest;
 use crate::nomad::types::AllocStub;
-use crate::probe::request::{Question, Request};
 
 /// A port of a group, with its service if it has one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -59,7 +59,7 @@ impl Endpoint {
 }
 
 /// Returns the services of a job, and the ports that no service uses.
-pub(super) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
+pub(crate) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
     let groups = list(job, "TaskGroups").iter();
     let groups = groups.filter(|group| super::count(group) > 0);
     groups

@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
 
 use crate::adapt::{JobFile, Outline, Substitute};
-use crate::finding::{Finding, Place};
+use crate::finding::Place;
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,12 +35,6 @@ pub struct Lines {
     groups: BTreeMap<String, GroupLines>,
     #[serde(default)]
     pub outline: Outline,
-    /// What `job check` says of ports and drivers: Nomad accepts it, but it can make a task fail.
-    #[serde(default)]
-    pub doubts: Vec<Finding>,
-    /// What else looks wrong in the job.
-    #[serde(default)]
-    pub warnings: Vec<Finding>,
     /// What its tasks get in place of the real thing.
     #[serde(default)]
     pub substitutes: Vec<Substitute>,

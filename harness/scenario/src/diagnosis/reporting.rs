@@ -1,0 +1,133 @@
+//! What the report of a run says about the user's jobs, besides their diagnoses.
+
+use std::collections::BTreeSet;
+
+use crate::adapt::json::{list, text};
+use crate::adapt::{NETWORK_TASK, is_stand_in};
+use crate::finding::{Finding, Kind};
+use crate::job::Application;
+use crate::report::allocations::Allocation;
+use crate::report::{FullReport, Verdict};
+use crate::scenario::Scenario;
+use crate::step::Step;
+
+/// Names the jobs in the report. Returns whether its verdict needs no run: they have a mistake, or cannot be tested here.
+pub(crate) fn begin(
+    application: Option<&Application>,
+    mistakes: &[Finding],
+    report: &mut FullReport,
+) -> bool {
+    let mut mistakes = mistakes.to_vec();
+    if let Some(application) = application {
+        report.findings.push(application.names());
+        let is_sound = |job: &str| {
+            !application
+                .mistakes
+                .iter()
+                .any(|mistake| mistake.is_about(job))
+        };
+        if !application.judges_each || !application.jobs.iter().any(|job| is_sound(&job.id)) {
+            mistakes.extend_from_slice(&application.mistakes);
+        }
+    }
+    let Some(first) = mistakes.first_mut() else {
+        return false;
+    };
+    report.verdict = match first.kind {
+        Kind::Doubt => Verdict::Inconclusive,
+        _ => Verdict::Failed,
+    };
+    report.reason = Some(first.text.clone());
+    first.kind = Kind::Cause;
+    report.findings.extend(mistakes);
+    true
+}
+
+/// Adds the line at each place of the cause, or of each job's cause.
+pub(crate) fn add_lines_of_cause(
+    findings: &mut Vec<Finding>,
+    application: Option<&Application>,
+    may_be_secret: fn(&str, &[&str]) -> bool,
+) {
+    let Some(application) = application else {
+        return;
+    };
+    let mut causes: Vec<Finding> = Vec::new();
+    for finding in &*findings {
+        let is_first = application.judges_each
+            && causes
+                .iter()
+                .all(|cause| cause.subjects != finding.subjects);
+        if finding.kind == Kind::Cause
+            || matches!(finding.kind, Kind::Problem | Kind::Doubt) && is_first
+        {
+            causes.push(finding.clone());
+        }
+    }
+    for (cause, place) in causes
+        .iter()
+        .flat_map(|cause| std::iter::repeat(cause).zip(&cause.places))
+    {
+        let jobs = application.jobs.iter();
+        let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
+        if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(place)) {
+            let line = above.pop().filter(|line| !may_be_secret(line, &above));
+            let mut line = Kind::Line.with(line.unwrap_or_default().trim()).at(place);
+            line.subjects.clone_from(&cause.subjects);
+            findings.push(line);
+        }
+    }
+}
+
+/// Returns how much of the user's application a run has tested.
+pub(crate) fn tested(
+    scenario: &Scenario,
+    application: &Application,
+    allocations: &[Allocation],
+) -> Vec<Finding> {
+    let mut started = BTreeSet::new();
+    for alloc in allocations {
+        for (name, task) in &alloc.tasks {
+            if task.last_life().is_some() {
+                started.insert((alloc.job.as_str(), alloc.group.as_str(), name.as_str()));
+            }
+        }
+    }
+    let (mut all, mut own) = (0, 0);
+    for job in &application.jobs {
+        for group in list(&job.first.job, "TaskGroups") {
+            let name = text(group, "Name");
+            for task in list(group, "Tasks")
+                .iter()
+                .filter(|task| task["Name"] != NETWORK_TASK)
+            {
+                let task_name = text(task, "Name");
+                let is_own = !is_stand_in(task) && !is_stand_in(job.last().task(name, task_name));
+                all += 1;
+                own += usize::from(is_own && started.contains(&(job.id.as_str(), name, task_name)));
+            }
+        }
+    }
+    let mut text = format!("{own} of {all} tasks ran their own program");
+    if own == 0 {
+        text.push_str(", so this shows nothing about your programs");
+    }
+    let has_http = application
+        .endpoints()
+        .any(|endpoint| matches!(endpoint.check, crate::job::request::Question::Http(_)));
+    let loads = scenario.steps.iter().filter_map(|step| match step {
+        Step::Load(load) => Some(load.is_check),
+        _ => None,
+    });
+    let requests = match loads.min() {
+        None if !application.requests.is_empty() => return vec![Kind::Tested.with(text)],
+        Some(false) => return vec![Kind::Tested.with(text)],
+        Some(true) if application.check.is_none() && has_http => Kind::OnlyChecks
+            .with("only health checks were asked")
+            .with_remedy(" (", "add `--request URL`")
+            .followed_by(")"),
+        Some(true) => Kind::NoRequests.with("only health checks were asked"),
+        None => Kind::NoRequests.with("no requests were sent"),
+    };
+    vec![Kind::Tested.with(text), requests]
+}

@@ -1,0 +1,53 @@
+//! What a run has observed of one job, in a form that can be compared with another version of that job.
+
+use std::collections::BTreeSet;
+
+/// It is neither stored nor printed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Observed {
+    /// See [`OwnJob::is_baseline`](super::OwnJob::is_baseline).
+    pub(crate) is_baseline: bool,
+    /// Whether the run was given a next version, too.
+    pub has_next: bool,
+    /// Whether any task of its last version is not a stand-in.
+    pub has_own_program: bool,
+    pub(crate) first_stand_ins: usize,
+    pub(crate) last_stand_ins: usize,
+    /// The keys of all substitutes of its first version.
+    pub substitutes: BTreeSet<String>,
+    /// The keys of those substitutes that may have caused its failure.
+    pub(crate) suspects: BTreeSet<String>,
+    /// The [`signature`] of each error with which a task has stopped.
+    pub(crate) errors: BTreeSet<String>,
+    pub has_crashed: bool,
+    /// Whether its old version has crashed within the `min_healthy_time` that it was spared.
+    pub has_old_version_crashed: bool,
+    /// Whether its next version has failed in a way that the start of the old one rules out for that.
+    pub(crate) fails_where_old_started: bool,
+}
+
+/// Removes from a message what differs each time: times, IDs, addresses, and file names with line numbers.
+pub(crate) fn signature(message: &str) -> String {
+    let varying = regex::regex!(r"[\w./:~^@-]+\.\w+:\d+|[\w-]*\d[\w-]*");
+    varying.replace_all(message, "#").into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::signature;
+
+    #[test]
+    fn only_the_same_error_has_the_same_signature() {
+        let old = signature(
+            "2027/01/02 09:59:59 7#7: no key in /a/1f2e-beef/x (origin/main:jobs/a.hcl:3)",
+        );
+        assert_eq!(
+            old,
+            signature("2027/01/02 10:00:01 12#12: no key in /a/abcd-09c1/x (jobs/a.hcl:14)")
+        );
+        assert_ne!(
+            old,
+            signature("2027/01/02 09:59:59 7#7: no file in /a/1f2e-beef/x (jobs/a.hcl:3)")
+        );
+    }
+}

@@ -1,0 +1,45 @@
+//! What a pull request shows at the lines of its files.
+
+use super::outcome::{JobOutcomes, JobResult};
+use crate::finding::{Finding, Kind};
+use crate::report::{FullReport, Verdict, distinct};
+
+/// Returns each annotation with its level. Only a job that has failed, and did not before, gets an error.
+pub fn annotations(outcomes: &JobOutcomes, reports: &[FullReport]) -> Vec<(&'static str, Finding)> {
+    let mut all = Vec::new();
+    for outcome in outcomes.jobs.iter().filter(|_| outcomes.decide_exit) {
+        match outcomes.verdict_of(outcome) {
+            Verdict::Failed => all.push(("error", outcome.annotation())),
+            Verdict::Inconclusive => all.push(("warning", outcome.annotation())),
+            _ if outcome.is_untested_change() => all.push(("warning", outcome.annotation())),
+            Verdict::Passed | Verdict::Skipped => {}
+        }
+    }
+    for kind in [Kind::Cause, Kind::Problem, Kind::Doubt, Kind::Warning] {
+        for finding in distinct(kind, reports) {
+            let level = match (
+                kind,
+                outcomes
+                    .jobs
+                    .iter()
+                    .find(|outcome| finding.is_about(&outcome.job)),
+            ) {
+                (Kind::Warning, _) => "warning",
+                (Kind::Cause | Kind::Problem, None) => "error",
+                (_, None) => continue,
+                (_, Some(outcome)) if outcome.is(Kind::NoWorse) => continue,
+                (_, Some(outcome)) if outcome.result() == JobResult::Failed => "error",
+                (_, Some(_)) => "warning",
+            };
+            let key = (finding.places.first(), &finding.remedy);
+            if key.0.is_some()
+                && all
+                    .iter()
+                    .all(|(_, other)| (other.places.first(), &other.remedy) != key)
+            {
+                all.push((level, finding.clone()));
+            }
+        }
+    }
+    all
+}

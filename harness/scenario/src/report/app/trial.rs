@@ -1,0 +1,232 @@
+//! What the runs have shown about one version of a job, and how that compares with the version before a change.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use crate::adapt::{STAND_INS, TASK_WORKS};
+use crate::finding::{Finding, Kind};
+use crate::job::observed::{Observed, signature};
+use crate::report::{FullReport, Verdict, assumptions};
+use crate::scenario::JOB_START;
+
+/// Of several runs, the first one with the highest of these decides.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Evidence {
+    /// No run has taken place yet.
+    #[default]
+    Pending,
+    Works,
+    /// Nothing has failed, but not all of its programs have run.
+    Unproven,
+    /// One of its runs did not take place.
+    NotRun,
+    /// A run was cut short, or this machine was too busy.
+    Inconclusive,
+    /// It does not start, maybe because of a substitute.
+    Excused,
+    Fails,
+    /// Its file is invalid.
+    Rejected,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Trial {
+    pub(super) evidence: Evidence,
+    /// Why it has not passed, if that is known.
+    pub(super) reason: Option<Finding>,
+    /// The runs that it has passed, or else the one that it has not.
+    pub(super) runs: Vec<Arc<FullReport>>,
+    /// What these runs have found about it.
+    pub(super) findings: Vec<Finding>,
+    pub(super) observed: Observed,
+    /// Whether this version has come up in any run.
+    pub(super) has_started: bool,
+}
+
+impl Trial {
+    pub(super) fn rejected(reason: Finding) -> Self {
+        Self {
+            evidence: Evidence::Rejected,
+            reason: Some(reason),
+            ..Self::default()
+        }
+    }
+
+    /// Returns what one run shows; `None` if it is not about this job.
+    pub(super) fn of(job: &str, run: &Arc<FullReport>) -> Option<Self> {
+        let is_skipped = !run.not_run && run.verdict == Verdict::Skipped;
+        if is_skipped || !run.jobs().contains(&job) && run.cause_in(job).is_none() {
+            return None;
+        }
+        let findings = run.findings.iter().filter(|found| found.is_about(job));
+        let mut trial = Self {
+            runs: vec![Arc::clone(run)],
+            findings: findings.cloned().collect(),
+            observed: run.observed.get(job).cloned().unwrap_or_default(),
+            ..Self::default()
+        };
+        let is_start = run.scenario == JOB_START;
+        if run.not_run {
+            trial.evidence = Evidence::NotRun;
+        } else if run.has_passed(job) {
+            let unproven = trial.all(Kind::Unproven).find(|_| is_start);
+            let reason = unproven.or(trial.stand_ins().next()).cloned();
+            trial.evidence = if reason.is_some() {
+                Evidence::Unproven
+            } else {
+                Evidence::Works
+            };
+            // A job that is not tested is not assumed to work.
+            trial.reason = reason.map(|reason| Finding {
+                text: reason.text.replacen(TASK_WORKS, "", 1),
+                ..reason
+            });
+            trial.has_started = !(is_start && trial.observed.has_next);
+        } else {
+            let of_run = run
+                .all(Kind::Cause)
+                .find(|cause| run.jobs() == [job] && cause.jobs().next().is_none());
+            trial.reason = run.cause_in(job).or(of_run).cloned();
+            trial.evidence = match trial.reason.as_ref().map(|cause| cause.kind) {
+                Some(_) if run.blames_substitute(job) => Evidence::Excused,
+                None | Some(Kind::Doubt) => Evidence::Inconclusive,
+                Some(Kind::Problem) if !run.blames_job() => Evidence::Fails,
+                Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
+                Some(_) => Evidence::Inconclusive,
+            };
+            trial.has_started = trial.evidence == Evidence::Fails && !trial.is_down();
+        }
+        Some(trial)
+    }
+
+    /// Makes the trial of a start that of the old version. The assumptions of that run are about the new one.
+    pub(super) fn of_old_version(mut self) -> Self {
+        if self.observed.has_next && self.evidence <= Evidence::Unproven {
+            self.has_started = true;
+            self.evidence = match self.observed.first_stand_ins {
+                0 => Evidence::Works,
+                _ => Evidence::Unproven,
+            };
+        }
+        self
+    }
+
+    /// Takes another run into account.
+    pub(super) fn add(&mut self, mut other: Self) {
+        if other.evidence > self.evidence {
+            std::mem::swap(self, &mut other);
+        }
+        self.has_started |= other.has_started;
+        if self.evidence <= Evidence::Unproven {
+            self.runs.extend(other.runs);
+            self.runs.sort_by_key(|run| run.scenario != JOB_START);
+            other
+                .findings
+                .retain(|found| !self.findings.contains(found));
+            self.findings.extend(other.findings);
+        }
+    }
+
+    pub(super) fn all(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
+        self.findings.iter().filter(move |found| found.kind == kind)
+    }
+
+    pub(super) fn stand_ins(&self) -> impl Iterator<Item = &Finding> {
+        self.all(Kind::Assumed)
+            .filter(|found| assumptions::topic(found) == Some(STAND_INS))
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        self.evidence >= Evidence::Excused
+    }
+
+    /// Returns whether it has stopped, and has not only lost requests or data.
+    fn is_down(&self) -> bool {
+        let only_starts = self.runs.iter().all(|run| run.scenario == JOB_START);
+        self.has_failed() && (only_starts || self.all(Kind::Down).next().is_some())
+    }
+
+    /// Returns the scenario that the old version must run for a comparison; `None` if its start shows enough.
+    pub(super) fn scenario_to_compare(&self, old_start: &Self) -> Option<&str> {
+        let scenario = match self.evidence {
+            Evidence::Unproven => JOB_START,
+            Evidence::Excused | Evidence::Fails => &self.runs.first()?.scenario,
+            Evidence::Rejected if old_start.evidence == Evidence::Pending => JOB_START,
+            _ => return None,
+        };
+        let is_known = match old_start.evidence {
+            Evidence::Works => {
+                scenario == JOB_START
+                    || self.observed.fails_where_old_started
+                    || self.has_new_suspect(old_start)
+            }
+            Evidence::Unproven => scenario == JOB_START || self.is_down(),
+            _ => old_start.has_failed(),
+        };
+        (!is_known).then_some(scenario)
+    }
+
+    fn has_new_suspect(&self, old: &Self) -> bool {
+        self.evidence == Evidence::Excused
+            && !self.observed.suspects.is_subset(&old.observed.substitutes)
+    }
+
+    /// Returns how it compares with the version before a change; `None` if the runs do not show that.
+    pub(super) fn compared_with(&self, old: &Self) -> Option<Finding> {
+        let no_worse = Kind::NoWorse.with(match old.evidence {
+            Evidence::Fails | Evidence::Rejected => "it failed, too",
+            _ => "it was not tested either",
+        });
+        let differs = |text: &str| Some(Kind::Note.with(text).after(Kind::Worse.prefix()));
+        if self.evidence == Evidence::Unproven {
+            let has_new_stand_in = self.observed.last_stand_ins > old.observed.first_stand_ins;
+            let was_open = old.evidence == Evidence::Unproven || old.has_failed();
+            return (was_open && !has_new_stand_in).then_some(no_worse);
+        }
+        if !self.has_failed() || !old.has_failed() && old.evidence != Evidence::Works {
+            return None;
+        }
+        if old.evidence == Evidence::Works || self.is_down() && !old.is_down() {
+            return match old.evidence {
+                _ if self.has_new_suspect(old) => {
+                    differs("it started, and needed no such substitute")
+                }
+                Evidence::Works if self.has_started => Some(Kind::Worse.with("it passed this run")),
+                _ => Some(Kind::Worse.with("it started")),
+            };
+        }
+        if self.has_started && !old.has_started {
+            // If a substitute stopped the old version, it may have worked in production.
+            return (old.evidence != Evidence::Excused).then_some(no_worse);
+        }
+        if self.has_started == old.has_started && self.symptoms().is_subset(&old.symptoms()) {
+            return Some(no_worse);
+        }
+        differs(&format!(
+            "it had another error: {}",
+            old.reason.as_ref()?.text
+        ))
+    }
+
+    /// Returns what is the same for the same mistake in another version.
+    fn symptoms(&self) -> BTreeSet<String> {
+        if !self.is_down() {
+            let problems = [Kind::Cause, Kind::Problem, Kind::Doubt]
+                .into_iter()
+                .flat_map(|kind| self.all(kind));
+            let remedies = problems
+                .chain(&self.reason)
+                .map(|found| found.remedy.as_deref());
+            remedies
+                .map(|remedy| signature(remedy.unwrap_or_default()))
+                .collect()
+        } else if self.observed.errors.is_empty() {
+            self.reason
+                .iter()
+                .map(|reason| signature(&reason.text))
+                .collect()
+        } else {
+            self.observed.errors.clone()
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Diagnoses jobs that were started outside of a scenario.
+
+use std::time::Duration;
+
+use super::RunRequest;
+use crate::diagnosis::{self, Diagnosis, Lookout};
+use crate::finding::Kind;
+use crate::report::text;
+use crate::step::{Scene, Step};
+use crate::target::Target;
+use crate::timeline::Recorder;
+
+/// Explains why the request's jobs are not up, outside of a scenario. They were registered `since` ago. Returns the
+/// cause, and the lines to print below it.
+pub async fn explain_start(
+    target: &dyn Target,
+    request: RunRequest,
+    since: Duration,
+) -> Option<(String, Vec<String>)> {
+    let secrets = request.secrets.with_tokens_of(target);
+    let mut scene = Scene::without_run(target);
+    scene.recorder = Recorder::hiding(secrets.clone(), None);
+    scene.inputs = request.step_inputs();
+    let application = request.application.as_ref()?;
+    let mut findings = application.mistakes.clone();
+    if findings.is_empty() {
+        let waiting = Step::PromoteWhenHealthy {
+            job: application.names().text,
+            within: since,
+        };
+        let lookout = Lookout::start(&scene, since).await;
+        let seen = diagnosis::observe(&scene, lookout, Some(&waiting)).await;
+        let first = diagnosis::diagnose(&seen)
+            .into_iter()
+            .find(Diagnosis::fails)?;
+        findings.push(first.finding);
+        findings.extend(first.details);
+        for job in &application.jobs {
+            findings.extend(diagnosis::suspects(&seen, job));
+        }
+    }
+    findings[0].kind = Kind::Cause;
+    diagnosis::reporting::add_lines_of_cause(
+        &mut findings,
+        Some(application),
+        request.may_be_secret,
+    );
+    super::hide::in_findings(&secrets, &mut findings);
+    Some((findings[0].text.clone(), text::details_of_cause(&findings)))
+}

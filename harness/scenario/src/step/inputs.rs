@@ -1,0 +1,48 @@
+//! What the steps of a run are given besides its cluster.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use crate::guard::Guard;
+use crate::job::{Application, OwnJob};
+
+/// The part of a `RunRequest` that steps read. The fields are documented there.
+#[derive(Default)]
+pub(crate) struct StepInputs {
+    /// Where steps save files.
+    pub(crate) folder_path: Option<PathBuf>,
+    pub(crate) application: Option<Application>,
+    pub(crate) is_cluster_new: bool,
+    pub(crate) command_variables: Option<BTreeMap<String, String>>,
+    pub(crate) replaceable_jobs: Option<Vec<String>>,
+    pub(crate) guard: Option<Arc<Guard>>,
+    pub(crate) agent_files: Vec<AgentFiles>,
+    pub(crate) unsupported: Vec<String>,
+    pub(crate) is_patient: bool,
+    pub(crate) effect_within: Option<Duration>,
+    pub(crate) last_check_within: Option<Duration>,
+}
+
+impl StepInputs {
+    /// Returns the user's jobs, if the scenario runs them.
+    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &OwnJob> {
+        self.application.iter().flat_map(|all| &all.jobs)
+    }
+
+    /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.
+    pub(crate) fn pause_between_looks(&self) -> Duration {
+        let jobs = self.own_jobs();
+        jobs.take(25).map(|_| Duration::from_millis(80)).sum()
+    }
+}
+
+/// The configuration of one of the user's agents.
+#[derive(Clone)]
+pub struct AgentFiles {
+    /// Its name in messages.
+    pub name: String,
+    /// Paths and texts, in the order in which the agent reads them.
+    pub files: Vec<(String, String)>,
+}

@@ -1,0 +1,68 @@
+//! A job that does not become healthy keeps its run waiting until its `healthy_deadline`, and no fault may disturb that
+//! wait. So the jobs that are ready go on with their runs on a second cluster.
+
+use std::sync::Mutex;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use tokio::sync::{mpsc, oneshot};
+
+use super::workers::{Queue, work};
+use super::{Part, RunOptions, ScenarioRun};
+use crate::failure::Failure;
+use crate::host::lock;
+use crate::report::FullReport;
+use crate::runner::{self, RunRequest};
+use crate::scenario::Scenario;
+use crate::target::docker::DockerCluster;
+
+/// Runs a scenario, and beside it the later runs that it would hold up.
+pub(super) async fn run(
+    options: &RunOptions<'_>,
+    queue: &Queue,
+    run: &ScenarioRun,
+    scenario: &Scenario,
+    cluster: &DockerCluster,
+    mut request: RunRequest,
+) -> Result<FullReport, Failure> {
+    let (sender, mut stragglers) = mpsc::channel(1);
+    if let Some(application) = &mut request.application
+        && matches!(run.part, Part::Start | Part::Rollout(_))
+        && !application.has_tests()
+        && lock(queue).may_split
+    {
+        application.stragglers = Some(sender);
+    }
+    let (is_running, ended) = oneshot::channel::<()>();
+    let own = runner::run_with(scenario, cluster, request).inspect(|_| drop(is_running));
+    let others = async {
+        tokio::select! {
+            biased;
+            _ = ended => Ok(()),
+            Some(jobs) = stragglers.recv() => run_others(options, queue, run, jobs).await,
+        }
+    };
+    let (report, others) = futures::join!(own, others);
+    others.map(|()| report)
+}
+
+/// It is boxed, because a worker calls it and it starts a worker.
+fn run_others<'r>(
+    options: &'r RunOptions<'_>,
+    queue: &'r Queue,
+    run: &'r ScenarioRun,
+    stragglers: Vec<String>,
+) -> BoxFuture<'r, Result<(), Failure>> {
+    Box::pin(async move {
+        let reporter = options.reporter;
+        let others = lock(queue).split_off(run, &stragglers, |run| reporter.plan(run));
+        if others.left().is_empty() {
+            return Ok(());
+        }
+        let names = stragglers.join(", ");
+        reporter.printer().progress(&format!(
+            "still waiting for {names}; the other jobs continue on a second cluster"
+        ));
+        work(options, &Mutex::new(others)).await
+    })
+}
