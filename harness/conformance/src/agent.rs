@@ -92,8 +92,15 @@ async fn an_agent_reports_its_version(fixture: &Fixture) -> Law {
     for role in [Role::Server, Role::Client] {
         let own = of_role(fixture, role).await?;
         let version = &own["config"]["Version"]["Version"];
+        // A suffix such as `-rc.1` or `+ent` has a field of its own.
+        let semver::Version {
+            major,
+            minor,
+            patch,
+            ..
+        } = fixture.version;
         ensure!(
-            *version == json!(fixture.version.to_string()),
+            *version == json!(format!("{major}.{minor}.{patch}")),
             "a {role} tells {version}"
         )?;
         ensure!(own["config"]["Region"] == fixture.region, "got {own}")?;

@@ -175,7 +175,13 @@ async fn a_constraint_by_pattern_chooses_nodes(fixture: &Fixture) -> Law {
 
 async fn a_constraint_by_version_chooses_nodes(fixture: &Fixture) -> Law {
     let mut job = sample_jobs::service(fixture, "web");
-    job["Constraints"] = constraint("${attr.nomad.version}", "version", ">= 1.0, < 9.0");
+    // For the operator `version`, a pre-release is in no range of releases.
+    let operator = if fixture.version.pre.is_empty() {
+        "version"
+    } else {
+        "semver"
+    };
+    job["Constraints"] = constraint("${attr.nomad.version}", operator, ">= 1.0, < 9.0");
     fixture.start(&job, 1).await?;
     let mut none = sample_jobs::service(fixture, "none");
     none["Constraints"] = constraint("${attr.nomad.version}", "version", ">= 9.0");

@@ -324,12 +324,19 @@ impl Directory {
         let listed = self.ask(|api| async move { api.job_allocations(job).await });
         let mut listed = listed.await?;
         for alloc in &mut listed {
-            let ended = self.tasks_ended.get(&AgentName(alloc.node_name.clone()));
-            if ended.is_some_and(|ended| is_running_since_before(alloc, *ended)) {
+            if self.has_ended_with_client(alloc) {
                 ENDED_WITH_CLIENT.clone_into(&mut alloc.client_status);
             }
         }
         Ok(listed)
+    }
+
+    /// Returns whether an allocation is listed as running, although its tasks have ended with their client.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_ended_with_client(&self, alloc: &AllocStub) -> bool {
+        let ended = self.tasks_ended.get(&AgentName(alloc.node_name.clone()));
+        ended.is_some_and(|ended| is_running_since_before(alloc, *ended))
     }
 }
 

@@ -4,7 +4,7 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Body, Structure};
 use rehearse_jobspec::hcl_text;
 
-use crate::report::{Report, Verdict};
+use crate::report::{FullReport, Report, Verdict};
 use crate::scenario::{self, ScriptError};
 use crate::step::{FORMS, disturbs_cluster};
 
@@ -32,6 +32,10 @@ struct ScriptStep {
     begins: Option<String>,
     /// The fault that it heals, or [`WORKLOADS`].
     ends: Option<String>,
+    /// Its argument `job`, unless that is a file.
+    job: Option<String>,
+    /// Whether it describes the cluster. On another one, nothing could be compared.
+    is_cluster: bool,
 }
 
 impl Steps {
@@ -75,7 +79,13 @@ impl Steps {
                     "stop" => (None, Some(WORKLOADS.to_owned())),
                     _ => (None, None),
                 };
+                let job = structure
+                    .as_block()
+                    .filter(|_| name != "submit")
+                    .and_then(|block| block.body.get_attribute("job"));
                 self.all.push(ScriptStep {
+                    job: job.and_then(|job| job.value.as_str()).map(str::to_owned),
+                    is_cluster: name == "cluster",
                     span: (before.unwrap_or(span.start), span.end),
                     is_fault: disturbs_cluster(name),
                     is_pause: name == "hold",
@@ -136,13 +146,51 @@ impl Steps {
         })
     }
 
+    /// Returns ever larger selections that may break a rule again: what happened to the job alone; to all jobs that a
+    /// step has named during its life; and everything.
+    #[must_use]
+    pub fn guesses_for(&self, broken: &BrokenRule) -> Vec<Vec<usize>> {
+        let steps = &self.all[..self.count().min(broken.step + 1)];
+        let first_of = |job: &str| {
+            steps
+                .iter()
+                .position(|step| step.job.as_deref() == Some(job))
+        };
+        let birth = first_of(&broken.job).unwrap_or(0);
+        let alone = (birth..steps.len()).filter(|number| {
+            steps[*number]
+                .job
+                .as_ref()
+                .is_none_or(|job| *job == broken.job)
+        });
+        let oldest = steps[birth..]
+            .iter()
+            .filter_map(|step| first_of(step.job.as_ref()?))
+            .min()
+            .unwrap_or(0);
+        let guesses: [Vec<usize>; 3] = [
+            alone.collect(),
+            (oldest..steps.len()).collect(),
+            (0..steps.len()).collect(),
+        ];
+        let mut guesses =
+            Vec::from_iter(guesses.iter().filter_map(|guess| self.valid_steps(guess)));
+        guesses.dedup();
+        guesses
+    }
+
     /// Returns these steps without those that heal or stop something that is not active. Returns `None` if a
     /// step would now be checked during a fault that is healed before it in the complete script, because then
     /// it can fail on a correct cluster.
     #[must_use]
     pub fn valid_steps(&self, kept: &[usize]) -> Option<Vec<usize>> {
         let whole: Vec<usize> = (0..self.count()).collect();
-        let mut fair = Vec::new();
+        let has_cluster = self.all.first().is_some_and(|step| step.is_cluster);
+        let mut fair = if has_cluster && !kept.contains(&0) {
+            vec![0]
+        } else {
+            Vec::new()
+        };
         for &number in kept {
             let step = &self.all[number];
             let active = self.active_faults(&fair, number);
@@ -174,6 +222,40 @@ impl Steps {
                 .retain(|fault| step.ends.is_none() || self.all[*fault].begins != step.ends);
         }
         active_faults
+    }
+}
+
+/// The failure of `expect "settled"` that a shorter scenario must still have.
+pub struct BrokenRule {
+    pub job: String,
+    /// The index of the step that found it.
+    pub step: usize,
+    pub signature: String,
+}
+
+impl BrokenRule {
+    /// Returns a run's first one that is like no known bug, or else its first one.
+    #[must_use]
+    pub fn of(report: &FullReport) -> Option<Self> {
+        let first = report
+            .scheduler
+            .violations
+            .iter()
+            .min_by_key(|found| found.known_bug.is_some())?;
+        Some(Self {
+            job: first.job.clone(),
+            step: first.step.saturating_sub(1),
+            signature: first.signature(),
+        })
+    }
+
+    #[must_use]
+    pub fn is_in(&self, report: &FullReport) -> bool {
+        report
+            .scheduler
+            .violations
+            .iter()
+            .any(|found| found.signature() == self.signature)
     }
 }
 

@@ -132,7 +132,7 @@ impl NewClusters {
             ));
         }
         if let (Some(wanted), Some(version)) = (&scenario.nomad, &self.request.engine.version)
-            && !wanted.matches(version)
+            && !scenario.runs_on(version)
         {
             return Some(format!(
                 "scenario `{name}` needs Nomad {wanted}; its cluster would run {version}"

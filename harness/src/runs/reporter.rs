@@ -224,8 +224,8 @@ impl Reporter {
     }
 
     /// Returns the report of the first run that has ended.
-    pub fn first(&self) -> Option<Report> {
-        Some(lock(&self.reports).values().next()?.report.clone())
+    pub fn first(&self) -> Option<FullReport> {
+        lock(&self.reports).values().next().cloned()
     }
 
     /// Returns the folder of the first run that failed.

@@ -1,4 +1,4 @@
-# failed: it was answered
+# failed: it got a response
 
 scenario "call-not-refused" {
   description = "a valid certificate is accepted"

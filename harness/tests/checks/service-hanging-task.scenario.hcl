@@ -1,4 +1,4 @@
-# failed: no answer within
+# failed: no response within
 
 scenario "service-hanging-task" {
   description = "Nomad considers a task healthy that does not answer"

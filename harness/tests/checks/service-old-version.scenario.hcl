@@ -1,4 +1,4 @@
-# failed: answers as version `1`
+# failed: responds as version `1`
 
 scenario "service-old-version" {
   description = "the instances are of another version"

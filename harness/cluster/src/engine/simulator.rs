@@ -128,7 +128,8 @@ fn simulated_version(request: &EngineRequest) -> (Version, Vec<String>) {
 
 /// Returns the version to simulate for a requested one, or why it cannot be simulated.
 fn to_simulated_version(requested: &Version) -> Result<Version, String> {
-    let version = version::parse(&requested.to_string()).map_err(|error| error.to_string())?;
+    let numbers = Version::new(requested.major, requested.minor, requested.patch);
+    let version = version::parse(&numbers.to_string()).map_err(|error| error.to_string())?;
     release::available(requested, Arch::Amd64).map_err(|error| error.to_string())?;
     Ok(version)
 }

@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 use tokio::task::JoinSet;
 
 use super::data;
@@ -230,12 +232,24 @@ impl Reader {
             created_ms: self.at_ms(stub.create_time),
             ..Allocation::default()
         });
-        let changed_ms = self.at_ms(stub.modify_time);
         alloc.status.clone_from(&stub.client_status);
-        alloc.healthy_ms = alloc.healthy_ms.or(stub.is_healthy().then_some(changed_ms));
-        alloc.stop_ms = alloc
-            .stop_ms
-            .or(stub.is_told_to_stop().then_some(changed_ms));
+        // An allocation's last change is the one in question only if it is followed all the time.
+        let is_followed = self.own_jobs().any(|own| own.id == job);
+        let at_ms = |own_time: Option<i64>| {
+            self.at_ms(
+                own_time
+                    .filter(|_| !is_followed)
+                    .unwrap_or(stub.modify_time),
+            )
+        };
+        if stub.is_healthy() {
+            alloc
+                .healthy_ms
+                .get_or_insert_with(|| at_ms(health_time(stub)));
+        }
+        if stub.is_told_to_stop() {
+            alloc.stop_ms.get_or_insert_with(|| at_ms(stop_time(stub)));
+        }
         alloc.is_unhealthy |= stub
             .deployment_status
             .as_ref()
@@ -292,4 +306,19 @@ impl Reader {
         });
         join_all(reads).await;
     }
+}
+
+/// Returns when the client judged an allocation's health, in nanoseconds since 1970.
+fn health_time(stub: &AllocStub) -> Option<i64> {
+    let time = OffsetDateTime::parse(&stub.deployment_status.as_ref()?.timestamp, &Rfc3339).ok()?;
+    time.unix_timestamp_nanos().try_into().ok()
+}
+
+/// Returns when the client began to stop an allocation.
+fn stop_time(stub: &AllocStub) -> Option<i64> {
+    let events = stub.task_states.values().flat_map(|task| &task.events);
+    let stops = events.filter(|event| {
+        ["Killing", "Waiting for shutdown delay"].contains(&event.event_type.as_str())
+    });
+    stops.map(|event| event.time).min()
 }

@@ -66,8 +66,6 @@ pub(crate) enum AfterStart {
     StaysBehind,
     /// It has the version before the last of each job.
     SkipsLastWrite,
-    /// All servers have.
-    AllSkipLastWrite,
 }
 
 /// How a Go program ends that panics.

@@ -200,14 +200,8 @@ impl Target for FakeTarget {
         self.record_action("start", agent, Some(AgentState::Running));
         let mut cluster = lock(&self.cluster);
         cluster.started = Some(agent.clone());
-        match cluster.defects.after_start {
-            Some(AfterStart::Hangs) => cluster.hanging = Some(agent.clone()),
-            Some(AfterStart::AllSkipLastWrite) => {
-                for job in cluster.jobs.values_mut() {
-                    job.versions.remove(0);
-                }
-            }
-            _ => {}
+        if matches!(cluster.defects.after_start, Some(AfterStart::Hangs)) {
+            cluster.hanging = Some(agent.clone());
         }
         Ok(())
     }

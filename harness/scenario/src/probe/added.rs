@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Grounds;
-use super::{Condition, log, node, placement};
+use super::{Condition, log, node, placement, settled};
 use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::need::ClusterNeed;
@@ -68,6 +68,7 @@ added_probes! {
     Node(node::Node) as node::WORD,
     Placement(placement::Placement) as placement::WORD,
     Log(log::Log) as log::WORD,
+    Settled(settled::Settled) as settled::WORD,
     #[cfg(test)]
     TestLog(crate::fake::words::TestLog) as crate::fake::words::PROBE,
 }

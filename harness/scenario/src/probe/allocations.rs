@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
 use super::{Condition, deployment};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
@@ -11,6 +12,7 @@ use crate::nomad::types::AllocStub;
 use crate::plural::counted;
 use crate::poll::Look;
 use crate::probe::look::answer;
+use crate::step::Scene;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -59,6 +61,34 @@ pub async fn look(
         seen.push_str(&format!("; {why}"));
     }
     Look::NotYet(seen)
+}
+
+/// An allocation that is told to stop does not count as running, although its tasks may take a while to exit.
+pub(super) async fn evidence(
+    scene: &Scene<'_>,
+    agents: &Directory,
+    job: &str,
+    running: usize,
+) -> Grounds {
+    let mut evidence = of_running(scene, agents, job, IfOld::Wait).await?;
+    if running == 0 {
+        let all = agents
+            .job_allocations(job)
+            .await
+            .map_err(|error| error.to_string())?;
+        if let Some(alloc) = all
+            .iter()
+            .find(|alloc| alloc.client_status == "running" && alloc.is_told_to_stop())
+        {
+            evidence.push(Evidence {
+                about: About::Job(job.to_owned()),
+                time: None,
+                doubt: format!("`{}` is still stopping", alloc.name),
+                if_old: IfOld::Warn,
+            });
+        }
+    }
+    Ok(evidence)
 }
 
 /// Writes a description of the condition.

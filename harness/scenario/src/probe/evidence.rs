@@ -5,9 +5,10 @@ use std::time::{Duration, Instant, SystemTime};
 use futures::future::join_all;
 
 use crate::directory::{Directory, Entry};
+use crate::fault::Fault;
 use crate::nomad::ApiError;
 use crate::spec::AgentName;
-use crate::step::{Scene, last_heartbeat};
+use crate::step::{Scene, fresh, last_heartbeat};
 
 /// How long a server with a fault may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
@@ -79,6 +80,56 @@ pub(super) async fn of_scheduler(agents: &Directory, job: &str) -> Grounds {
         doubt: format!("the scheduler has not seen the last change of `{job}` yet"),
         if_old: IfOld::Wait,
     }])
+}
+
+/// For an answer that counts a job's running allocations. One on a client with an active fault counts only if that client
+/// has sent a heartbeat since, and one of a service does not count on a node that is being drained.
+pub(super) async fn of_running(
+    scene: &Scene<'_>,
+    agents: &Directory,
+    job: &str,
+    if_old: IfOld,
+) -> Grounds {
+    let mut evidence = of_scheduler(agents, job).await?;
+    let out_of_contact = scene.clients_out_of_contact();
+    let drained = scene.ledger.agents_with(|fault| fault == Fault::Drain);
+    if out_of_contact.is_empty() && drained.is_empty() {
+        return Ok(evidence);
+    }
+    let allocations = fresh::with_ended_tasks(scene, agents)
+        .await
+        .job_allocations(job)
+        .await;
+    let mut allocations = allocations.map_err(|error| error.to_string())?;
+    allocations.retain(|alloc| alloc.is_running());
+    for client in scene.agents.clients() {
+        let name = &client.info.name;
+        let Some(alloc) = allocations
+            .iter()
+            .find(|alloc| alloc.node_name == name.as_str())
+        else {
+            continue;
+        };
+        let mut part = Evidence {
+            about: About::Agent(name.clone()),
+            time: None,
+            doubt: format!("`{}` is on `{name}`, which has an active fault", alloc.name),
+            if_old,
+        };
+        if out_of_contact.contains(name) {
+            if if_old != IfOld::Warn {
+                let heartbeat = of_heartbeat(scene, client).await;
+                (part.time, part.if_old) = (heartbeat.time, heartbeat.if_old);
+            }
+            evidence.push(part);
+        } else if drained.contains(name) {
+            let registered = agents.ask(|api| async move { api.job(job).await }).await;
+            if registered.map_err(|error| error.to_string())?.job_type == "service" {
+                evidence.push(part);
+            }
+        }
+    }
+    Ok(evidence)
 }
 
 /// For an answer that the nodes of these clients are ready. That is as old as their last heartbeats.

@@ -23,6 +23,7 @@ pub mod own_services;
 mod placement;
 pub mod same_allocations;
 pub mod service;
+pub(crate) mod settled;
 mod tasks;
 pub mod version;
 pub mod versions;
@@ -42,7 +43,7 @@ use crate::spec::Role;
 use crate::step::{Scene, fresh};
 use crate::target::Capability;
 
-use self::evidence::{Grounds, first_hand, of_scheduler};
+use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub use crate::job::request::Request;
@@ -180,7 +181,7 @@ probes! {
     } by allocations,
     job: job,
     looks: allocations::look(agents, job, *running, *nodes, *per_node).await,
-    rests_on: of_scheduler(agents, job).await,
+    rests_on: allocations::evidence(scene, agents, job, *running).await,
     says: allocations::write_description(f, job, *running, *nodes, *per_node);
 
     /// The first allocations of a job's newest version still run.
@@ -230,7 +231,7 @@ probes! {
     } by canaries,
     job: job,
     looks: canaries::look(agents, job, *healthy).await,
-    rests_on: first_hand(),
+    rests_on: of_running(scene, agents, job, IfOld::Wait).await,
     says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
 
     /// The job has this version.
@@ -258,7 +259,7 @@ probes! {
     } by service,
     job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_scheduler(agents, job).await,
+    rests_on: of_running(scene, agents, job, IfOld::Warn).await,
     says: match version {
         Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
         None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
@@ -297,7 +298,7 @@ probes! {
     } as tasks::OUTPUT,
     job: job,
     looks: look::or_error(tasks::output(agents, job, contains).await),
-    rests_on: tasks::evidence_of_output(agents, job, contains).await,
+    rests_on: tasks::evidence_of_output(scene, agents, job, contains).await,
     says: write!(f, "`{contains}` in the output of `{job}`");
 
     /// Nomad lists this many instances of a service.
@@ -324,7 +325,7 @@ probes! {
     } by consul_services,
     job: job,
     looks: consul_services::look(agents, job).await,
-    rests_on: of_scheduler(agents, job).await,
+    rests_on: of_running(scene, agents, job, IfOld::Wait).await,
     says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.

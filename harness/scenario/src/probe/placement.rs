@@ -5,7 +5,7 @@ use std::fmt;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
-use super::evidence::{Grounds, of_scheduler};
+use super::evidence::{Grounds, IfOld, of_running};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
@@ -77,8 +77,8 @@ impl Probe for Placement {
         )
     }
 
-    async fn evidence(&self, _: &Scene<'_>, agents: &Directory) -> Grounds {
-        of_scheduler(agents, &self.job).await
+    async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds {
+        of_running(scene, agents, &self.job, IfOld::Wait).await
     }
 
     fn jobs(&self) -> Vec<&str> {

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Condition;
-use super::evidence::{About, Evidence, Grounds, IfOld, of_scheduler};
+use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::nomad::types::AllocStub;
@@ -47,7 +47,7 @@ pub async fn look(agents: &Directory, job: &str, running: usize, restarts: bool)
 /// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
 /// earlier ones. Scripts also use this word to watch a version that was meant to replace them.
 pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory, job: &str) -> Grounds {
-    let mut evidence = of_scheduler(agents, job).await?;
+    let mut evidence = of_running(scene, agents, job, IfOld::Wait).await?;
     let Some(update) = scene.update_as_last_change(job) else {
         return Ok(evidence);
     };

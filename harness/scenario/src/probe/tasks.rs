@@ -2,12 +2,12 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
-use std::time::{Duration, UNIX_EPOCH};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use serde_json::Value;
 
 use super::Condition;
-use super::evidence::{About, Evidence, Grounds, IfOld, instant_of, of_scheduler};
+use super::evidence::{About, Evidence, Grounds, IfOld, instant_of, of_running};
 use crate::adapt::json::text;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
@@ -17,7 +17,7 @@ use crate::nomad::{Api, ApiError, Query, Stream, segment};
 use crate::poll::Look;
 use crate::probe::look::done_if;
 use crate::spec::AgentName;
-use crate::step::{Scene, fresh};
+use crate::step::{OutputMark, Scene, fresh};
 
 const JOB: Arg = Arg::required("job", Type::Job, "the job");
 
@@ -112,18 +112,22 @@ pub(super) async fn failed(agents: &Directory, job: &str, count: usize) -> Seen 
 
 pub(super) async fn output(agents: &Directory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
-    Ok(match newest_with_output(agents, &all, contains).await {
-        Ok(Some(alloc)) => Look::Done(format!("`{}` has written it", alloc.name)),
-        Ok(None) => Look::NotYet("no task has written it".to_owned()),
-        Err(error) => Look::Silent(error.to_string()),
-    })
+    Ok(
+        match newest_with_output(agents, &all, contains, None).await {
+            Ok(Some(alloc)) => Look::Done(format!("`{}` has written it", alloc.name)),
+            Ok(None) => Look::NotYet("no task has written it".to_owned()),
+            Err(error) => Look::Silent(error.to_string()),
+        },
+    )
 }
 
-/// Returns the newest allocation in which a task has written a text. An error counts only if there is none.
+/// Returns the newest allocation in which a task has written a text, after the mark if there is one.
+/// An error counts only if there is none.
 async fn newest_with_output<'a>(
     agents: &Directory,
     all: &'a [AllocStub],
     contains: &str,
+    mark: Option<&OutputMark>,
 ) -> Result<Option<&'a AllocStub>, ApiError> {
     let mut newest_first = Vec::from_iter(all);
     newest_first.sort_by_key(|alloc| Reverse(alloc.create_index));
@@ -131,9 +135,16 @@ async fn newest_with_output<'a>(
     for alloc in newest_first {
         for task in alloc.task_states.keys() {
             for stream in [Stream::Stdout, Stream::Stderr] {
+                let Some(start) = mark.map_or(Some(0), |mark| mark.length(&alloc.id, task, stream))
+                else {
+                    continue;
+                };
                 let read = |api: Api| async move { api.task_output(&alloc.id, task, stream).await };
                 match agents.ask(read).await {
-                    Ok(text) if String::from_utf8_lossy(&text).contains(contains) => {
+                    Ok(text)
+                        if String::from_utf8_lossy(text.get(start..).unwrap_or(&text))
+                            .contains(contains) =>
+                    {
                         return Ok(Some(alloc));
                     }
                     Ok(_) => {}
@@ -171,22 +182,43 @@ pub(super) async fn evidence_of_event(agents: &Directory, job: &str, contains: &
         })
         .max_by_key(|(time, _)| *time)
         .ok_or("the event is no longer listed")?;
-    Ok(of_the_past(alloc, time, "the event is"))
+    Ok(of_the_past(alloc, at_nanos(time), "the event is"))
 }
 
-/// Output has no times. It is no older than its allocation.
-pub(super) async fn evidence_of_output(agents: &Directory, job: &str, contains: &str) -> Grounds {
+/// Output is no older than its allocation, and no older than the mark that it follows.
+pub(super) async fn evidence_of_output(
+    scene: &Scene<'_>,
+    agents: &Directory,
+    job: &str,
+    contains: &str,
+) -> Grounds {
     let all = agents.job_allocations(job).await;
     let all = all.map_err(|error| error.to_string())?;
-    let alloc = newest_with_output(agents, &all, contains).await;
+    let mark = scene.output_mark(job);
+    if let Some(mark) = &mark
+        && let Ok(Some(alloc)) = newest_with_output(agents, &all, contains, Some(mark)).await
+    {
+        return Ok(of_the_past(alloc, Some(mark.at), "the output may be"));
+    }
+    let alloc = newest_with_output(agents, &all, contains, None).await;
     let alloc = alloc.map_err(|error| error.to_string())?;
     let alloc = alloc.ok_or("the output is no longer there")?;
-    Ok(of_the_past(alloc, alloc.create_time, "the output may be"))
+    let mut evidence = of_the_past(alloc, at_nanos(alloc.create_time), "the output may be");
+    if mark.is_some_and(|mark| mark.is_new_configuration) {
+        let of_job = &mut evidence[0];
+        of_job.doubt = format!("not since the variable of `{job}` was written");
+        of_job.if_old = IfOld::Wait;
+    }
+    Ok(evidence)
 }
 
-/// For something that has happened in an allocation, at a time in nanoseconds since 1970.
-fn of_the_past(alloc: &AllocStub, nanos: i64, subject: &str) -> Vec<Evidence> {
-    let time = instant_of(UNIX_EPOCH + Duration::from_nanos(nanos.unsigned_abs()));
+/// Converts a time in nanoseconds since 1970.
+fn at_nanos(nanos: i64) -> Option<Instant> {
+    instant_of(UNIX_EPOCH + Duration::from_nanos(nanos.unsigned_abs()))
+}
+
+/// For something that has happened in an allocation. The first part is about its job.
+fn of_the_past(alloc: &AllocStub, time: Option<Instant>, subject: &str) -> Vec<Evidence> {
     let (job, client) = (&alloc.job_id, &alloc.node_name);
     let evidence = |about, name| Evidence {
         about,
@@ -213,7 +245,7 @@ pub(super) async fn evidence_of_registered(
     let agents = fresh::with_ended_tasks(scene, agents).await;
     let mut evidence = Vec::new();
     for job in jobs {
-        evidence.extend(of_scheduler(&agents, job).await?);
+        evidence.extend(of_running(scene, &agents, job, IfOld::Wait).await?);
         let all = agents.job_allocations(job).await;
         for alloc in all.map_err(|error| error.to_string())? {
             let client = About::Agent(AgentName(alloc.node_name.clone()));

@@ -5,9 +5,11 @@ use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Serialize};
 
+use super::scheduler::SchedulerReport;
 use super::{Report, notes};
 use crate::finding::{Finding, Kind};
 use crate::job::observed::Observed;
+use crate::nomad::types::Evaluation;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -21,6 +23,11 @@ pub struct FullReport {
     /// By the ID of the job.
     #[serde(skip)]
     pub observed: BTreeMap<String, Observed>,
+    #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
+    pub(crate) scheduler: SchedulerReport,
+    /// Only after a failure. They have a file of their own.
+    #[serde(skip)]
+    pub(crate) evaluations: Vec<Evaluation>,
 }
 
 #[derive(Deserialize)]
@@ -28,27 +35,36 @@ struct Stored {
     #[serde(flatten)]
     report: Report,
     findings: Option<Vec<Finding>>,
+    #[serde(default)]
+    scheduler: SchedulerReport,
 }
 
 impl From<Stored> for FullReport {
-    fn from(Stored { report, findings }: Stored) -> Self {
+    fn from(
+        Stored {
+            report,
+            findings,
+            scheduler,
+        }: Stored,
+    ) -> Self {
         let findings = findings.unwrap_or_else(|| notes::findings_of(&report));
         Self {
             report,
             findings,
             observed: BTreeMap::new(),
+            scheduler,
+            evaluations: Vec::new(),
         }
     }
 }
 
 impl From<Report> for FullReport {
     fn from(report: Report) -> Self {
-        let findings = notes::findings_of(&report);
-        Self {
+        Self::from(Stored {
             report,
-            findings,
-            observed: BTreeMap::new(),
-        }
+            findings: None,
+            scheduler: SchedulerReport::default(),
+        })
     }
 }
 

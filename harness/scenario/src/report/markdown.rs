@@ -33,6 +33,9 @@ pub fn markdown_summary(reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> 
             report.seed
         ));
     }
+    for line in super::scheduler::lines(reports) {
+        text.push_str(&format!("\n- {}\n", plain(&line)));
+    }
     for report in reports {
         // There is nothing more to report about runs that did not start without an error.
         let needs_no_details = report.not_run && report.verdict == Verdict::Skipped;

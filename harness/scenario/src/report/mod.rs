@@ -16,6 +16,7 @@ pub mod matrix;
 pub(crate) mod notes;
 mod outages;
 mod released;
+pub(crate) mod scheduler;
 #[cfg(test)]
 pub(crate) mod schema;
 pub(crate) mod text;

@@ -126,6 +126,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
     if with_changes {
         lines.extend(super::assumptions::answers(&assumptions));
     }
+    lines.extend(super::scheduler::lines(reports));
     lines.extend(outages::lines(reports));
     lines.extend(time_spent(reports));
     lines.push(total_line(reports));

@@ -1,5 +1,5 @@
 //! The folder of one run. It contains `result.json`, `timeline.json`, `allocations.json`, the page `report.html` and, if the run
-//! did not pass, the last lines of each agent's log. It never contains tokens or keys.
+//! did not pass, `evaluations.json` and the last lines of each agent's log. It never contains tokens or keys.
 //!
 //! If the disk is full at the end of a run, the report is not lost: files that cannot be written to the folder are
 //! written to the system's folder for temporary files, and the report contains a note about it.
@@ -153,15 +153,18 @@ impl Folder {
         let mut events = serde_json::to_string_pretty(timeline).expect("a timeline is plain data");
         events.push('\n');
         write_file(folder, "timeline.json", &events)?;
-        write_file(
-            folder,
-            PAGE,
-            &report::html::with_allocations(report, timeline, allocations),
-        )?;
         if !allocations.is_empty() {
             let text = serde_json::to_string_pretty(allocations).expect("they are plain data");
             write_file(folder, "allocations.json", &(text + "\n"))?;
         }
+        if !report.evaluations.is_empty() {
+            write_file(
+                folder,
+                "evaluations.json",
+                &report::to_json(&report.evaluations),
+            )?;
+        }
+        let mut logs = Vec::new();
         // Servers log why they refuse a job, which may quote a secret of the snapshot.
         if matches!(report.verdict, Verdict::Failed | Verdict::Inconclusive)
             && let Some(target) = target.filter(|target| !target.has_snapshot())
@@ -172,8 +175,16 @@ impl Folder {
                     Err(error) => format!("(no log: {})\n", with_causes(&error)),
                 };
                 recorder.secrets().hide(&mut log);
-                write_file(folder, &format!("{name}.log"), &log)?;
+                logs.push((name, log));
             }
+        }
+        write_file(
+            folder,
+            PAGE,
+            &report::html::with_evidence(report, timeline, allocations, &logs),
+        )?;
+        for (name, log) in logs {
+            write_file(folder, &format!("{name}.log"), &log)?;
         }
         Ok(())
     }

@@ -39,9 +39,24 @@ impl Scenario {
 
 pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
     let FullReport {
-        report, findings, ..
+        report,
+        findings,
+        scheduler,
+        evaluations,
+        ..
     } = full;
     in_findings(secrets, findings);
+    for violation in &mut scheduler.violations {
+        for text in violation
+            .allocations
+            .iter_mut()
+            .chain([&mut violation.job, &mut violation.text])
+        {
+            secrets.hide(text);
+        }
+    }
+    // A constraint, with its values, is a key of the placement metrics.
+    evaluations.retain(|eval| !secrets.are_in(&serde_json::json!(eval).to_string()));
     for text in report.reason.iter_mut().chain(&mut report.again) {
         secrets.hide(text);
     }

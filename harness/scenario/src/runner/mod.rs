@@ -19,18 +19,20 @@ mod inject;
 mod jobs;
 mod machine;
 mod observe;
+mod post_mortem;
 mod recording;
 mod request;
 mod residue;
 mod restore;
 mod result;
+mod steps;
 mod strain;
 mod undo;
 mod watch;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 
@@ -39,11 +41,11 @@ use crate::diagnosis::{self, Lookout, reporting};
 use crate::finding;
 use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
-use crate::report::{AgentReport, FullReport, Report, StepReport, Verdict};
+use crate::report::{AgentReport, FullReport, Report, Verdict};
 use crate::scenario::Scenario;
 use crate::spent;
 use crate::step::journal::Journal;
-use crate::step::{Ledger, Scene, Step, StepPosition, heal_all, last_check};
+use crate::step::{Ledger, Scene, Step, heal_all, last_check};
 use crate::target::{Capability, Target};
 use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
@@ -197,6 +199,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let mut scene = scene.journaled(journal.clone());
     scene.inputs = inputs;
     scene.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
+    scene.watch_outputs_for(&scenario.all_steps());
     let meter = LoadMeter::start(&scene, &request.test);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
@@ -214,7 +217,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         &mut report,
     )
     .await;
-    report.measures = scene.measures();
+    report.measures.extend(scene.measures());
     if let Some(application) = application {
         application.add_plain_measures(scenario, &mut report.measures);
     }
@@ -362,9 +365,16 @@ async fn run_and_heal(
         scene.target.own_failure().await
     };
     report.cluster_fit &= own_failure.is_none();
-    let result = stop_and_heal(scene, result, report)
+    let mut result = stop_and_heal(scene, result, report)
         .await
         .after_own_failure(own_failure);
+    if matches!(result, StepsResult::Failed { .. }) && !scene.target.has_snapshot() {
+        report.evaluations = post_mortem::evaluations(scene).await;
+        if let Some(obstacle) = post_mortem::missing_cgroups(scene).await {
+            report.scheduler.violations.clear();
+            result = result.despite(Some(obstacle));
+        }
+    }
     let result = result.explained_by(scene.ledger.without_effect());
     let result = result.despite(scene.agents.take_relay_trouble());
     for change in lasting_changes(request, scene) {
@@ -470,7 +480,7 @@ async fn run_and_check(
     last_check::prepare(scene).await;
     let cut = watch::wait_for_early_end(scene.clone(), request.interrupt.clone());
     let scene = &scene.cut_by(cut.boxed().shared());
-    match run_steps(scenario, request, scene, lookout, report).await {
+    match steps::run(scenario, request, scene, lookout, report).await {
         StepsResult::Passed => match Box::pin(last_check::run(scene)).await {
             Ok(()) => StepsResult::Passed,
             Err(error) => StepsResult::of(error, false),
@@ -486,73 +496,6 @@ async fn run_and_check(
         }
         result => result,
     }
-}
-
-/// Runs the steps until one does not pass, the run is interrupted, or an agent ends unexpectedly.
-async fn run_steps(
-    scenario: &Scenario,
-    request: &RunRequest,
-    scene: &Scene<'_>,
-    lookout: &mut Lookout,
-    report: &mut FullReport,
-) -> StepsResult {
-    let total = scenario.steps.len();
-    let last_stop = scenario
-        .steps
-        .iter()
-        .rposition(|step| matches!(step, Step::StopAll))
-        .unwrap_or(0);
-    // When the time is over, the next fault and the steps that belong to it are skipped. The first fault and
-    // the waits after a healing are always executed: without them, the run would prove nothing.
-    let (mut time_is_over, mut had_fault) = (false, false);
-    let mut first_failure = None;
-    for (index, step) in scenario.steps.iter().enumerate() {
-        let step = scene.with_own_times(step);
-        let number = index + 1;
-        time_is_over |= request
-            .until
-            .is_some_and(|until| scene.recorder.elapsed() >= until)
-            && had_fault
-            && scene.ledger.active().is_empty()
-            && step.injected().is_some();
-        had_fault |= step.injected().is_some();
-        if time_is_over && index < last_stop {
-            report.steps_left_out += 1;
-            continue;
-        }
-        // The measurements of a job that has dropped out are missing.
-        if first_failure.is_some() && matches!(step, Step::Measure { .. }) {
-            break;
-        }
-        let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
-        let outcome = lookout
-            .play(&step, scene, StepPosition::new(number, total))
-            .await;
-        let (verdict, seen, result) = match outcome {
-            Ok(seen) => (Verdict::Passed, seen, None),
-            Err(error) => {
-                let seen = with_causes(&error);
-                let result = StepsResult::of(error, scene.is_not_simulated());
-                (result.verdict(), seen, Some(result))
-            }
-        };
-        report.steps.push(StepReport {
-            number,
-            step: step.to_string(),
-            verdict,
-            seen,
-            started_ms,
-            took_ms: millis(started.elapsed()),
-        });
-        match result {
-            Some(StepsResult::Failed { .. }) if scene.spares_other_jobs(&step) => {
-                first_failure = first_failure.or(result)
-            }
-            Some(result) => return result,
-            None => {}
-        }
-    }
-    first_failure.unwrap_or(StepsResult::Passed)
 }
 
 /// Stops the workloads, heals the active faults and checks once more for agents that ended unexpectedly. If

@@ -209,6 +209,16 @@ impl Scenario {
         ))
     }
 
+    /// Returns whether a version of Nomad meets its `needs`. A pre-release counts as the release that it leads to.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn runs_on(&self, version: &Version) -> bool {
+        let release = Version::new(version.major, version.minor, version.patch);
+        self.nomad
+            .as_ref()
+            .is_none_or(|wanted| wanted.matches(version) || wanted.matches(&release))
+    }
+
     /// Returns why the scenario cannot run on a target; `None` if it can.
     #[must_use]
     pub fn missing_on(&self, target: &dyn Target) -> Option<String> {
@@ -242,7 +252,7 @@ impl Scenario {
         if let Some(wanted) = &self.nomad
             // A version that cannot be parsed is accepted.
             && let Ok(version) = Version::parse(&target.engine().version)
-            && !wanted.matches(&version)
+            && !self.runs_on(&version)
         {
             return Some(format!(
                 "scenario `{}` needs Nomad {wanted}; cluster `{}` runs {version}",

@@ -140,14 +140,8 @@ impl<'a, 't> Comparison<'a, 't> {
 
     async fn find_difference(&self) -> Result<Option<Difference>, String> {
         let leader = self.leader().await?;
-        let acknowledged = self
-            .scene
-            .acknowledged_writes(leader.info.region.as_deref());
         // A leader answers a consistent read only when it has applied its whole log.
         let wanted = self.read(leader, self.api(leader)).await?;
-        if let Some(lost) = lost_write(&leader.info.name, &wanted, &acknowledged) {
-            return Ok(Some(lost));
-        }
         let committed = self.raft_of(leader).await?.committed;
         let followers = self.servers.iter().copied();
         let followers = followers.filter(|server| server.info.name != leader.info.name);
@@ -292,27 +286,6 @@ async fn read_everything(api: &Api) -> Result<Indexes, ApiError> {
         indexes.extend(items.filter_map(|item| table.entry(item)));
     }
     Ok(indexes)
-}
-
-/// Returns a job that is older than its last acknowledged write. Jobs of one name in several namespaces count as one.
-fn lost_write(
-    leader: &AgentName,
-    stored: &Indexes,
-    acknowledged: &BTreeMap<String, u64>,
-) -> Option<Difference> {
-    acknowledged.iter().find_map(|(id, written)| {
-        let jobs = stored
-            .iter()
-            .filter(|(object, _)| object.noun == JOBS.noun && object.id == *id);
-        let (job, index) = jobs.max_by_key(|(_, index)| **index)?;
-        (index < written).then(|| Difference {
-            server: leader.clone(),
-            text: format!(
-                "an acknowledged write is lost: {job} was written at index {written}, but the leader has it from \
-                 index {index}"
-            ),
-        })
-    })
 }
 
 /// Returns the first object that a server has in another state than the leader. The leader's states are from before and

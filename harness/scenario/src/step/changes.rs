@@ -6,7 +6,6 @@ use std::time::Instant;
 use serde_json::Value;
 
 use super::{AddedStep, Scene, Step};
-use crate::fault::Fault;
 use crate::probe::Condition;
 use crate::probe::evidence::About;
 
@@ -18,8 +17,6 @@ pub(super) struct Changes {
     of_jobs: BTreeMap<String, Instant>,
     /// The last registration of each job, with the job as it was sent.
     registrations: BTreeMap<String, (Value, Option<Update>)>,
-    /// The index of the last write that the servers have acknowledged, by region and job.
-    acknowledged: BTreeMap<(Option<String>, String), u64>,
     /// Whether the scenario has expected that there is no leader, and not since then that there is one.
     pub(super) has_expected_no_leader: bool,
 }
@@ -52,7 +49,7 @@ impl Scene<'_> {
     }
 
     /// Records what a step is about to change.
-    pub(super) fn record_changes_of(&self, step: &Step) {
+    pub(super) async fn record_changes_of(&self, step: &Step) {
         let changes_jobs = matches!(
             step,
             Step::Submit { .. }
@@ -62,21 +59,18 @@ impl Scene<'_> {
                 | Step::StopJob { .. }
                 | Step::Signal { .. }
                 | Step::PutVariable { .. }
-        ) || matches!(step.carried(), Some(AddedStep::Disturb(_)));
-        // After these, the servers may rightly have an older state.
-        let may_go_back = match step {
-            Step::Restore | Step::Replace { .. } | Step::Exec { .. } | Step::Check { .. } => true,
-            Step::Call(call) | Step::CallAndSave { call, .. } => call.method != "GET",
-            _ => step.injected().is_some_and(|fault| fault == Fault::Wipe),
-        };
-        let changes = &mut self.lock().changes;
+        ) || matches!(
+            step.carried(),
+            Some(AddedStep::Disturb(_) | AddedStep::SampleJob(_))
+        );
         if changes_jobs {
             for job in step.jobs() {
-                changes.of_jobs.insert(job, Instant::now());
+                self.lock()
+                    .changes
+                    .of_jobs
+                    .insert(job.clone(), Instant::now());
+                self.mark_output(&job, step).await;
             }
-        }
-        if may_go_back {
-            changes.acknowledged.clear();
         }
     }
 
@@ -99,15 +93,8 @@ impl Scene<'_> {
         };
     }
 
-    /// Records that the servers have acknowledged a new version of a job at this index.
-    pub(super) fn record_write(&self, job: &str, index: u64) {
-        let key = (self.region_of_agents(), job.to_owned());
-        self.lock().changes.acknowledged.insert(key, index);
-    }
-
-    /// Like [`Self::record_write`], for a whole job.
+    /// Records that the servers have accepted a job at this index.
     pub(super) fn record_registration(&self, id: &str, job: &Value, index: u64) {
-        self.record_write(id, index);
         let mut tasks = job.clone();
         remove_placement(&mut tasks);
         let registrations = &mut self.lock().changes.registrations;
@@ -117,15 +104,6 @@ impl Scene<'_> {
             at: Instant::now(),
         });
         registrations.insert(id.to_owned(), (tasks, update));
-    }
-
-    /// Returns the index of the last acknowledged write of each job in a region.
-    pub(super) fn acknowledged_writes(&self, region: Option<&str>) -> BTreeMap<String, u64> {
-        let mut all = self.lock().changes.acknowledged.clone();
-        all.retain(|(of, _), _| of.as_deref() == region);
-        all.into_iter()
-            .map(|((_, job), index)| (job, index))
-            .collect()
     }
 
     /// Returns the update of a job, unless a step has changed that job or an agent since.

@@ -115,6 +115,11 @@ fn build(statement: Statement) -> Step {
 }
 
 impl Step {
+    /// Returns whether the run continues after this step has found violations.
+    pub(crate) fn keeps_going(&self) -> bool {
+        matches!(self.carried(), Some(AddedStep::Expect { that: AnyProbe::Settled(probe), .. }) if probe.keep_going)
+    }
+
     /// Returns whether it or a step inside searches an agent's log, which must then have no lines of other runs.
     #[doc(hidden)]
     #[must_use]
@@ -142,7 +147,13 @@ pub(super) async fn run_added(
         *on = Pick::Named(scene.pick(on).await?);
     }
     match when {
-        When::Within => run(scene, that.get(), time, measured_as).await,
+        When::Within => {
+            let outcome = run(scene, that.get(), time, measured_as).await;
+            // The servers have shown a wrong state, and it has had all the time that the load asks for.
+            let is_wrong = outcome.is_err() && !scene.violations().latest.is_empty();
+            scene.lock().has_stayed_wrong |= is_wrong;
+            outcome
+        }
         When::Throughout => hold::throughout(scene, that.get(), time).await,
         When::Never => hold::never(scene, that.get(), time).await,
     }

@@ -190,7 +190,7 @@ impl Ledger {
     }
 
     /// Returns the agents with an active fault that matches.
-    pub(super) fn agents_with(&self, matches: impl Fn(AnyFault) -> bool) -> BTreeSet<AgentName> {
+    pub(crate) fn agents_with(&self, matches: impl Fn(AnyFault) -> bool) -> BTreeSet<AgentName> {
         let entries = lock(&self.entries);
         let matching = entries.iter().filter(|entry| matches(entry.fault));
         matching.map(|entry| entry.agent.clone()).collect()

@@ -38,6 +38,7 @@ mod measure;
 mod membership;
 mod operator;
 mod options;
+mod output_marks;
 mod panic;
 mod parallel;
 mod play;
@@ -49,6 +50,7 @@ mod replace;
 mod restart;
 mod revert;
 mod rotate;
+pub(crate) mod sample_job;
 mod saved;
 mod scale;
 mod scene;
@@ -100,6 +102,7 @@ pub use json_path::check_path;
 pub(crate) use ledger::ActiveFault;
 pub use ledger::Ledger;
 pub use options::StepOptions;
+pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
 pub use play::StepPosition;
 pub use region::measure_in;
@@ -666,7 +669,7 @@ steps! {
         inner: Box<Step>,
     },
     needs: inner.all_needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks.into())),
-    does: Box::pin(inner.run(&scene.with_options(*options), place)).await,
+    does: options.excuse(scene, Box::pin(inner.run(&scene.with_options(*options), place)).await),
     says: write!(f, "{inner}{options}");
 
     [
@@ -711,6 +714,13 @@ steps! {
     jobs: that.get().jobs(),
     does: Box::pin(expect::run_added(scene, that, *when, *time, measured_as.as_deref())).await,
     says: f.write_str(&when.describe(that.get(), *time));
+
+    /// Submits a generated job. The plan for a live cluster cannot announce it, and only local clusters can add clients.
+    SampleJob(sample: sample_job::SampleJob) as sample_job::FORM,
+    needs: [Capability::RealNomad, Capability::AddClient],
+    jobs: [&sample.job],
+    does: Box::pin(sample.submit(scene)).await,
+    says: write!(f, "{sample}");
 
     /// Restarts tasks of a job of the user, or changes their templates.
     Disturb(disturbance: Disturbance),

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
@@ -33,10 +34,13 @@ pub(super) const PAUSE: Form = Form {
 pub(super) const FORCE: Form = Form {
     name: "force_periodic",
     about: "starts a periodic job now",
-    args: &[Arg::required("job", Type::Job, "the job")],
+    args: &[Arg::required("job", Type::Job, "the job"), OPTIONAL],
     example: "force_periodic {\n  job = \"whoami\"\n}",
-    build: |statement| Step::Launch {
-        job: statement.args.text("job"),
+    build: |statement| {
+        let step = Step::Launch {
+            job: statement.args.text("job"),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };

@@ -23,6 +23,12 @@ pub(super) const KEEP_TASKS: Arg = Arg::optional(
      the tasks end, too, as when the machine stops",
 );
 
+pub(super) const OPTIONAL: Arg = Arg::optional(
+    "optional",
+    Type::Flag,
+    "`true`: the run continues if Nomad rejects this, or does not respond",
+);
+
 /// Further arguments of a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -39,6 +45,25 @@ pub struct StepOptions {
     /// Whether Nomad must refuse the job.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub refused: bool,
+    /// Whether the step may fail.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) optional: bool,
+}
+
+impl StepOptions {
+    pub(super) fn excuse(
+        self,
+        scene: &Scene<'_>,
+        outcome: Result<String, StepError>,
+    ) -> Result<String, StepError> {
+        match outcome {
+            Err(error) if self.optional && !scene.is_not_simulated() => {
+                scene.lock().has_excused_step = true;
+                Ok(format!("not done: {error}"))
+            }
+            outcome => outcome,
+        }
+    }
 }
 
 /// Continues the description of a step.
@@ -46,6 +71,9 @@ impl std::fmt::Display for StepOptions {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if let Some(limit) = self.within {
             write!(f, " within {} s", super::seconds::rounded(limit))?;
+        }
+        if self.optional {
+            f.write_str(", if possible")?;
         }
         if self.refused {
             f.write_str(", and expect a refusal")?;
@@ -70,6 +98,7 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
         paced: args.is_on("paced"),
         keep_tasks: args.is_on("keep_tasks"),
         refused: args.is_on("refused"),
+        optional: args.is_on("optional"),
     };
     if options == StepOptions::default() {
         return step;

@@ -76,7 +76,7 @@ impl Step {
             let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
-            scene.record_changes_of(self.plain());
+            scene.record_changes_of(self.plain()).boxed().await;
             let running = async {
                 let running = Box::pin(self.run_guarded(scene, &place));
                 match scene.job_of(self) {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::directory::Directory;
@@ -16,12 +17,15 @@ const INTERVAL: Duration = Duration::from_millis(200);
 pub(super) const FORM: Form = Form {
     name: "promote",
     about: "promotes all canaries of the job's newest deployment",
-    args: &[Arg::required("job", Type::Job, "the job")],
+    args: &[Arg::required("job", Type::Job, "the job"), OPTIONAL],
     example: r#"promote {
   job = "whoami"
 }"#,
-    build: |statement| Step::Promote {
-        job: statement.args.text("job"),
+    build: |statement| {
+        let step = Step::Promote {
+            job: statement.args.text("job"),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };

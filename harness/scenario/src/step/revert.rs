@@ -1,5 +1,6 @@
 //! Goes back to an older version of a job.
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
@@ -14,14 +15,18 @@ pub(super) const FORM: Form = Form {
             Type::Count,
             "the version to go back to; the first one is 0",
         ),
+        OPTIONAL,
     ],
     example: r#"revert {
   job     = "whoami"
   version = 0
 }"#,
-    build: |statement| Step::Revert {
-        job: statement.args.text("job"),
-        version: statement.args.count("version"),
+    build: |statement| {
+        let step = Step::Revert {
+            job: statement.args.text("job"),
+            version: statement.args.count("version"),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };
@@ -32,6 +37,5 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str, version: u64) -> Result<St
         api.revert_job(job, version).await
     })
     .await?;
-    scene.record_write(job, reply.job_modify_index);
     Ok(format!("registered at index {}", reply.job_modify_index))
 }

@@ -1,5 +1,6 @@
 //! Changes the number of instances of a group.
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
@@ -12,16 +13,20 @@ pub(super) const FORM: Form = Form {
         Arg::required("job", Type::Job, "the job"),
         Arg::required("group", Type::Group, "the group"),
         Arg::required("count", Type::Count, "the new number of instances"),
+        OPTIONAL,
     ],
     example: r#"scale {
   job   = "whoami"
   group = "web"
   count = 5
 }"#,
-    build: |statement| Step::Scale {
-        job: statement.args.text("job"),
-        group: statement.args.text("group"),
-        count: u32::try_from(statement.args.count("count")).unwrap_or(u32::MAX),
+    build: |statement| {
+        let step = Step::Scale {
+            job: statement.args.text("job"),
+            group: statement.args.text("group"),
+            count: u32::try_from(statement.args.count("count")).unwrap_or(u32::MAX),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };
@@ -37,6 +42,5 @@ pub(super) async fn run(
         api.scale(job, group, count).await
     })
     .await?;
-    scene.record_write(job, reply.job_modify_index);
     Ok(format!("registered at index {}", reply.job_modify_index))
 }

@@ -25,6 +25,7 @@ use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::mutex::lock;
 use crate::pick::{Pick, PickError, agent_names};
+use crate::probe::settled::Violations;
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
 use crate::timeline::{Kind, Recorder};
@@ -64,6 +65,7 @@ pub struct Scene<'t> {
     before_first_fault: Shared<BoxFuture<'t, ()>>,
     rng: Arc<Mutex<StdRng>>,
     shared: Arc<Mutex<SharedState>>,
+    violations: Arc<Mutex<Violations>>,
 }
 
 /// The parts that steps change.
@@ -76,6 +78,9 @@ pub(super) struct SharedState {
     /// The agents whose API this machine did not reach before the first step.
     pub out_of_reach: BTreeSet<AgentName>,
     pub changes: super::changes::Changes,
+    /// By job.
+    pub output_marks: BTreeMap<String, Option<super::OutputMark>>,
+    pub has_excused_step: bool,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::Before>,
     /// What steps have to say in the report.
@@ -141,6 +146,7 @@ impl<'t> Scene<'t> {
             before_first_fault: futures::future::ready(()).boxed().shared(),
             rng: Arc::new(Mutex::new(StdRng::seed_from_u64(seed))),
             shared: Arc::default(),
+            violations: Arc::default(),
         }
     }
 
@@ -315,6 +321,23 @@ impl<'t> Scene<'t> {
 
     pub(super) fn lock(&self) -> MutexGuard<'_, SharedState> {
         lock(&self.shared)
+    }
+
+    pub(crate) fn violations(&self) -> MutexGuard<'_, Violations> {
+        lock(&self.violations)
+    }
+
+    /// Returns whether an optional step has failed since the last call.
+    pub(crate) fn take_excused_step(&self) -> bool {
+        std::mem::take(&mut self.lock().has_excused_step)
+    }
+
+    /// Returns the clients with an active fault that can keep their reports from the servers.
+    pub(crate) fn clients_out_of_contact(&self) -> BTreeSet<AgentName> {
+        let faulty = self.untouched().left_out();
+        let mut names = self.ledger.agents_with(AnyFault::can_end_contact);
+        names.retain(|name| faulty.clients().any(|client| client.info.name == *name));
+        names
     }
 
     /// Returns the agents without an active fault. Only these are expected to work.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
@@ -27,25 +28,37 @@ pub(super) const FORM: Form = Form {
             ]),
             "which",
         ),
+        OPTIONAL,
     ],
     example: r#"signal {
   job    = "whoami"
   signal = "SIGKILL"
 }"#,
-    build: |statement| Step::Signal {
-        job: statement.args.text("job"),
-        signal: statement.args.text("signal"),
+    build: |statement| {
+        let step = Step::Signal {
+            job: statement.args.text("job"),
+            signal: statement.args.text("signal"),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };
 
 pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<String, StepError> {
     let what = format!("sending {signal} to a task of `{job}`");
+    let out_of_contact = &scene.clients_out_of_contact();
     // A signal that may have arrived is not sent again, because the task may already have been restarted.
     let alloc = write(scene, &what, Resend::IfNotApplied, |api| async move {
         let mut running = api.job_allocations(job).await?;
         running.retain(|alloc| alloc.is_running());
-        running.sort_by(|a, b| a.name.cmp(&b.name));
+        // A client with an active fault is the last choice, and may never respond.
+        let is_faulty = |alloc: &AllocStub| {
+            out_of_contact
+                .iter()
+                .any(|name| name.as_str() == alloc.node_name)
+        };
+        running.retain(|alloc| !scene.options.optional || !is_faulty(alloc));
+        running.sort_by_key(|alloc| (is_faulty(alloc), alloc.name.clone()));
         let Some(first) = running.into_iter().next() else {
             return Ok(None);
         };
@@ -58,7 +71,8 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<St
             "no running allocation of `{job}` that could get {signal}"
         )));
     };
-    if signal == "SIGKILL" {
+    // No later step can rely on an optional one.
+    if signal == "SIGKILL" && !scene.options.optional {
         wait_for_end(scene, &alloc).await?;
     }
     Ok(format!(

@@ -1,5 +1,6 @@
 //! Stops a job.
 
+use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
@@ -14,13 +15,17 @@ pub(super) const FORM: Form = Form {
             Type::Flag,
             "`true`: the servers forget the job, too; default: `false`",
         ),
+        OPTIONAL,
     ],
     example: r#"stop_job {
   job = "whoami"
 }"#,
-    build: |statement| Step::StopJob {
-        job: statement.args.text("job"),
-        purge: statement.args.is_on("purge"),
+    build: |statement| {
+        let step = Step::StopJob {
+            job: statement.args.text("job"),
+            purge: statement.args.is_on("purge"),
+        };
+        with_options(step, &statement.args)
     },
     ..Form::USUAL
 };

@@ -63,6 +63,7 @@ pub(super) const SITUATIONS: &[Situation] = &[
         before: &[TALKS, TALKS_RUNS],
         breaking: &[KILL_CLIENT],
         rows: &[
+            Probe("settled", r#"job = "talks""#),
             Probe("node", r#"on = "client-1""#),
             Probe("placement", r#"job = "talks", on = "client-1""#),
             OldState(

@@ -107,12 +107,6 @@ pub(super) fn banners(report: &FullReport) -> String {
             "<p class=\"banner emulated\"><strong>EMULATED</strong> The agents ran in an emulator for another architecture: the times are not Nomad's.</p>\n",
         );
     }
-    if !report.cluster_fit {
-        html.push_str(
-            "<p class=\"banner unfit\"><strong>CLUSTER CHANGED</strong> The cluster is not as it was \
-             before the run: see the notes.</p>\n",
-        );
-    }
     html
 }
 

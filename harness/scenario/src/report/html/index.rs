@@ -41,6 +41,7 @@ pub fn index_page(runs: &[(&FullReport, Option<String>)], app: Option<&AppTable<
     if let Some(table) = app {
         return page(&format!("{title}: {tally}"), &(body + &table.html(runs)));
     }
+    body.push_str(&crate::report::scheduler::html(reports.clone()));
     body.push_str("<section class=\"runs\">\n");
     // Failed and inconclusive runs come first.
     let mut runs: Vec<_> = runs.iter().collect();

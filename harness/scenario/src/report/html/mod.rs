@@ -1,6 +1,7 @@
 //! The report of a run as a single HTML page. It contains no scripts and loads no other files.
 
 mod allocations;
+mod causes;
 mod charts;
 mod head;
 mod index;
@@ -12,6 +13,7 @@ pub(crate) mod tables;
 
 use super::FullReport;
 use super::allocations::Allocation;
+use crate::spec::AgentName;
 use crate::timeline::Timeline;
 
 pub use index::index_page;
@@ -20,15 +22,19 @@ pub(crate) use page::{escaped, escaped_with_code, format_ms, page};
 /// Returns the page of one run.
 #[must_use]
 pub fn run_page(report: &FullReport, timeline: &Timeline) -> String {
-    with_allocations(report, timeline, &[])
+    with_evidence(report, timeline, &[], &[])
 }
 
-pub(crate) fn with_allocations(
+pub(crate) fn with_evidence(
     report: &FullReport,
     timeline: &Timeline,
     all: &[Allocation],
+    logs: &[(AgentName, String)],
 ) -> String {
     let mut body = head::head(report);
+    body.push_str(&super::scheduler::html([report].into_iter()));
+    body.push_str(&causes::evaluations(&report.evaluations));
+    body.push_str(&causes::errors(logs));
     body.push_str(&measures::measures(&report.measures));
     body.push_str(&lanes::timeline(report, timeline, all));
     body.push_str(&allocations::outputs(all));

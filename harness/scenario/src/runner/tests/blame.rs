@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::json;
 
 use super::*;
+use crate::step::StepPosition;
 
 fn submit_text(hcl: &str) -> Step {
     Step::Submit {

@@ -56,11 +56,6 @@ async fn a_server_that_the_last_step_has_started_must_work_and_agree() {
             "the job `whoami`: `server-2` has it from index 11, and the leader has it from index 12; \
              `server-2` has logged: nomad.fsm: UpsertJob failed",
         ),
-        (
-            Some(AfterStart::AllSkipLastWrite),
-            PATIENCE,
-            "an acknowledged write is lost: the job `whoami`",
-        ),
     ];
     let runs = cases.map(|(defect, limit, wanted)| async move {
         let target = with_defect(defect).await;

@@ -232,6 +232,12 @@ impl Reader<'_> {
                 self.servers = statement.args.opt_size("servers").unwrap_or(self.servers);
                 self.clients = statement.args.opt_size("clients").unwrap_or(self.clients);
             }
+            ("sample_job", _) => {
+                if let Some(id) = statement.args.opt_text("job") {
+                    let groups = crate::step::sample_job::GROUPS.map(str::to_owned);
+                    self.jobs.entry(id).or_default().groups = groups.into();
+                }
+            }
             ("add_client", _) => self.clients = self.clients.saturating_add(1),
             ("add_server", _) => self.add_server(here),
             ("snapshot", _) => self.snapshot = true,

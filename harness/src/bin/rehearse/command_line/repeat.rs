@@ -9,7 +9,7 @@ use super::secrets;
 /// Options that do not change a single run, and the confirmation `--yes`.
 const WITHOUT: &str = "seed seeds repeat report list print format quiet keep-failed verbose yes \
                        fleet namespace node-pool program workers share";
-const NOT_FOR_ONE_RUN: &str = "jobs for without long-faults shrink";
+const NOT_FOR_ONE_RUN: &str = "jobs for without long-faults scheduler shrink";
 
 /// The name of an option, and one of its values. A flag has none.
 pub type Given<'i> = (&'i str, Option<String>);

@@ -139,15 +139,21 @@ pub(super) const IGNORED: &[Rule] = &[
         commands: &["soak"],
         when: |given| given.has("shrink"),
         options: These(&[
-            "for seed seeds without long-faults print keep-failed verbose fleet yes",
+            "for seed seeds without long-faults scheduler print keep-failed verbose fleet yes",
             FLEET,
         ]),
         why: "with `--shrink`, which repeats the steps of an earlier soak here",
     },
     Rule {
         commands: &["soak"],
+        when: |given| given.has("scheduler") && !given.has("shrink"),
+        options: These(&["long-faults"]),
+        why: "with `--scheduler`, in which Nomad loses clients anyway",
+    },
+    Rule {
+        commands: &["soak"],
         when: |given| given.has("print") && !given.has("shrink"),
-        options: AllExcept("print for seed seeds without long-faults"),
+        options: AllExcept("print for seed seeds without long-faults scheduler"),
         why: "with `--print`, which runs nothing",
     },
     Rule {

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use nomad_harness::engine::EngineKind;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
@@ -47,6 +48,10 @@ pub struct Args {
     /// last at most 12 s, which is less than Nomad usually needs to notice them.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     long_faults: bool,
+    /// Test the scheduler: submit random jobs, change them before, during and after faults, and check
+    /// that the cluster settles. Needs real Nomad.
+    #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
+    scheduler: bool,
     /// Only print the scenario with the faults.
     #[arg(long)]
     print: bool,
@@ -88,6 +93,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             output::text(schedule(&args, seed)?.text.trim_end());
         }
         return Ok(ExitCode::SUCCESS);
+    }
+    if args.scheduler
+        && args.on.is_none()
+        && context.invocation.get("engine") == Some(EngineKind::Simulator)
+    {
+        return Err(needs_real_nomad());
     }
     let scripts = seeds.map(|seed| Ok((seed, schedule(&args, seed)?)));
     let scripts: Vec<(u64, Script)> = scripts.collect::<Result<_, Failure>>()?;
@@ -181,12 +192,31 @@ async fn run_here(
         until: args.lasting,
         ..RunOptions::new(&context.host(), &clusters, reporter)
     };
-    runs::run_all(&options, runs).await
+    let left = runs::run_all(&options, runs).await?;
+    if args.scheduler
+        && reporter
+            .first()
+            .is_some_and(|report| report.engine.simulated)
+    {
+        return Err(needs_real_nomad());
+    }
+    Ok(left)
+}
+
+fn needs_real_nomad() -> Failure {
+    Failure::input(
+        "`--scheduler` looks for bugs in Nomad itself, so it cannot use simulated agents",
+    )
+    .hint("rehearse soak --scheduler --for 10m --engine release --nomad-version VERSION")
 }
 
 /// Generates the scenario with the faults for a seed.
 fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
-    let known = soak::faults();
+    let (mut known, mut longest) = (soak::faults(), soak::LASTING_MAX);
+    if args.scheduler {
+        known.extend(soak::scheduler::faults());
+        longest = soak::scheduler::LASTING_MAX;
+    }
     let mut unknown = Vec::new();
     for name in &args.without {
         if !known.contains(name.as_str()) {
@@ -202,13 +232,13 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
         lasting: args.lasting.unwrap_or_default(),
         without: args.without.iter().cloned().collect::<BTreeSet<_>>(),
     };
-    if plan.lasting > soak::LASTING_MAX {
-        let hours = soak::LASTING_MAX.as_secs() / 3600;
+    if plan.lasting > longest {
+        let hours = longest.as_secs() / 3600;
         return Err(Failure::input(format!(
             "`--for` can be at most {hours}h, because the whole schedule is written before the soak starts"
         )));
     }
-    let text = if args.long_faults {
+    let text = if args.long_faults && !args.scheduler {
         soak::script_with_long_faults(&plan).ok_or_else(|| {
             Failure::input(format!(
                 "`--long-faults` needs one of the faults {}: remove one of the `--without` options",
@@ -216,7 +246,12 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
             ))
         })?
     } else {
-        soak::script(&plan).ok_or_else(|| {
+        let script = if args.scheduler {
+            soak::scheduler::script
+        } else {
+            soak::script
+        };
+        script(&plan).ok_or_else(|| {
             Failure::input("all faults are excluded: remove one of the `--without` options")
         })?
     };

@@ -1,6 +1,6 @@
 //! `rehearse soak --shrink`: finds the shortest scenario that still fails.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
@@ -8,13 +8,13 @@ use hcl_edit::Decorate as _;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::progress::Progress;
-use nomad_harness::report::Report;
+use nomad_harness::report::{FullReport, Report};
 use nomad_harness::runner::{Interrupt, write_whole};
 use nomad_harness::runs::{
     self, ClusterSource, Printer, Reporter, RunOptions, ScenarioRun, repeat_command,
 };
 use nomad_harness::scenario::{self, ENDING};
-use nomad_harness::shrink::{self, Steps};
+use nomad_harness::shrink::{self, BrokenRule, Steps};
 use nomad_harness::target::{EngineInfo, Target};
 use nomad_harness::timeline::Listener;
 use rehearse_nomad::exit::Exit;
@@ -39,7 +39,7 @@ struct Failing {
     text: String,
     seed: u64,
     /// The report of the failed run, unless only the scenario's file was named.
-    report: Option<Report>,
+    report: Option<FullReport>,
 }
 
 /// Prints how to shrink the first soak that failed.
@@ -107,7 +107,6 @@ async fn shorten(
     let folder = failing.file.parent();
     scenario::read(&file, &failing.text, folder, &BTreeMap::new()).map_err(Failure::input)?;
     let steps = Steps::of(&file, &failing.text).map_err(Failure::input)?;
-    let all: Vec<usize> = (0..steps.count()).collect();
     let mut trials = Trials {
         steps: &steps,
         source: failing,
@@ -117,7 +116,9 @@ async fn shorten(
         context,
         tries: 1,
         known: BTreeMap::new(),
-        smallest: all.clone(),
+        smallest: (0..steps.count()).collect(),
+        rule: failing.report.as_ref().and_then(BrokenRule::of),
+        have_passed: BTreeSet::new(),
         failing: 0,
         runs: 0,
         steps_run: 0,
@@ -125,32 +126,14 @@ async fn shorten(
     };
     // Print only the result of each run, not its progress.
     output::set_quiet();
-    output::message(&format!("running `{file}` {FIRST_RUNS} times"));
-    let (mut failed, mut first) = (0, None);
-    for _ in 0..FIRST_RUNS {
-        if let Some(failure) = trials.run(&all).await? {
-            failed += 1;
-            first.get_or_insert((failure, trials.steps_run));
-        }
-    }
-    let Some((expected, steps_run)) = first else {
+    let Some(expected) = trials.reproduce().await? else {
         output::text(&format!(
-            "no failure in {FIRST_RUNS} runs: nothing to shrink"
+            "no failure in {} runs: nothing to shrink",
+            trials.runs
         ));
         return Ok(Exit::Inconclusive.into());
     };
-    output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
-    if failed < FIRST_RUNS {
-        trials.tries = RARE_RUNS;
-    }
-    trials.failing = steps_run.saturating_sub(1);
-    let mut kept = all;
-    for guess in steps.first_guesses(trials.failing) {
-        if trials.fails(&guess, &expected).await {
-            kept = guess;
-            break;
-        }
-    }
+    let kept = trials.smallest.clone();
     let kept = shrink::minimize(kept, async |kept| trials.fails(kept, &expected).await).await;
     let kept = steps.valid_steps(&kept).unwrap_or(kept);
     if let Some(error) = trials.error.take() {
@@ -227,7 +210,7 @@ fn find_scenario(result: &Path) -> Result<Failing, Failure> {
     } else {
         result.to_owned()
     };
-    let report: Report = serde_json::from_str(&read_text(&json)?).map_err(|error| {
+    let report: FullReport = serde_json::from_str(&read_text(&json)?).map_err(|error| {
         Failure::input(format!("`{}` is not a report: {error}", json.display()))
     })?;
     let name = format!("{}{ENDING}", report.scenario);
@@ -315,6 +298,10 @@ struct Trials<'t> {
     tries: u32,
     /// Whether a part without its faults passes. Each is run only once.
     known: BTreeMap<Vec<usize>, bool>,
+    /// The rule that must break again, if the failure is one of `expect "settled"`.
+    rule: Option<BrokenRule>,
+    /// The parts that did not fail in that way.
+    have_passed: BTreeSet<Vec<usize>>,
     /// The last part that failed.
     smallest: Vec<usize>,
     /// The step that fails.
@@ -328,7 +315,62 @@ struct Trials<'t> {
 }
 
 impl Trials<'_> {
+    /// Finds a first part that fails, and how reliably. Returns its failure.
+    async fn reproduce(&mut self) -> Result<Option<String>, Failure> {
+        let mut parts = vec![self.smallest.clone()];
+        if let Some(rule) = &self.rule {
+            output::message(&format!(
+                "shrinking the failure of `{}`: {}",
+                rule.job, rule.signature
+            ));
+            parts = self.steps.guesses_for(rule);
+        }
+        for part in parts {
+            output::message(&format!(
+                "running `{}` {FIRST_RUNS} times",
+                self.source.file.display()
+            ));
+            let (mut failed, mut first) = (0, None);
+            for _ in 0..FIRST_RUNS {
+                if let Some(failure) = self.run(&part).await?
+                    && self
+                        .rule
+                        .as_ref()
+                        .is_none_or(|rule| rule.signature == failure)
+                {
+                    failed += 1;
+                    first.get_or_insert((failure, self.steps_run));
+                }
+            }
+            let Some((expected, steps_run)) = first else {
+                self.have_passed.insert(part);
+                continue;
+            };
+            output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
+            if failed < FIRST_RUNS {
+                self.tries = RARE_RUNS;
+            }
+            self.smallest = part;
+            self.failing = self
+                .rule
+                .as_ref()
+                .map_or(steps_run.saturating_sub(1), |rule| rule.step);
+            let guesses = match &self.rule {
+                Some(rule) => self.steps.guesses_for(rule),
+                None => self.steps.first_guesses(self.failing).into(),
+            };
+            for guess in guesses {
+                if self.fails(&guess, &expected).await {
+                    break;
+                }
+            }
+            return Ok(Some(expected));
+        }
+        Ok(None)
+    }
+
     /// Returns whether a part fails like the whole scenario, and because of its faults: without them, it must pass.
+    /// The rules of `expect "settled"` hold after any steps, so they need no such control.
     async fn fails(&mut self, kept: &[usize], expected: &str) -> bool {
         let Some(kept) = self.steps.valid_steps(kept) else {
             return false;
@@ -339,7 +381,8 @@ impl Trials<'_> {
         let without = self.steps.without_faults(&kept);
         if self.error.is_some()
             || !kept.contains(&self.failing)
-            || without.len() == kept.len()
+            || self.rule.is_none() && without.len() == kept.len()
+            || self.have_passed.contains(&kept)
             || self.known.get(&without) == Some(&false)
         {
             return false;
@@ -347,8 +390,8 @@ impl Trials<'_> {
         for _ in 0..self.tries {
             match self.run(&kept).await {
                 Ok(Some(failure)) if failure == expected => {
-                    let passes =
-                        self.passes(without).await && self.fails_again(&kept, expected).await;
+                    let passes = (self.rule.is_some() || self.passes(without).await)
+                        && self.fails_again(&kept, expected).await;
                     if passes {
                         self.smallest = kept;
                     }
@@ -364,6 +407,7 @@ impl Trials<'_> {
                 }
             }
         }
+        self.have_passed.insert(kept);
         false
     }
 
@@ -433,7 +477,13 @@ impl Trials<'_> {
         self.runs += 1;
         let report = reporter.first();
         self.steps_run = report.as_ref().map_or(0, |report| report.steps.len());
-        let failure = report.as_ref().and_then(shrink::failure_signature);
+        if self.rule.is_none() && kept.len() == self.steps.count() {
+            self.rule = report.as_ref().and_then(BrokenRule::of);
+        }
+        let failure = report.as_ref().and_then(|report| match &self.rule {
+            Some(rule) if rule.is_in(report) => Some(rule.signature.clone()),
+            _ => shrink::failure_signature(report),
+        });
         let outcome = match (&failure, report) {
             (Some(_), _) => "failed".to_owned(),
             (None, Some(report)) => report.verdict.to_string(),

@@ -7,6 +7,9 @@
 //! healed, the cluster is healthy again within a time limit. With long faults, the allocations of a lost client
 //! are replaced, too.
 
+pub(crate) mod coverage;
+pub mod scheduler;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -1,0 +1,130 @@
+//! Runs the steps of a scenario, one after the other.
+
+use std::time::{Duration, Instant};
+
+use super::RunRequest;
+use super::result::StepsResult;
+use crate::causes::with_causes;
+use crate::diagnosis::Lookout;
+use crate::report::{FullReport, StepReport, Verdict};
+use crate::scenario::Scenario;
+use crate::soak::coverage::{self, Coverage};
+use crate::step::{Scene, Step, StepPosition};
+use crate::timeline::millis;
+
+/// Ends a soak between two rounds. The first round is always complete: without it, the run would prove nothing.
+struct TimeLimit {
+    until: Option<Duration>,
+    is_over: bool,
+    had_fault: bool,
+    /// The steps from here on judge the workloads. A scheduler soak has none.
+    last_stop: Option<usize>,
+}
+
+impl TimeLimit {
+    fn skips(&mut self, scene: &Scene<'_>, steps: &[Step], index: usize) -> bool {
+        let begins_round = match self.last_stop {
+            Some(_) => steps[index].injected().is_some(),
+            None => steps[..index].last().is_some_and(Step::keeps_going),
+        };
+        self.is_over |= begins_round
+            && self.had_fault
+            && self
+                .until
+                .is_some_and(|until| scene.recorder.elapsed() >= until)
+            && scene.ledger.active().is_empty();
+        self.had_fault |= steps[index].healed().is_some() || steps[index].injected().is_some();
+        self.is_over && self.last_stop.is_none_or(|stop| index < stop)
+    }
+}
+
+/// Runs the steps until one does not pass, the run is interrupted, or an agent ends unexpectedly.
+pub(super) async fn run(
+    scenario: &Scenario,
+    request: &RunRequest,
+    scene: &Scene<'_>,
+    lookout: &mut Lookout,
+    report: &mut FullReport,
+) -> StepsResult {
+    let steps = &scenario.steps;
+    let mut limit = TimeLimit {
+        until: request.until,
+        is_over: false,
+        had_fault: false,
+        last_stop: steps.iter().rposition(|step| matches!(step, Step::StopAll)),
+    };
+    let (mut outcome, mut coverage) = (None, Coverage::default());
+    for (index, step) in steps.iter().enumerate() {
+        if limit.skips(scene, steps, index) {
+            report.steps_left_out += 1;
+            continue;
+        }
+        let step = scene.with_own_times(step);
+        // The measurements of a job that has dropped out are missing.
+        if outcome.is_some() && matches!(step, Step::Measure { .. }) {
+            break;
+        }
+        let (entry, result) = play(&step, (index + 1, steps.len()), scene, lookout).await;
+        let has_failed = entry.verdict == Verdict::Failed;
+        let has_violations = scene.violations().end_step(entry.number, has_failed);
+        report.steps.push(entry);
+        if !scene.take_excused_step() {
+            coverage.record(&step);
+        }
+        let Some(result) = result else { continue };
+        if has_failed && scene.spares_other_jobs(&step) || has_violations && step.keeps_going() {
+            outcome.get_or_insert(result);
+            continue;
+        }
+        if outcome.is_some() && !scene.violations().confirmed.is_empty() {
+            report.add_notes(
+                result
+                    .into_reason()
+                    .map(|why| format!("step {} ended the run: {why}", index + 1)),
+            );
+        } else {
+            outcome = Some(result);
+        }
+        break;
+    }
+    report
+        .scheduler
+        .violations
+        .clone_from(&scene.violations().confirmed);
+    if steps.iter().any(Step::keeps_going) {
+        report.measures = coverage::measures(&coverage.reached, scene.recorder.elapsed());
+        report.scheduler.reached = coverage.reached;
+    }
+    outcome.unwrap_or(StepsResult::Passed)
+}
+
+/// Returns a step's entry in the report, and its result unless it has passed.
+async fn play(
+    step: &Step,
+    (number, total): (usize, usize),
+    scene: &Scene<'_>,
+    lookout: &mut Lookout,
+) -> (StepReport, Option<StepsResult>) {
+    let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
+    let (seen, result) = match lookout
+        .play(step, scene, StepPosition::new(number, total))
+        .await
+    {
+        Ok(seen) => (seen, None),
+        Err(error) => (
+            with_causes(&error),
+            Some(StepsResult::of(error, scene.is_not_simulated())),
+        ),
+    };
+    let entry = StepReport {
+        number,
+        step: step.to_string(),
+        verdict: result
+            .as_ref()
+            .map_or(Verdict::Passed, StepsResult::verdict),
+        seen,
+        started_ms,
+        took_ms: millis(started.elapsed()),
+    };
+    (entry, result)
+}

@@ -1,0 +1,101 @@
+//! Counts which operator actions Nomad has accepted before, during and after which fault.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::measure::Measure;
+use crate::pick::Pick;
+use crate::report::scheduler::Reached;
+use crate::step::Step;
+use crate::step::sample_job::SampleJob;
+
+#[derive(Default)]
+pub(crate) struct Coverage {
+    pub(crate) reached: Reached,
+    jobs: BTreeMap<String, SampleJob>,
+    /// The actions since the last fault, healing or check.
+    actions: Vec<&'static str>,
+    /// The last fault, until the cluster has settled after it.
+    fault: Option<String>,
+    is_active: bool,
+}
+
+impl Coverage {
+    /// Takes a step that has had its effect.
+    pub(crate) fn record(&mut self, step: &Step) {
+        let step = step.plain();
+        let fault = match step {
+            Step::Inject {
+                fault,
+                on: Pick::Leader,
+            } => Some(format!("`{fault}` of the leader")),
+            Step::Inject { fault, .. } => Some(format!("`{fault}` of a client")),
+            Step::Drain { .. } => Some("`drain` of a client".to_owned()),
+            _ => None,
+        };
+        if fault.is_some() {
+            (self.fault, self.is_active) = (fault, true);
+            self.count("before");
+        } else if step.healed().is_some() {
+            self.count("during");
+            self.is_active = false;
+        } else if step.keeps_going() && !self.is_active {
+            self.count("after");
+            self.fault = None;
+        } else if let Some(action) = self.action(step) {
+            self.actions.push(action);
+        }
+    }
+
+    fn action(&mut self, step: &Step) -> Option<&'static str> {
+        if let Some(job) = step.sample_job() {
+            return Some(match self.jobs.insert(job.job.clone(), job.clone()) {
+                None => "submit",
+                Some(old) if old.release != job.release => "destructive update",
+                Some(old) if old.tag != job.tag => "in-place update",
+                Some(_) => "new placement",
+            });
+        }
+        Some(match step {
+            Step::Scale { .. } => "scale",
+            Step::Promote { .. } => "promote",
+            Step::Revert { .. } => "revert",
+            Step::StopJob { job, purge } => {
+                self.jobs.remove(job);
+                if *purge { "purge" } else { "stop" }
+            }
+            Step::Signal { .. } => "kill a task",
+            Step::Launch { .. } => "force periodic",
+            Step::Call(call) if call.path == "/v1/system/gc" => "collect garbage",
+            _ => return None,
+        })
+    }
+
+    fn count(&mut self, timing: &str) {
+        let situation = self
+            .fault
+            .as_ref()
+            .map_or("no fault".to_owned(), |fault| format!("{fault}, {timing}"));
+        for action in self.actions.drain(..) {
+            let counts = self.reached.entry(situation.clone()).or_default();
+            *counts.entry(action.to_owned()).or_default() += 1;
+        }
+    }
+}
+
+pub(crate) fn measures(reached: &Reached, took: Duration) -> Vec<Measure> {
+    if reached.is_empty() {
+        return Vec::new();
+    }
+    let counts = reached.values().flat_map(BTreeMap::values);
+    let actions = Measure::count("operator_actions", counts.clone().sum());
+    let rate = Measure::new(
+        "actions_per_minute",
+        (actions.value * 60.0 / took.as_secs_f64()).round(),
+    );
+    vec![
+        actions,
+        rate,
+        Measure::count("combinations_reached", counts.count()),
+    ]
+}
