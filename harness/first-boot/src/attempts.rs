@@ -63,6 +63,9 @@ impl fmt::Display for ImageGuess {
 /// The result of a boot, and what was assumed for it.
 type Attempt = (BootedWithDisk, Option<ImageGuess>);
 
+/// The note with a guessed template that has failed, and without which the user data works.
+pub(crate) const BROKEN_TEMPLATE: &str = "broken-template";
+
 /// Programs of images that contain Consul or Vault.
 const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"];
 
@@ -109,6 +112,13 @@ pub(crate) async fn boot_and_guess(
     let is_final = is_whole && (is_needed || !installs);
     if let Some(image) = image.filter(|_| is_needed || is_whole && subject.is_agent) {
         let attempt = boot_with_template(docker, subject, options, image).await?;
+        if !is_needed && installs && !attempt.0.disk.noted("failed.script").is_empty() {
+            let mut plain = boot_once(docker, subject, options, ImageContent::Usual, None).await?;
+            if plain.is_well() && works(&plain) {
+                plain.disk.write(&format!("/rehearse/{BROKEN_TEMPLATE}"), 0o644, 0, image.label());
+                return Ok((plain, None));
+            }
+        }
         if is_final || works(&attempt.0) {
             return Ok(attempt);
         }

@@ -15,6 +15,8 @@ pub mod grammar;
 #[doc(hidden)]
 pub mod guard;
 #[doc(hidden)]
+pub mod inventory;
+#[doc(hidden)]
 mod job;
 mod lists;
 #[doc(hidden)]

@@ -200,7 +200,8 @@ impl Command {
             .filter(|word| walk::WRAPPERS.contains(&file_name(word)))
     }
 
-    fn line(&self) -> String {
+    /// Returns all its words, with those of its wrappers.
+    pub fn line(&self) -> String {
         [&self.prefix[..], &self.words].concat().join(" ")
     }
 

@@ -1,5 +1,6 @@
 //! Runs scenarios on the user's own cluster, for `--target aws` and `--target nomad`.
 
+mod dry_run;
 mod heal;
 mod jobs;
 mod lever;
@@ -12,13 +13,16 @@ mod risk;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_live::attach::{AttachError, Folder, Live};
 pub use rehearse_live::attach::{Attached, Description, MachineSearch, Operator, Survey};
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::guard::{
     Census, Changes, ClusterHealth, Guard, JobName, LEASE, Lease, LeaseError, Purpose,
 };
+use rehearse_scenario::inventory::{self, Inventory};
 
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
 pub use self::lever::Health;
@@ -67,6 +71,7 @@ pub struct Session<'a> {
     survey: Survey,
     request: Request<'a>,
     application: Option<Application>,
+    inventory: Inventory,
     has_acls: bool,
     has_variables: bool,
     /// What ran there before the next scenario.
@@ -166,6 +171,7 @@ impl<'a> Session<'a> {
             has_variables: Lease::is_possible(&survey.api)
                 .await
                 .map_err(AttachError::from)?,
+            inventory: Box::pin(Inventory::take(target)).await,
             census: Census::default(),
             problems: health.problems(&old_nodes),
             old_nodes,
@@ -189,11 +195,37 @@ impl<'a> Session<'a> {
             .ask(|api| async move { Census::take(&api).await })
             .await;
         self.census = census.map_err(AttachError::from)?;
-        if !self.census.jobs.is_empty() && !self.request.stop_machines {
-            self.cluster
-                .keep_machines_on("other jobs run here, so that needs `--stop-machines`");
+        if self.has_reason_to_keep_machines_on() {
+            self.keep_machines_on();
         }
         Ok(())
+    }
+
+    fn has_reason_to_keep_machines_on(&self) -> bool {
+        !self.census.jobs.is_empty() && !self.request.stop_machines
+    }
+
+    fn keep_machines_on(&mut self) {
+        self.cluster
+            .keep_machines_on("other jobs run here, so that needs `--stop-machines`");
+    }
+
+    /// Writes the cluster's inventory into a report directory, and returns its file.
+    pub async fn store_inventory(
+        &self,
+        reports: &Path,
+        secrets: RunSecrets,
+    ) -> Result<PathBuf, Failure> {
+        let request = runner::RunRequest {
+            inventory: Some(self.inventory.clone()),
+            secrets,
+            ..runner::RunRequest::default()
+        };
+        let report = runner::report_without_run(self.target(), request).await;
+        let file = reports.join(inventory::FILE);
+        runner::write_whole(&file, &crate::report::to_json(&report))
+            .map_err(Failure::environment)?;
+        Ok(file)
     }
 
     /// Returns what the user should know about the cluster.
@@ -333,6 +365,7 @@ impl<'a> Session<'a> {
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
             guard: Some(Guard::new(lease.clone(), plan.others, plan.limits)),
+            inventory: Some(self.inventory.clone()),
             ..plan.request
         };
         let report = match plan.skipped {

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_live::attach::Abilities;
-use rehearse_scenario::guard::{Census, Limits, listed};
+use rehearse_scenario::guard::{Census, Limits, Shown, listed};
 
 use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
@@ -48,13 +48,27 @@ impl PlannedRun {
 }
 
 impl Session<'_> {
-    /// Tries everything that a scenario needs. This only reads.
-    pub async fn plan(&mut self, run: &ScenarioRun) -> Result<PlannedRun, Failure> {
+    /// Tries everything that a scenario needs, and skips it if it would do more than a dry run has `shown`.
+    pub(super) async fn plan(
+        &mut self,
+        run: &ScenarioRun,
+        shown: Option<&Shown>,
+    ) -> Result<PlannedRun, Failure> {
         let limits = Limits {
             old_nodes: self.old_nodes.clone(),
+            spared: shown.map(|shown| shown.spared.clone()).unwrap_or_default(),
             ..Limits::default()
         };
-        self.plan_within(run, limits).await
+        let mut plan = self.plan_within(run, limits).await?;
+        if plan.skipped.is_none()
+            && let Some(why) = shown.and_then(|shown| shown.exceeded_by(&plan.limits))
+        {
+            plan.skipped = Some(why);
+            plan.limits.announced.clear();
+            plan.effects.clear();
+            plan.request.findings.clear();
+        }
+        Ok(plan)
     }
 
     /// Plans a scenario for the cluster as it is now, but allows nothing that was not `shown`.

@@ -10,7 +10,7 @@ const LAYERS: [&str; 7] = [
     "adapt",
     "job",
     "fault guard pick probe scenario step workload",
-    "own_job parity report",
+    "inventory own_job parity report",
     "diagnosis",
     "runner shrink soak",
 ];

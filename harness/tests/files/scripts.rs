@@ -6,6 +6,8 @@ use nomad_harness::terraform::{Inputs, read};
 
 crate::tests! {
     text_that_does_nothing_changes_no_finding: [],
+    only_a_command_makes_a_cluster_broken_and_never_a_text: [],
+    a_path_is_no_secret_and_a_removed_link_can_be_made_again: [],
     every_way_to_write_a_here_document_gives_the_same_findings: [],
     the_file_of_the_package_stays_unless_a_command_removes_it: [],
     a_script_that_cannot_be_read_is_reported: [],
@@ -68,6 +70,65 @@ fn text_that_does_nothing_changes_no_finding() {
     ];
     texts.retain(|text| rules_with(text) != plain);
     assert_eq!(texts, [""; 0]);
+}
+
+fn only_a_command_makes_a_cluster_broken_and_never_a_text() {
+    let main = MAIN.replace(
+        "  user_data",
+        "  metadata_options {\n    http_tokens = \"required\"\n  }\n  user_data",
+    );
+    let server = "cat > /etc/nomad.d/server.hcl <<END\ndata_dir = \"/a\"\nserver {\n  enabled = true\n  bootstrap_expect = 1\n}\nEND";
+    let broken = |line: &str| {
+        let found = findings(&main, &format!("{line}\n{server}")).into_iter();
+        Vec::from_iter(found.filter(Finding::is_broken).map(|finding| finding.rule))
+    };
+    for (command, rule) in [
+        (
+            "apt-get install -y nomad-enterprise",
+            "enterprise-without-licence",
+        ),
+        (
+            "curl -O https://releases.hashicorp.com/nomad/1.9.7+ent/nomad_1.9.7+ent_linux_amd64.zip",
+            "enterprise-without-licence",
+        ),
+        ("apt-get install -y nomad", "package-configuration-left"),
+        (
+            "curl http://169.254.169.254/latest/meta-data/ami-id",
+            "metadata-without-token",
+        ),
+    ] {
+        assert!(
+            broken(command).contains(&rule),
+            "{command}: {:?}",
+            broken(command)
+        );
+        for text in [
+            "echo 'later: @' > /etc/motd",
+            "cat > /etc/motd <<END\n@\nEND",
+            "wall 'later: @ again'",
+        ] {
+            assert_eq!(
+                broken(&text.replace('@', command)),
+                [""; 0],
+                "{text}: {command}"
+            );
+        }
+    }
+}
+
+fn a_path_is_no_secret_and_a_removed_link_can_be_made_again() {
+    let count = |default: &str, first: &str| {
+        let main =
+            format!("{MAIN}variable \"ssh_private_key\" {{\n  default = \"{default}\"\n}}\n");
+        findings(
+            &main,
+            &format!("set -e\napt-get install -y nomad\n{first}\nln -s /a /b"),
+        )
+        .len()
+    };
+    let harmless = count("~/.ssh/id_ed25519", "rm -f /b");
+    assert_eq!(count("c2VjcmV0LWtleQ", "rm -f /b"), harmless + 2);
+    assert_eq!(count("./keys/id.pem", "rm -f /c"), harmless + 1);
 }
 
 fn every_way_to_write_a_here_document_gives_the_same_findings() {

@@ -138,7 +138,10 @@ pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
     let (number, command) = boot.ran.first.line.clone().unwrap_or_default();
     // Packer's variables and arguments are before the first command.
     let command = regex::regex!(r"^(export \w+='.*?'; )*(set -- .*?; )?").replace(&command, "");
-    let text = format!("Packer does not build the image of `{name}`: it stops at `{command}`");
+    let mut text = format!("Packer does not build the image of `{name}`");
+    if !command.is_empty() {
+        text += &format!(": it stops at `{command}`");
+    }
     let place = lines
         .source_of(boot.ran.disk.noted("failed.script"), number)
         .filter(|site| site.line == number)
@@ -146,7 +149,9 @@ pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
     let finding =
         problem(&agent.machine, text, &place).followed_by(last_words(&boot.ran.first, &command));
     let doubt = boot.doubt_about_script(boot.cause_of_stop(), None, boot.download_for_stop());
-    Some(with_inner_line(boot.marking_stop(finding), agent).excused_by(doubt))
+    // Not even a syntax error is certain in a template that may belong to another machine.
+    let finding = if boot.has_certain_template { boot.marking_stop(finding) } else { finding };
+    Some(with_inner_line(finding, agent).excused_by(doubt))
 }
 
 /// Adds the line at which a script of the image has stopped, after another script had started it.

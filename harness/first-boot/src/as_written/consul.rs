@@ -40,8 +40,11 @@ pub(super) enum Consul {
 impl AsWritten {
     /// Plans to run the machines' Consul, unless it needs something that is not here.
     pub(crate) fn add_consul(&mut self, machines: Adoption) {
-        let consuls = Vec::from_iter(self.consuls());
-        let why = match &machines.cloud {
+        let unresolved = self.all().find_map(|agent| {
+            let host = agent.boot.consul.as_ref()?.joined_name()?;
+            Some(format!("`{}` joins `{host}` at {}, which does not resolve here", agent.machine.name, agent.lines.with(host)))
+        });
+        let why = match (unresolved, &machines.cloud) {
             _ if self.all().any(|agent| agent.boot.consul.is_none()) => {
                 "not every machine starts it with a command or a unit".to_owned()
             }
@@ -51,10 +54,8 @@ impl AsWritten {
             _ if self.all().any(|agent| agent.asks_consul("join")) => {
                 "the scripts join its agents while they run".to_owned()
             }
-            _ if consuls.iter().any(|consul| consul.joins_name()) => {
-                "it joins names that do not resolve here".to_owned()
-            }
-            Some(CloudJoin::Replaced(why)) => {
+(Some(why), _) => why,
+            (_, Some(CloudJoin::Replaced(why))) => {
                 format!("its searches get no answer here, because {why}")
             }
             _ => return self.consul = Consul::Runs(Box::new(machines)),

@@ -51,10 +51,10 @@ impl ConsulSettings {
         self.get("server").or(self.get("dev")) == Some("true")
     }
 
-    /// Returns whether it joins the name of a host, which does not resolve here.
-    pub fn joins_name(&self) -> bool {
+    /// Returns a host name that it joins, which does not resolve here.
+    pub fn joined_name(&self) -> Option<&str> {
         self.values(|key| ["join", "retry_join", "start_join"].contains(&key))
-            .any(|join| join.starts_with(char::is_alphabetic) && !join.contains('='))
+            .find(|join| join.starts_with(char::is_alphabetic) && !join.contains('='))
     }
 }
 
@@ -127,8 +127,15 @@ mod tests {
 
     #[test]
     fn a_name_is_found_anywhere_in_a_list_of_joins() {
-        assert!(read("", r#"retry_join = ["10.0.0.1", "consul.example"]"#).joins_name());
-        assert!(read("-retry-join consul.example", "").joins_name());
-        assert!(!read("-rejoin", r#"retry_join = ["provider=aws", "10.0.0.1"]"#).joins_name());
+        let name = Some("consul.example");
+        assert_eq!(
+            read("", r#"retry_join = ["10.0.0.1", "consul.example"]"#).joined_name(),
+            name
+        );
+        assert_eq!(read("-retry-join consul.example", "").joined_name(), name);
+        assert_eq!(
+            read("-rejoin", r#"retry_join = ["provider=aws", "10.0.0.1"]"#).joined_name(),
+            None
+        );
     }
 }

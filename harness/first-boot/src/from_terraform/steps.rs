@@ -108,6 +108,14 @@ fn find_sources_of_settings(draft: &mut Draft<'_>) {
 }
 
 fn lint_the_booted_files(draft: &mut Draft<'_>) {
+    for (address, boot) in &draft.boots {
+        let template = boot.ran.disk.noted(crate::attempts::BROKEN_TEMPLATE);
+        if !template.is_empty() {
+            draft.advice.push(format!(
+                "the Packer template `{template}` fails. It is taken for another machine's, because `{address}` installs Nomad by itself"
+            ));
+        }
+    }
     let has_all_settings =
         draft.made_up_files.is_empty() && draft.boots.values().all(|boot| boot.has_all_settings());
     for finding in lint::folded(&lint::check(&draft.configuration, &draft.aws, &[])) {

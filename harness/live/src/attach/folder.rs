@@ -80,6 +80,11 @@ impl Folder {
         self.0.join("changes.json")
     }
 
+    /// Returns the file with the plans of recent dry runs.
+    pub fn dry_runs_file(&self) -> PathBuf {
+        self.0.join("dry-runs.json")
+    }
+
     /// Returns whether a journal has changes that are not undone.
     pub fn has_changes(&self) -> bool {
         has_entries(&self.machine_journal())

@@ -227,7 +227,9 @@ impl NomadCluster {
         }
         let clients = first_clients(&self.roster, self.sample_clients, &self.spared);
         let Some(driver) = clients.driver() else {
-            return Err("the sample jobs need the driver `exec` or `raw_exec` on the clients; use `--job FILE`".to_owned());
+            return Err(format!(
+                "the sample jobs need one driver on all their clients, but `raw_exec` is missing on {}, and `exec` on {}; use `--job FILE`",
+                clients.without("raw_exec"), clients.without("exec")));
         };
         if needs_built_in_program(job) {
             return Err(format!(
@@ -388,12 +390,13 @@ impl Target for NomadCluster {
 
     fn findings(&self) -> Vec<Finding> {
         let mut notes = Vec::new();
-        let mut agents = self.roster.agents.iter();
-        if let Some(newer) = agents.find(|agent| agent.version != self.engine.version) {
-            notes.push(format!(
-                "the agents' versions differ: `{}` runs {}",
-                newer.name, newer.version
-            ));
+        let mut by_version = BTreeMap::<&str, Vec<&str>>::new();
+        for agent in &self.roster.agents {
+            by_version.entry(&agent.version).or_default().push(agent.name.as_str());
+        }
+        if by_version.len() > 1 {
+            let groups = by_version.iter().map(|(version, names)| format!("{version} on {}", names.join(", ")));
+            notes.push(format!("the agents' versions differ, and the oldest counts for `needs`: {}", Vec::from_iter(groups).join("; ")));
         }
         if let Some((server, _)) = self.unreachable(Role::Server) {
             notes.push(format!(

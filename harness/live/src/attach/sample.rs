@@ -33,6 +33,17 @@ impl SampleClients<'_> {
         drivers.find(|driver| self.nodes().all(|node| node.drivers.contains(*driver)))
     }
 
+    /// Returns the names of those that lack a driver.
+    pub(super) fn without(&self, driver: &str) -> String {
+        let lacking = self.0.iter().filter(|agent| {
+            agent
+                .node
+                .as_ref()
+                .is_some_and(|node| !node.drivers.contains(driver))
+        });
+        Vec::from_iter(lacking.map(|agent| agent.name.as_str())).join(", ")
+    }
+
     /// Lets a job run on these nodes, and on no others.
     pub(super) fn place(&self, job: &mut Value, region: &str) {
         let ids: Vec<&str> = self.nodes().map(|node| node.id.as_str()).collect();

@@ -41,6 +41,8 @@ pub use adopted::substitutions;
 pub use forced::Forced;
 use hcl::{Tree, expression, list, quote};
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
+#[doc(hidden)]
+pub use reported::remove_reported;
 pub use reported::{ReportedConfig, parse_agent_self};
 /// The old names of [`ReportedConfig`] and [`parse_agent_self`].
 pub use reported::{ReportedConfig as Told, parse_agent_self as told};

@@ -48,14 +48,17 @@ const PACKAGE_FOLDER: &str = "/etc/nomad.d";
 pub(super) const PACKAGE_FILE: &str = "/etc/nomad.d/nomad.hcl";
 
 pub(super) fn installs_package(machine: &Machine) -> bool {
-    commands::all_commands(machine).lines().any(is_install)
+    package_install(machine).is_some()
+}
+
+fn package_install(machine: &Machine) -> Option<String> {
+commands::running(machine, &commands::PACKAGE_MANAGERS).into_iter().find(|line| is_install(line))
 }
 
 /// Returns whether a machine installs Nomad's package and leaves its configuration file as it is. With it, the agent is
 /// server and client, and `bootstrap_expect` is 1.
 pub(super) fn keeps_package_file(machine: &Machine) -> bool {
-    let all = commands::all_commands(machine);
-    let Some(install) = all.lines().find(|line| is_install(line)) else {
+let Some(install) = package_install(machine) else {
         return false;
     };
     let data = &machine.user_data;

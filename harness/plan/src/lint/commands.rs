@@ -53,14 +53,38 @@ pub(super) fn all_scripts(data: &UserData) -> Vec<Rc<Script>> {
     all
 }
 
+pub(super) const PACKAGE_MANAGERS: [&str; 4] = ["apt-get", "apt", "dnf", "yum"];
+pub(super) const DOWNLOADERS: [&str; 2] = ["curl", "wget"];
+
+/// Returns the commands that run one of these programs. A finding that the cluster would not work rests on these,
+/// because a word may as well be part of a text.
+pub(super) fn running(machine: &Machine, programs: &[&str]) -> Vec<String> {
+    let scripts = with_packages(&machine.user_data);
+    let commands = scripts.iter().flat_map(|script| script.commands());
+    commands
+        .filter(|command| command.runs(programs))
+        .map(|command| command.line())
+        .collect()
+}
+
 /// Returns a machine's commands, one in each line. Variables with known values are replaced.
 pub(super) fn all_commands(machine: &Machine) -> String {
-    let (data, mut all) = (&machine.user_data, Vec::new());
+    Vec::from_iter(
+        with_packages(&machine.user_data)
+            .iter()
+            .map(|script| script.expanded()),
+    )
+    .join("\n")
+}
+
+/// Like [`scripts`], with a command for each package that cloud-init installs.
+fn with_packages(data: &UserData) -> Vec<Rc<Script>> {
+    let mut all = Vec::new();
     for (config, _) in parts::cloud_configs(data.run.as_deref().unwrap_or_default()) {
         for name in config.packages {
-            all.push(format!("apt-get install -y {name}"));
+            all.push(Script::shared(&format!("apt-get install -y {name}")));
         }
     }
-    all.extend(scripts(data).iter().map(|script| script.expanded()));
-    all.join("\n")
+    all.extend(scripts(data));
+    all
 }

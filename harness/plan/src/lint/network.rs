@@ -50,7 +50,13 @@ fn command_that_needs_internet(machine: &Machine) -> Option<String> {
         return None;
     }
     let inside = ["169.254.169.254", "127.0.0.1", "localhost"];
-    for line in all.lines() {
+    let programs = [
+        &commands::PACKAGE_MANAGERS[..],
+        &commands::DOWNLOADERS,
+        &["snap", "pip", "pip3", "git"],
+    ]
+    .concat();
+    for line in &commands::running(machine, &programs) {
         if let Some(captures) = needs_internet.captures(line)
             && captures
                 .name("host")

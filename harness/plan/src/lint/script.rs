@@ -358,13 +358,8 @@ fn asks_without_token(machine: &Machine) -> Option<String> {
         return None;
     }
     let hosts = ["169.254.169.254/", "http://instance-data/"];
-    for line in all.lines() {
-        let fetches = line.contains("curl") || line.contains("wget");
-        if fetches && hosts.iter().any(|host| line.contains(host)) {
-            return Some(line.trim().to_owned());
-        }
-    }
-    None
+    let mut requests = commands::running(machine, &commands::DOWNLOADERS).into_iter();
+    requests.find(|line| hosts.iter().any(|host| line.contains(host)))
 }
 
 fn unverified_download(script: &Script) -> Option<String> {
@@ -407,12 +402,20 @@ fn started_file(command: &Command) -> Option<&str> {
 }
 
 fn not_repeatable(script: &Script) -> Option<String> {
-    let Pipeline { text, .. } = script.pipelines.iter().find(|pipeline| {
-        pipeline.context.on_failure == OnFailure::Fails
-            && !pipeline.context.is_guarded
-            && pipeline.commands.iter().any(refuses_existing_file)
-    })?;
-    Some(format!("a second run fails at `{text}`"))
+    let mut removed = Vec::new();
+    for Pipeline { text, context, commands, .. } in &script.pipelines {
+        for command in commands {
+            if command.program() == "rm" {
+                removed.extend(command.operands());
+            } else if context.on_failure == OnFailure::Fails && !context.is_guarded && refuses_existing_file(command) {
+                let created = command.option('o', "--output").or(command.operands().last());
+                if created.is_none_or(|path| !removed.contains(&path)) {
+                    return Some(format!("a second run fails at `{text}`"));
+                }
+            }
+        }
+    }
+    None
 }
 
 fn refuses_existing_file(command: &Command) -> bool {

@@ -182,8 +182,9 @@ fn is_reference_type(kind: &Type) -> bool {
 }
 
 fn is_reference_value(value: &Value) -> bool {
-    // An ARN, a path (`/nomad/acl`) or a duration (`30m`).
-    let reference = regex!(r"^(?:arn:.*|(?:/[a-z0-9_.-]+)+/?|[0-9]+(?:ms|s|m|h|d))$");
+    // An ARN, a path (`/nomad/acl`, `~/.ssh/id_rsa`) or a duration (`30m`).
+    let reference =
+        regex!(r"^(?:arn:.*|(?:/[a-z0-9_.-]+)+/?|(?:~|\.\.?)(?:/[\w.-]+)+|[0-9]+(?:ms|s|m|h|d))$");
     match value {
         Value::String(text) => value.as_bool().is_some() || reference.is_match(text),
         Value::Object(members) => {

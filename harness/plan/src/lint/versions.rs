@@ -156,7 +156,7 @@ fn hits_for_advisories(subject: &Subject<'_>, of: fn(Kind) -> bool) -> Vec<Hit> 
 }
 
 fn is_unpinned(command: &Command) -> bool {
-    command.runs(&["apt-get", "apt", "dnf", "yum"])
+    command.runs(&commands::PACKAGE_MANAGERS)
         && command.has(&["install"])
         && command.has(&["nomad", "nomad-enterprise"])
 }
@@ -175,7 +175,12 @@ fn has_licence(machine: &Machine) -> bool {
 fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
     let words = machine.user_data.words();
     if words.mention(&["+ent", "nomad-enterprise"]) {
-        return Some(true);
+        let installers = [&commands::PACKAGE_MANAGERS[..], &commands::DOWNLOADERS].concat();
+        let package = regex::regex!(r"\bnomad(?:-enterprise|[=_/-]\S*\+ent)\b");
+        return commands::running(machine, &installers)
+            .iter()
+            .any(|line| package.is_match(line))
+            .then_some(true);
     }
     let installs = PINNED_INSTALL.is_match(words.as_str())
         || commands::all_scripts(&machine.user_data)

@@ -17,7 +17,7 @@ const CRASHES: (u64, u64) = (2, 120);
 /// How many jobs a sentence names.
 const NAMES_MAX: usize = 12;
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub struct JobName {
     pub namespace: String,
     pub id: String,

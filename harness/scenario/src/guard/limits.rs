@@ -22,6 +22,43 @@ pub struct Limits {
     pub old_nodes: BTreeSet<String>,
 }
 
+/// What a dry run has shown of a scenario.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub struct Shown {
+    is_skipped: bool,
+    pub spared: BTreeSet<AgentName>,
+    announced: BTreeSet<JobName>,
+}
+
+impl Shown {
+    pub fn new(limits: &Limits, is_skipped: bool) -> Self {
+        Self {
+            is_skipped, // A skipped scenario is planned afresh, so that its reason is a current one.
+            spared: if is_skipped {
+                BTreeSet::new()
+            } else {
+                limits.spared.clone()
+            },
+            announced: limits.announced.clone(),
+        }
+    }
+
+    /// Returns why a scenario with these limits must be skipped, if it would do more than was shown.
+    pub fn exceeded_by(&self, limits: &Limits) -> Option<String> {
+        let new = &limits.announced - &self.announced;
+        let why = if self.is_skipped {
+            "the dry run skipped it".to_owned()
+        } else if !new.is_empty() {
+            format!("the dry run did not show that it may stop {}", listed(new))
+        } else {
+            return None;
+        };
+        Some(format!(
+            "{why}. To include it, repeat the dry run: the same command without `--yes`"
+        ))
+    }
+}
+
 impl Guard {
     /// Fails unless a fault may hit these agents now.
     pub(crate) async fn check_fault(

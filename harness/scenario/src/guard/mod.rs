@@ -22,7 +22,7 @@ pub use self::changes::{Changes, marked_nodes};
 pub use self::health::ClusterHealth;
 pub(crate) use self::jobs::Ownership;
 pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
-pub use self::limits::Limits;
+pub use self::limits::{Limits, Shown};
 use self::limits::refusal;
 use self::others::Others;
 use crate::directory::Directory;

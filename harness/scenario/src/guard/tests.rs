@@ -153,9 +153,29 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
         let node = client(rng.random_range(1..=3));
         cluster.with(|live| live.team.insert(format!("old-{number}"), node));
     }
-    let limits = cluster.plan(rng.random());
-    let scene = cluster.begin_run(limits.clone(), seed).await;
+    let (is_named, was_skipped) = (rng.random(), rng.random_ratio(1, 8));
+    let shown = Shown::new(&cluster.plan(is_named), was_skipped);
     let (mut late, mut is_healthy) = (BTreeSet::new(), true);
+    // Between the dry run and `--yes`, a job may end, and another one may start.
+    if rng.random() {
+        cluster.with(|live| live.team.remove("old-0"));
+    }
+    if rng.random_ratio(1, 3) {
+        let node = client(rng.random_range(1..=3));
+        cluster.with(|live| live.team.insert("database".to_owned(), node.clone()));
+        late.insert(node);
+    }
+    let mut limits = cluster.plan(is_named);
+    limits.spared.extend(shown.spared.clone());
+    if shown.exceeded_by(&limits).is_some() {
+        assert!(
+            was_skipped || !late.is_empty(),
+            "seed {seed}: nothing was new"
+        );
+        return 0;
+    }
+    assert!(!was_skipped, "seed {seed}: the dry run had skipped it");
+    let scene = cluster.begin_run(limits.clone(), seed).await;
     for turn in 0..3 {
         let node = client(rng.random_range(1..=3));
         match rng.random_range(0..6) {
@@ -195,7 +215,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
 
 #[tokio::test]
 async fn nothing_outside_the_plan_is_hit_however_the_cluster_changes() {
-    let faults = join_all((0..40).map(faults_while_the_cluster_changes)).await;
+    let faults = join_all((0..60).map(faults_while_the_cluster_changes)).await;
     assert_eq!(BTreeSet::from_iter(faults), [0, 1, 2, 3].into());
 }
 

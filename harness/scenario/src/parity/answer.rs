@@ -47,7 +47,9 @@ impl Comparison {
             0 => "difference",
             _ => "other difference",
         };
+        let unread = self.unread().count();
         let (differences, and) = match others.count() {
+            0 if unread > 0 => ("what was read agrees".to_owned(), "apart from"),
             0 => (format!("no {noun}s"), "apart from"),
             count => (counted(count, noun), "plus"),
         };
@@ -58,12 +60,20 @@ impl Comparison {
         if let unsure @ 1.. = self.unsure().count() {
             excused.push(format!("{unsure} that may be chance"));
         }
-        match (self.compared, self.settings, excused.len()) {
+        let mut answer = match (self.compared, self.settings, excused.len()) {
+            (0, 1.., _) if self.scenarios.is_empty() => format!("{differences} in the inventories"),
             (0, 0, _) => verdicts,
             (0, ..) => format!("{verdicts}; {differences} in the configuration"),
             (.., 0) => format!("{verdicts}; {differences}"),
             _ => format!("{verdicts}; {differences}, {and} {}", excused.join(" and ")),
+        };
+        if let outliers @ 1.. = self.outliers() {
+            answer += &format!("; {}", counted(outliers, "outlier"));
         }
+        if unread > 0 {
+            answer += &format!("; {} not read", counted(unread, "part"));
+        }
+        answer
     }
 
     /// Returns whether the verdicts of every scenario were compared on all sides.
@@ -114,9 +124,15 @@ impl Comparison {
 
     /// Returns how much was compared.
     pub(super) fn extent(&self) -> String {
+        let runs = match self.compared {
+            0 => "no run".to_owned(),
+            count => format!(
+                "{} of runs (verdicts, order of events, measurements)",
+                counted(count, "result")
+            ),
+        };
         format!(
-            "{} of runs (verdicts, order of events, measurements), {}",
-            counted(self.compared, "result"),
+            "{runs}, {}. Nomad's API does not show firewalls or unit files",
             counted(self.settings, "setting")
         )
     }

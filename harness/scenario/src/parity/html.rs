@@ -12,8 +12,13 @@ use crate::report::html::{escaped, escaped_with_code, page};
 #[must_use]
 pub fn to_html(comparison: &Comparison) -> String {
     let (class, word) = match comparison.exit() {
-        Exit::Passed if comparison.has_all_verdicts() => ("passed", "no drift"),
+        Exit::Passed if comparison.has_all_verdicts() && comparison.unread().next().is_none() => {
+            ("passed", "no drift")
+        }
         Exit::Passed => ("inconclusive", "partly compared"),
+        Exit::Inconclusive if comparison.scenarios.is_empty() => {
+            ("inconclusive", "partly compared")
+        }
         Exit::Inconclusive => ("inconclusive", "nothing compared"),
         _ => ("failed", "drift"),
     };
@@ -55,6 +60,7 @@ fn findings(comparison: &Comparison) -> String {
     let drifts = list(drifts.map(|drift| escaped_with_code(&comparison.describe(drift))));
     let open = "<section class=\"card failed\">\n<h2>Drift</h2>\n";
     enclosed(open, &drifts, "</section>\n")
+        + &section("Not read", &list(comparison.unread().map(list_item)))
         + &section("Unsure", &list(comparison.unsure().map(list_item)))
 }
 

@@ -15,6 +15,7 @@ fn sides(prefix: &str) -> Vec<Side> {
         let (name, report, timeline): (String, _, _) = serde_json::from_str(line).unwrap();
         if name.starts_with(prefix) {
             let run = Run {
+                inventory: None,
                 report,
                 timeline,
                 findings: Vec::new(),

@@ -81,7 +81,8 @@ impl Comparison {
     }
 
     /// Returns the exit code of the program: 40 if there is drift, and 31 if no values of the runs could be
-    /// compared. The same configuration alone does not prove the same behaviour.
+    /// compared. The same configuration alone does not prove the same behaviour. But if a side is only a dry run,
+    /// it is all that was asked for, and then 31 means that a part of it was not read.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
         self.exit() as u8
@@ -90,6 +91,13 @@ impl Comparison {
     pub(super) fn exit(&self) -> Exit {
         match (self.drifts.is_empty(), self.compared) {
             (false, _) => Exit::Findings,
+            (true, 0)
+                if self.scenarios.is_empty()
+                    && self.settings > 0
+                    && self.unread().next().is_none() =>
+            {
+                Exit::Passed
+            }
             (true, 0) => Exit::Inconclusive,
             (true, _) => Exit::Passed,
         }
@@ -103,6 +111,10 @@ impl Comparison {
 #[must_use]
 pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
     let mut names: Vec<&String> = sides.iter().flat_map(|side| side.runs.keys()).collect();
+    let is_only_dry_run = sides
+        .iter()
+        .any(|side| side.dry_run().is_some() && side.runs.len() == 1);
+    names.retain(|name| !is_only_dry_run && *name != crate::inventory::WITHOUT_RUN);
     names.sort();
     names.dedup();
     let mut comparison = Comparison {

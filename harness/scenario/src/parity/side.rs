@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 
 use crate::finding::Finding;
+use crate::inventory::{self, Details};
 use crate::measure::quantile;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 use crate::timeline::{Kind, Timeline};
@@ -24,6 +25,7 @@ pub struct Side {
 pub struct Run {
     pub report: Report,
     pub(super) findings: Vec<Finding>,
+pub(super) inventory: Option<Details>,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
 }
@@ -87,6 +89,10 @@ impl Side {
         Ok(side)
     }
 
+    pub(super) fn dry_run(&self) -> Option<&Run> {
+        self.runs.get(inventory::WITHOUT_RUN)?.first()
+    }
+
     /// Returns the reports of all runs.
     pub fn reports(&self) -> impl Iterator<Item = &Report> {
         self.runs.values().flatten().map(|run| &run.report)
@@ -132,6 +138,13 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
             runs.extend(read_file(&result)?);
         }
     }
+    // A dry run never takes the place of verdicts, but it may know the cluster's newer state.
+    let of_dry_run = path.join(inventory::FILE);
+    if of_dry_run.is_file() {
+        let mut newer = read_file(&of_dry_run)?;
+        newer.retain(|dry| runs.iter().all(|run| run.report.started_at < dry.report.started_at));
+        runs.extend(newer);
+    }
     Ok(runs)
 }
 
@@ -157,10 +170,11 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     };
     let runs = reports.into_iter().filter(|report| !report.not_run).map(
         |FullReport {
-             report, findings, ..
+             report, findings, inventory, ..
          }| Run {
             report,
             findings,
+inventory,
             timeline: timeline.clone(),
         },
     );

@@ -243,10 +243,13 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
         run("b", false, [2100.0, 17.0, 1600.0, 0.0]),
     ];
     insta::assert_snapshot!(to_text(&compared(&one, &other)), @r"
-    both verdicts agree; 1 difference, plus 1 known one
+    both verdicts agree; 1 difference, plus 1 known one; 2 parts not read
     side 1: one (Nomad 1.8.3 (binary), amd64)
     side 2: two (Nomad 1.8.3 (binary), amd64)
+    compared: 12 results of runs (verdicts, order of events, measurements), 0 settings. Nomad's API does not show firewalls or unit files
     drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5 (tolerated: 2)
+    not read: configuration and timers: it was not read in `one`: an earlier version of rehearse wrote the report
+    not read: configuration and timers: it was not read in `two`: an earlier version of rehearse wrote the report
     note: SIMULATED: `one` ran on the built-in simulator, whose times are not Nomad's.
     note: KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to 4 times is not drift.
 
@@ -264,7 +267,6 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
       deploy_ms             1500     1600 (1.07 times)
       back_ms               400      0
 
-    compared: 12 results of runs (verdicts, order of events, measurements), 0 settings
     not compared: 4 items; `--details` lists them
     ");
 }
@@ -274,7 +276,16 @@ fn only_verdicts_that_prove_something_agree() {
     use Verdict::{Failed, Inconclusive, Passed, Skipped};
     let runs = |verdicts: &[Verdict]| -> Vec<Report> {
         let named = ["a", "b", "c"].into_iter().zip(verdicts);
-        named.map(|(name, one)| with_verdict(name, *one)).collect()
+        let mut reports = Vec::from_iter(named.map(|(name, one)| with_verdict(name, *one)));
+        // Simulated agents have no further inventory that could be missing.
+        for report in reports
+            .iter_mut()
+            .filter(|report| report.verdict != Skipped)
+        {
+            report.engine.simulated = true;
+            report.configuration = Some(crate::report::Configuration::default());
+        }
+        reports
     };
     let partly = "1 verdict agrees, 1 could not be compared; no differences";
     let cases: [(&[Verdict], &[Verdict], &str); 8] = [
@@ -507,7 +518,7 @@ fn every_format_says_that_one_run_cannot_tell() {
     for format in [to_text, to_markdown, to_html] {
         let text = format(&comparison);
         for words in [
-            "no differences, apart from 1 that may be chance",
+            "what was read agrees, apart from 1 that may be chance",
             "5000 against 2000, but 1 run cannot tell",
             "repeat 3",
         ] {

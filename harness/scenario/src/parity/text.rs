@@ -45,8 +45,12 @@ fn common_lines(comparison: &Comparison) -> Vec<String> {
     for (number, side) in (1..).zip(&comparison.sides) {
         lines.push(format!("side {number}: {} ({})", side.name, side.ground));
     }
+    lines.push(format!("compared: {}", comparison.extent()));
     for drift in &comparison.drifts {
         lines.push(format!("drift: {}", comparison.describe(drift)));
+    }
+    for unread in comparison.unread() {
+        lines.push(format!("not read: {}: {}", unread.of, unread.why));
     }
     for unsure in comparison.unsure() {
         lines.push(format!("unsure: {}: {}", unsure.of, unsure.why));
@@ -54,10 +58,11 @@ fn common_lines(comparison: &Comparison) -> Vec<String> {
     for warning in &comparison.warnings {
         lines.push(format!("note: {warning}"));
     }
-    lines.push(String::new());
-    lines.extend(table(comparison));
-    lines.push(String::new());
-    lines.push(format!("compared: {}", comparison.extent()));
+    if !comparison.scenarios.is_empty() {
+        lines.push(String::new());
+        lines.extend(table(comparison));
+        lines.push(String::new());
+    }
     lines
 }
 

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::scheduler::SchedulerReport;
 use super::{Report, notes};
 use crate::finding::{Finding, Kind};
+use crate::inventory::Details;
 use crate::job::observed::Observed;
 use crate::nomad::types::Evaluation;
 
@@ -25,6 +26,8 @@ pub struct FullReport {
     pub observed: BTreeMap<String, Observed>,
     #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
     pub(crate) scheduler: SchedulerReport,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) inventory: Option<Details>,
     /// Only after a failure. They have a file of their own.
     #[serde(skip)]
     pub(crate) evaluations: Vec<Evaluation>,
@@ -35,6 +38,7 @@ struct Stored {
     #[serde(flatten)]
     report: Report,
     findings: Option<Vec<Finding>>,
+    inventory: Option<Details>,
     #[serde(default)]
     scheduler: SchedulerReport,
 }
@@ -44,6 +48,7 @@ impl From<Stored> for FullReport {
         Stored {
             report,
             findings,
+            inventory,
             scheduler,
         }: Stored,
     ) -> Self {
@@ -53,6 +58,7 @@ impl From<Stored> for FullReport {
             findings,
             observed: BTreeMap::new(),
             scheduler,
+            inventory,
             evaluations: Vec::new(),
         }
     }
@@ -63,6 +69,7 @@ impl From<Report> for FullReport {
         Self::from(Stored {
             report,
             findings: None,
+            inventory: None,
             scheduler: SchedulerReport::default(),
         })
     }

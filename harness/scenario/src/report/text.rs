@@ -97,7 +97,10 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
                 lines.push(warning);
             }
         }
-        lines.extend(note_lines(report));
+        // The skipped scenarios of a live cluster would each list its machines.
+        if report.verdict != Verdict::Skipped || report.all(Kind::Machine).next().is_none() {
+            lines.extend(note_lines(report));
+        }
         if with_changes {
             for change in report.all(Kind::Changed) {
                 lines.push(format!("    changed here: {}", change.text));
@@ -227,9 +230,15 @@ pub(crate) fn format_number(value: f64) -> String {
 
 /// Returns the step at which a run ended, if it did not pass.
 pub(super) fn failed_step(report: &FullReport) -> String {
-    let last = report.steps.last();
-    let last = last.filter(|step| step.verdict != Verdict::Passed);
-    last.map_or_else(String::new, |step| {
+    // A run continues after a broken rule, and the first one is its reason.
+    let failed = match report.scheduler.violations.first() {
+        Some(first) => report.steps.iter().find(|step| step.number == first.step),
+        None => report
+            .steps
+            .last()
+            .filter(|step| step.verdict != Verdict::Passed),
+    };
+    failed.map_or_else(String::new, |step| {
         format!(", step {} of {}", step.number, report.steps_total)
     })
 }

@@ -43,6 +43,7 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
         findings,
         scheduler,
         evaluations,
+        inventory,
         ..
     } = full;
     in_findings(secrets, findings);
@@ -67,6 +68,7 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
     for agent in report
         .configuration
         .iter_mut()
+        .chain(inventory.iter_mut().map(|details| &mut details.machines))
         .flat_map(|all| &mut all.agents)
     {
         for value in agent.settings.values_mut() {

@@ -5,7 +5,6 @@
 //! this program got no processor time for a second, or a fault could not be injected or had no effect, the result is
 //! inconclusive, unless there was a failure that none of this explains.
 
-mod configuration;
 mod disk;
 mod explain;
 mod fitness;
@@ -39,6 +38,7 @@ use futures::FutureExt as _;
 use crate::causes::with_causes;
 use crate::diagnosis::{self, Lookout, reporting};
 use crate::finding;
+use crate::inventory::{self, Inventory};
 use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, FullReport, Report, Verdict};
@@ -74,7 +74,6 @@ pub use undo::UndoScope;
 #[doc(hidden)]
 pub use undo::{UndoOutcome, undo_jobs, undo_leftovers};
 
-use configuration::ConfigurationReader;
 use machine::LoadMeter;
 use observe::Observer;
 use residue::States;
@@ -152,7 +151,40 @@ pub async fn skip(
         evidence: request.folder.as_ref().map(Folder::display_path),
         ..empty
     };
-    finish(report.into(), (&recorder, &[]), request.folder, target).await
+    let mut report = FullReport::from(report);
+    if let Some(target) = target {
+        let of_cluster = [finding::Kind::Machine, finding::Kind::Original];
+        report.findings.extend(
+            target
+                .findings()
+                .into_iter()
+                .filter(|found| of_cluster.contains(&found.kind)),
+        );
+        add_inventory(&mut report, request.inventory, target).await;
+    }
+    finish(report, (&recorder, &[]), request.folder, target).await
+}
+
+/// Returns the content of [`inventory::FILE`].
+#[doc(hidden)]
+pub async fn report_without_run(target: &dyn Target, request: RunRequest) -> FullReport {
+    let scenario = Scenario::new(inventory::WITHOUT_RUN, "the inventory of a dry run");
+    skip(
+        &scenario,
+        Some(target),
+        request,
+        "this was a dry run".to_owned(),
+    )
+    .await
+}
+
+async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target: &dyn Target) {
+    let inventory = match taken {
+        Some(inventory) => inventory,
+        None => Box::pin(Inventory::take(target)).await,
+    };
+    report.configuration = Some(inventory.configuration);
+    report.inventory = inventory.details;
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
@@ -175,6 +207,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         reporting::add_lines_of_cause(&mut report.findings, application, request.may_be_secret);
         return finish(report, (&recorder, &[]), folder, None).await;
     }
+    add_inventory(&mut report, request.inventory.take(), target).await;
     if let Some(reason) = why_skipped(scenario, target, &request).await {
         report.verdict = Verdict::Skipped;
         report.reason = Some(reason);
@@ -203,7 +236,6 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let meter = LoadMeter::start(&scene, &request.test);
     let everywhere = scene.everywhere();
     let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
-    let configuration_reader = ConfigurationReader::start(&everywhere);
     let mut lookout = Lookout::start(&scene, Duration::ZERO).await;
     let (result, before) =
         run_and_heal(scenario, &request, &scene, &mut lookout, &mut report).await;
@@ -228,7 +260,6 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         journal.end(keeps_jobs && !target.is_live());
     }
     observer.stop();
-    report.configuration = Some(configuration_reader.finish().await);
     finish(report, (&recorder, &allocations), folder, Some(target)).await
 }
 

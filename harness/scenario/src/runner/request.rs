@@ -50,6 +50,8 @@ pub struct RunRequest {
     pub replaceable_jobs: Option<Vec<String>>,
     /// Protects what other people have on a live cluster.
     pub guard: Option<Arc<Guard>>,
+    /// That of a live cluster, from when it was attached. Otherwise the run takes its own.
+    pub inventory: Option<crate::inventory::Inventory>,
     /// The user's secrets. The run adds the tokens of its cluster.
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
@@ -71,6 +73,7 @@ impl From<Options> for RunRequest {
             until: options.until,
             findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
             application: None,
+            inventory: None,
             mistakes: Vec::new(),
             ignores_jobs: false,
             keeps_jobs: false,

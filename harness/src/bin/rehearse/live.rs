@@ -224,12 +224,13 @@ impl Listing {
 
     fn add_plans(&mut self, plans: &[PlannedRun]) {
         self.json["would"] = plans.iter().map(description).collect();
-        for plan in plans {
+        for plan in plans.iter().filter(|plan| plan.skipped.is_none()) {
             self.lines.push(format!("would    {}", description(plan)));
             for effect in &plan.effects {
                 self.lines.push(format!("           {effect}"));
             }
         }
+self.lines.extend(skips(plans).iter().map(|line| format!("would    {line}")));
         let mut notes: Vec<String> = plans.iter().flat_map(PlannedRun::notes).collect();
         notes.sort();
         notes.dedup();
@@ -257,6 +258,23 @@ impl Listing {
             Format::Text => self.lines.iter().for_each(|line| output::line(line)),
         }
     }
+}
+
+/// Returns a line for each reason to skip scenarios.
+fn skips(plans: &[PlannedRun]) -> Vec<String> {
+    let mut by_reason = std::collections::BTreeMap::<String, Vec<&PlannedRun>>::new();
+    for plan in plans {
+        if let Some(why) = &plan.skipped {
+            let name = &plan.scenario.name;
+            let why = why.replace(&format!("scenario `{name}`"), "it").replace(&format!("rehearse run {name}"), "rehearse run NAME");
+            by_reason.entry(why).or_default().push(plan);
+        }
+    }
+    let lines = by_reason.into_iter().map(|(why, plans)| match plans[..] {
+        [plan] => description(plan),
+        _ => format!("skip {}: {why}", rehearse_plan::lists::quoted(plans.iter().map(|plan| &plan.scenario.name))),
+    });
+    lines.collect()
 }
 
 /// Returns a line about what a scenario would do.
@@ -305,20 +323,21 @@ impl LiveRun<'_> {
         for warning in session.warnings() {
             output::message(&format!("warning: {warning}"));
         }
-        let mut plans = Vec::new();
-        for run in &runs {
-            plans.push(session.plan(run).await?);
-        }
+let plans = session.plan_all(&runs).await?;
         listing.add("nomad", &session.agent_lines());
         listing.add("others", &session.other_jobs());
         listing.add_plans(&plans);
         listing.add("safety", &session.safety_lines());
+        let secrets = secrets::with_jobs(context.secrets(), watched);
         if !self.attach.yes {
+            if context.invocation.is_typed("report") {
+                let file = session.store_inventory(self.reports, secrets).await?;
+                listing.add("wrote", &[file.display().to_string()]);
+            }
             listing.print(context.format);
             return Ok(ExitCode::SUCCESS);
         }
         listing.announce();
-        let secrets = secrets::with_jobs(context.secrets(), watched);
         let terminal = Terminal::new(context.format, self.steps);
         let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
         let reporting = Reporting {

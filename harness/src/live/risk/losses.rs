@@ -96,7 +96,7 @@ impl Risk<'_> {
         fates
     }
 
-    fn may_lose_a_whole_group(&self, job: &CountedJob) -> bool {
+    pub(super) fn may_lose_a_whole_group(&self, job: &CountedJob) -> bool {
         let mut groups = BTreeMap::<&str, Vec<&AllocStub>>::new();
         for alloc in job.placed() {
             groups.entry(&alloc.task_group).or_default().push(alloc);

@@ -134,6 +134,12 @@ impl Risk<'_> {
             .any(|node| self.spared.contains(*node))
         {
             Some("may hit a node with their allocations")
+        } else if self
+            .announced()
+            .iter()
+            .any(|(_, job)| self.may_lose_a_whole_group(job))
+        {
+            Some("may stop all instances of one of them")
         } else if self.reach.may_swallow_heartbeats() {
             Some("may cost any node its heartbeats")
         } else {

@@ -127,6 +127,23 @@ fn without_names_only_a_node_with_nothing_but_system_jobs_is_hit() {
 }
 
 #[test]
+fn without_names_the_only_instance_of_a_system_job_is_not_hit() {
+    let cluster = Cluster::new(
+        &[
+            ("team/db", "service", &[1, 2]),
+            ("team/ingress", "system", &[3]),
+        ],
+        false,
+    );
+    assert!(
+        cluster
+            .risk(r#"drain { on = "client-3" }"#)
+            .why_drastic()
+            .is_some()
+    );
+}
+
+#[test]
 fn a_health_check_that_could_not_be_read_counts_as_a_balancers() {
     let mut cluster = Cluster::new(&[("team/logs", "system", &[1, 2, 3])], false);
     for (follows_balancer, is_drastic) in [(Some(false), false), (Some(true), true), (None, true)] {

@@ -99,9 +99,11 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
         .args(["-var", TASK_PORTS, "--nomad-binary"])
         .arg(find::nomad().unwrap());
     machines.expect_of(local, 0, &["2 passed"]).await;
-    // Only the test machines are limited to one driver.
+    // Only the test machines are limited to one driver, and have another team's namespace.
     let expected = [
-        "verdicts agree; 1 difference",
+        "verdicts agree; 3 differences",
+        "drift: namespace.team",
+        "drift: node.Drivers.docker of client-1..3",
         "drift: client.options.driver.allowlist",
     ];
     machines

@@ -82,6 +82,30 @@ pub fn parse_agent_self(answer: &Value) -> Option<ReportedConfig> {
     Some(reported)
 }
 
+/// Removes what [`parse_agent_self`] reads from an agent's `config`.
+pub fn remove_reported(config: &mut Value) {
+    let rows = [AGENT, SERVER, CLIENT]
+        .into_iter()
+        .flatten()
+        .flat_map(Part::rows);
+    let mut places = Vec::from_iter(rows.map(|(_, place, _)| place));
+    places.extend(OPTIONS.iter().map(|name| format!("/Client/Options/{name}")));
+    for (index, plugin) in config["Plugins"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .enumerate()
+    {
+        let own = SWITCHES
+            .iter()
+            .filter(|(label, _)| plugin["Name"] == *label);
+        places.extend(own.map(|(_, switch)| format!("/Plugins/{index}/Config/{switch}")));
+    }
+    for place in places {
+        config.pointer_mut(&place).map(Value::take);
+    }
+}
+
 /// Returns whether reports can contain a key. Its value is then no secret.
 pub(super) fn is_reported(key: &str) -> bool {
     let mut rows = [AGENT, SERVER, CLIENT]

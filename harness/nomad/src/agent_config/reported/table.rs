@@ -1,4 +1,4 @@
-//! The keys that are read from an agent's reported configuration. No others are read.
+//! The keys that reports have under their names from configuration files. An inventory has the others.
 
 use rehearse_jobspec::config::Part;
 

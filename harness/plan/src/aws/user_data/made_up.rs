@@ -49,14 +49,27 @@ impl MadeUp {
     #[must_use]
     pub fn is_in(&self, text: &str) -> bool {
         let words = Words::of_file(text);
-        words.mention(&[&format!("{PLACEHOLDER} for ")])
-            || marked_words(words.as_str()).any(|word| self.own_words.iter().all(|own| own != word))
+        marked_words(words.as_str()).any(|word| self.own_words.iter().all(|own| own != word))
     }
 }
 
+/// Returns each word with [`PLACEHOLDER`]. The shims print `stand-in for THING`, which counts as one.
 fn marked_words(text: &str) -> impl Iterator<Item = &str> {
-    text.split(|c: char| !c.is_alphanumeric() && !"-_.".contains(c))
-        .filter(|word| word.contains(PLACEHOLDER))
+    static MARKED: std::sync::LazyLock<regex::Regex> = std::sync::LazyLock::new(|| {
+        let pattern = format!(r"[\w.-]*{PLACEHOLDER}[\w.-]*(?: for(?: [\w./-]+){{1,2}})?");
+        regex::Regex::new(&pattern).expect("a valid pattern")
+    });
+    MARKED.find_iter(text).map(|word| word.as_str())
+}
+
+#[test]
+fn the_users_own_sentence_is_no_value_of_a_shim() {
+    let own_words = marked_words("echo \"no stand-in for a server is planned\"")
+        .map(str::to_owned)
+        .collect();
+    let made_up = MadeUp { own_words };
+    assert!(!made_up.is_in("no stand-in for a server is planned"));
+    assert!(made_up.is_in("invalid: stand-in for a token"));
 }
 
 /// Returns the attributes that other resources use and that can be made up, each with its value.

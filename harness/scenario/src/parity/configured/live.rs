@@ -33,11 +33,14 @@ pub(super) fn restore_originals(
 }
 
 /// Returns the other side's agents, each with the name of the first side's agent that is most like it. The numbers of
-/// live agents say nothing about their configuration. An agent that is left over is dropped. Also returns their own
-/// names, by the new ones.
-pub(super) fn matched(here: &[Agent], there: &[Agent]) -> (Vec<Agent>, BTreeMap<String, String>) {
+/// live agents say nothing about their configuration. For one that is left over, `here` gets a copy of its most similar
+/// agent. Also returns their own names, by the new ones.
+pub(super) fn matched(
+    here: &mut Vec<Agent>,
+    there: &[Agent],
+) -> (Vec<Agent>, BTreeMap<String, String>) {
     let mut candidates = Vec::new();
-    for ours in here {
+    for ours in here.iter() {
         for theirs in there.iter().filter(|agent| agent.role == ours.role) {
             let outcome =
                 compare_settings(slice::from_ref(ours), slice::from_ref(theirs), &|_, _| None);
@@ -48,13 +51,27 @@ pub(super) fn matched(here: &[Agent], there: &[Agent]) -> (Vec<Agent>, BTreeMap<
     let mut own_names = BTreeMap::new();
     let mut taken = BTreeSet::new();
     let mut renamed: Vec<Agent> = Vec::new();
+    let mut nearest = BTreeMap::new();
     for (_, ours, theirs) in candidates {
+        nearest.entry(&theirs.name).or_insert_with(|| ours.clone());
         if renamed.iter().all(|agent| agent.name != ours.name) && taken.insert(&theirs.name) {
             own_names.insert(ours.name.clone(), theirs.name.clone());
             renamed.push(Agent {
                 name: ours.name.clone(),
                 ..theirs.clone()
             });
+        }
+    }
+    // A live cluster often has more agents than its local copy, and any of them may have drifted.
+    for theirs in there.iter().filter(|agent| !taken.contains(&agent.name)) {
+        if let Some(nearest) = nearest.remove(&theirs.name) {
+            let name = format!("{} (extra)", theirs.name);
+            own_names.insert(name.clone(), theirs.name.clone());
+            renamed.push(Agent {
+                name: name.clone(),
+                ..theirs.clone()
+            });
+            here.push(Agent { name, ..nearest });
         }
     }
     renamed.sort_by(|left, right| left.name.cmp(&right.name));

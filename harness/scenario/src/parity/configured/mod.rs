@@ -5,6 +5,7 @@
 //! default is used, if it is known. Settings that a side ignores, and differences that only depend on the
 //! version, are listed as not compared.
 
+mod inventory;
 mod live;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,13 +19,16 @@ use super::runs::Comparison;
 use super::side::{Run, Side, is_live};
 use super::windows::{self, Span};
 use crate::finding::Finding;
+use crate::inventory::Details;
 use crate::report::{Configuration, Report, Verdict, ranges};
 use crate::spec::Role;
 
 /// Settings that reports never contain, with the reason.
-const NEVER_IN_REPORTS: &str =
-    "`client.meta`, plugins' settings, agents' names, addresses, folders and certificates";
-const WHY_NEVER_IN_REPORTS: &str = "reports contain no secrets and no values of single agents (to compare the files: rehearse compare NAME --with DIR)";
+const NEVER_IN_REPORTS: &str = "secrets, and the agents' IDs, addresses, paths and hardware";
+const WHY_NEVER_IN_REPORTS: &str = "they are expected to differ, so reports do not contain them";
+/// The released [`Comparison`] has no field for these two kinds of result, so their texts begin with a mark.
+const UNREAD: &str = "it was not read in ";
+const OUTLIER: &str = "OUTLIER: ";
 
 /// The time in which something happens, for all sides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +52,7 @@ enum Mismatch {
         of: String,
         why: String,
     },
+    Outlier(String),
 }
 
 /// The results for two sides, each with the scenarios to which it applies.
@@ -67,6 +72,7 @@ struct ReportPair<'a> {
     sides: [&'a str; 2],
     reports: [&'a Report; 2],
     findings: [&'a [Finding]; 2],
+    inventories: [Option<&'a Details>; 2],
     found: &'a mut Mismatches,
 }
 
@@ -80,27 +86,21 @@ impl Comparison {
         for other in 1..sides.len() {
             let mut found = Mismatches::default();
             let labels = [self.label(0), self.label(other)];
-            let mut common = 0;
-            for (scenario, runs) in &sides[0].runs {
-                let Some(others) = sides[other].runs.get(scenario) else {
-                    continue;
-                };
-                common += 1;
-                let (Some(here), Some(there)) = (best(runs), best(others)) else {
-                    continue;
-                };
+            let pairs = pairs(&sides[0], &sides[other]);
+            for &(scenario, here, there) in &pairs {
                 let mut pair = ReportPair {
                     scenario,
                     sides: [&labels[0], &labels[1]],
                     reports: [&here.report, &there.report],
                     findings: [&here.findings, &there.findings],
+                    inventories: [here.inventory.as_ref(), there.inventory.as_ref()],
                     found: &mut found,
                 };
                 pair.compare();
             }
             compared.append(&mut found.compared);
             restored.append(&mut found.restored);
-            self.add_mismatches(found, other, common);
+            self.add_mismatches(found, other, pairs.len());
         }
         self.settings = compared.len();
         if !restored.is_empty() {
@@ -109,6 +109,20 @@ impl Comparison {
                 Vec::from_iter(restored).join(", ")
             ));
         }
+    }
+
+    /// Returns what a side should have, but lacks.
+    pub(super) fn unread(&self) -> impl Iterator<Item = &super::NotCompared> {
+        self.not_compared
+            .iter()
+            .filter(|item| item.why.starts_with(UNREAD))
+    }
+
+    pub(super) fn outliers(&self) -> usize {
+        self.warnings
+            .iter()
+            .filter(|warning| warning.starts_with(OUTLIER))
+            .count()
     }
 
     fn add_mismatches(&mut self, found: Mismatches, other: usize, scenarios: usize) {
@@ -124,16 +138,43 @@ impl Comparison {
                 Mismatch::Drift { area, of, values } => {
                     self.add_drift(area, &(of + &within), other, values);
                 }
+                Mismatch::Outlier(text) => self.warnings.push(format!("{OUTLIER}{text}{within}.")),
                 Mismatch::NotCompared { of, why } => self.add_not_compared(&(of + &within), &why),
             }
         }
     }
 }
 
-/// Returns the first run with a configuration, or else the first one.
+/// Returns the runs whose clusters are compared: those of each scenario, which may have its own settings. A dry run has
+/// no scenario, and is compared with the other side's most usual cluster.
+fn pairs<'s>(here: &'s Side, there: &'s Side) -> Vec<(&'s str, &'s Run, &'s Run)> {
+    if here.dry_run().or(there.dry_run()).is_some() {
+        let [here, there] = [here, there].map(|side| side.dry_run().or_else(|| most_usual(side)));
+        return Vec::from_iter(here.zip(there).map(|(here, there)| ("", here, there)));
+    }
+    let scenarios = here.runs.iter();
+    scenarios
+        .filter_map(|(name, runs)| Some((name.as_str(), best(runs)?, best(there.runs.get(name)?)?)))
+        .collect()
+}
+
+fn most_usual(side: &Side) -> Option<&Run> {
+    let runs = side.runs.values().filter_map(|runs| best(runs));
+    runs.clone().max_by_key(|run| {
+        let own = &run.report.configuration;
+        (
+            own.is_some(),
+            runs.clone()
+                .filter(|other| other.report.configuration == *own)
+                .count(),
+        )
+    })
+}
+
+/// Returns the newest run with a configuration, or else the newest one.
 fn best(runs: &[Run]) -> Option<&Run> {
     runs.iter()
-        .min_by_key(|run| run.report.configuration.is_none())
+        .max_by_key(|run| (run.report.configuration.is_some(), &run.report.started_at))
 }
 
 impl ReportPair<'_> {
@@ -144,6 +185,10 @@ impl ReportPair<'_> {
     fn add_not_compared(&mut self, of: impl Into<String>, why: impl Into<String>) {
         let (of, why) = (of.into(), why.into());
         self.add(Mismatch::NotCompared { of, why });
+    }
+
+    fn add_unread(&mut self, of: &str, side: usize, why: &str) {
+        self.add_not_compared(of, format!("{UNREAD}{}: {why}", self.sides[side]));
     }
 
     fn add(&mut self, mismatch: Mismatch) {
@@ -159,13 +204,14 @@ impl ReportPair<'_> {
         };
         self.add_not_compared(NEVER_IN_REPORTS, WHY_NEVER_IN_REPORTS);
         self.compare_agent_counts();
-        for (side, configuration) in self.sides.into_iter().zip([own, other]) {
+        for (side, configuration) in [own, other].into_iter().enumerate() {
             for unread in &configuration.not_read {
                 let of = format!("configuration of `{}`", unread.agent);
-                let why = format!("it was not read in {side}: {}", unread.why);
-                self.add_not_compared(of, why);
+                self.add_unread(&of, side, &unread.why);
             }
         }
+        self.compare_inventories();
+        self.note_outliers_in([own, other]);
         self.report_ignored_settings([own, other]);
         let is_inert = |key: &str| {
             own.agents
@@ -182,7 +228,7 @@ impl ReportPair<'_> {
                     .restored
                     .extend(live::restore_originals(findings, agents, &is_inert));
             }
-            (other, own_names) = live::matched(&own, &other);
+            (other, own_names) = live::matched(&mut own, &other);
         }
         let outcome = config::compare_settings(&own, &other, &|_, _| None);
         for agent in own.iter().chain(&other) {
@@ -229,9 +275,7 @@ impl ReportPair<'_> {
             }
             let why = match report.verdict {
                 Verdict::Skipped => format!("it was skipped in {side}"),
-                _ => format!(
-                    "the report of {side} does not contain them: an earlier version of rehearse wrote it"
-                ),
+                _ => format!("{UNREAD}{side}: an earlier version of rehearse wrote the report"),
             };
             self.add_not_compared("configuration and timers", why);
         }
@@ -281,13 +325,20 @@ impl ReportPair<'_> {
             }
             // Clusters on this machine need this for tests. The comparison of configuration files ignores it,
             // too.
-            [Some(_), Some(_)] if difference.key == "limits.http_max_conns_per_client" => {
+            [Some(_), Some(_)]
+                if difference.key == "limits.http_max_conns_per_client"
+                    && self.reports.map(is_live) != [true; 2] =>
+            {
                 "on a local cluster, all requests come from one address"
             }
             _ if self.depends_on_target(difference, agents) => {
                 "rehearse sets this differently for agents that are plain processes"
             }
-            [None, _] | [_, None] if !is_off_if_absent(&difference.key) => {
+            // On two live clusters of one version, somebody has set it on only one.
+            [None, _] | [_, None]
+                if !is_off_if_absent(&difference.key)
+                    && (versions[0] != versions[1] || self.reports.map(is_live) != [true; 2]) =>
+            {
                 "Nomad's default is unknown"
             }
             _ => {

@@ -71,10 +71,10 @@ fn the_same_configuration_is_not_drift() {
     assert_eq!(comparison.exit_code(), 0);
     // Five keys, five timers, and the numbers of servers and clients.
     assert_eq!(comparison.settings, 12, "{comparison:#?}");
-    assert!(to_text(&comparison).contains("measurements), 12 settings\n"));
+    assert!(to_text(&comparison).contains("measurements), 12 settings. "));
     // Settings that are not in the reports are listed as not compared.
     let left = reason_not_compared(&comparison, NEVER_IN_REPORTS);
-    assert!(left.contains("compare NAME --with DIR"), "{left}");
+    assert!(left.contains("expected to differ"), "{left}");
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn a_report_without_a_configuration_is_listed_as_not_compared() {
     let comparison = compared(&[run_with_server_settings(&[])], &[report("a", 9000.0)]);
     assert_eq!(comparison.settings, 0);
     assert!(
-        reason_not_compared(&comparison, "configuration and timers").contains("report of `two`")
+        reason_not_compared(&comparison, "configuration and timers").contains("not read in `two`")
     );
     assert_eq!(comparison.drifts.len(), 1, "the measure");
     let skipped = Report {
@@ -305,7 +305,7 @@ fn a_different_configuration_is_drift_even_if_no_run_was_conclusive() {
     assert_eq!(same.exit_code(), 31);
     assert!(
         to_text(&same)
-            .starts_with("no verdict could be compared; no differences in the configuration\n")
+            .starts_with("no verdict could be compared; what was read agrees in the configuration; 2 parts not read\n")
     );
     let slow = [("server.raft_multiplier", json!(5))];
     assert_eq!(compared(&[of(&[])], &[of(&slow)]).exit_code(), 40);
