@@ -88,6 +88,11 @@ runs:
         path: target/rehearsals
         pattern: rehearse-run-*
         merge-multiple: true
+    - id: releases
+      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/rehearse/releases
+        key: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}
     - id: rehearse
       shell: bash
       env:
@@ -109,6 +114,11 @@ runs:
             ;;
           *) rehearse matrix "$COMMAND" ${CELL:+"$CELL"} ${WHEN:+"--when=$WHEN"} --report target/rehearsals ;;
         esac
+    - if: ${{ !cancelled() && (inputs.command == 'test' || inputs.command == 'run') && steps.releases.outputs['cache-hit'] != 'true' }}
+      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      with:
+        path: ~/.cache/rehearse/releases
+        key: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}
     - if: ${{ !cancelled() && (inputs.command == 'test' || inputs.command == 'run' || inputs.command == 'merge') }}
       uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with:

@@ -18,6 +18,8 @@ pub mod jobs;
 #[doc(hidden)]
 pub mod live;
 #[doc(hidden)]
+pub mod proxy;
+#[doc(hidden)]
 pub mod runs;
 #[doc(hidden)]
 pub mod up;
@@ -32,6 +34,7 @@ pub mod target {
 
     #[doc(hidden)]
     pub use rehearse_cluster::backend as docker;
+    #[doc(hidden)]
     pub use rehearse_live::cluster as aws;
     pub use rehearse_nomad::target::*;
 }
@@ -71,23 +74,32 @@ pub use self::api::{
     Traffic, TrafficReport, compare,
 };
 #[doc(inline)]
-pub use self::{engine::EngineKind, failure::Failure, from::Terraform, parity::Gate};
+pub use self::{
+    cluster::StartError,
+    engine::{EngineKind, EngineRequest},
+    failure::Failure,
+    from::Terraform,
+    parity::Gate,
+};
 pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::{dev_agent, testcontainers};
-pub use rehearse_conformance as conformance;
 pub use rehearse_nomad::client as nomad;
-pub use rehearse_nomad::{companion, directory, measure, poll, spec, time_scale, timeline};
-pub use rehearse_scenario::{fault, pick, probe, report, runner, scenario, step, workload};
+pub use rehearse_nomad::{companion, measure, spec};
+pub use rehearse_scenario::{fault, report};
 
 #[doc(hidden)]
 pub use {
     rehearse_cluster::{cluster, docker, doctor, emulation, engine, owner, pki, process, progress},
-    rehearse_first_boot as boot,
+    rehearse_conformance as conformance, rehearse_first_boot as boot,
     rehearse_live::aws,
     rehearse_nomad::{
-        advisories, agent_config, causes, environment, escape, files, finding, slowness, spent, tls,
+        advisories, agent_config, causes, directory, environment, escape, files, finding, poll,
+        slowness, spent, time_scale, timeline, tls,
     },
     rehearse_plan::{job_check, lint},
-    rehearse_scenario::{adapt, adapt as stand_in, grammar, own_job, parity, shrink, soak},
+    rehearse_scenario::{
+        adapt, adapt as stand_in, grammar, own_job, parity, pick, probe, runner, scenario, shrink,
+        soak, step, workload,
+    },
 };

@@ -6,8 +6,8 @@
 //! use rehearse_cluster::dev_agent::DevAgent;
 //! use testcontainers::runners::AsyncRunner as _;
 //!
-//! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
-//! let image = DevAgent::simulator().await?;
+//! # async fn example() -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+//! let image = DevAgent::new().await?;
 //! let container = image.request().start().await?;
 //! let api = image.api(&container).await?;
 //! assert_eq!(api.nodes().await?.len(), 1);
@@ -71,6 +71,20 @@ pub struct DevAgent {
 }
 
 impl DevAgent {
+    /// Chooses its Nomad as [`Cluster`](crate::Cluster) does, and says which.
+    ///
+    /// # Errors
+    /// [`DevAgentError`], or [`StartError`](crate::cluster::StartError) for an invalid environment variable.
+    pub async fn new() -> Result<Self, Box<dyn std::error::Error + Send + Sync>> {
+        let setup = crate::Cluster::builder().into_setup()?;
+        let agent = Self::of(&setup.request.engine, &setup.environment).await?;
+        crate::cluster::disclose(&format!(
+            "{} as a development agent",
+            agent.engine().label()
+        ));
+        Ok(agent)
+    }
+
     /// Uses the simulated agent, and loads its image into the Docker engine.
     ///
     /// # Errors

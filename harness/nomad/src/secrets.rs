@@ -13,7 +13,7 @@ const ORDINARY: &str =
 const MASK: &str = "(secret)";
 
 /// The secrets of a run.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, serde::Serialize, serde::Deserialize)]
 pub struct RunSecrets {
     /// The longest first, because one may contain another.
     values: BTreeSet<(Reverse<usize>, String)>,

@@ -1,6 +1,7 @@
 //! The methods of a cluster that need jobs and faults. Its own crate knows neither.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::time::Duration;
 
 use rehearse_nomad::exit::Exit;
@@ -13,6 +14,7 @@ use crate::pick::Pick;
 use crate::poll::eventually;
 use crate::probe::drained;
 use crate::progress::Progress;
+use crate::proxy::ApiProxy;
 use crate::runner::{self, UndoScope};
 use crate::runs::{check_fault, nomad_variables};
 use crate::target::docker::{DockerCluster, StateRoot};
@@ -50,7 +52,7 @@ pub trait ClusterExt: Sealed {
     /// If this cluster does not support the fault, or it had no effect that could be seen.
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure>;
 
-    /// Drains a client, and waits until its tasks have ended.
+    /// Drains a client, and waits until its tasks have ended. [`Deployment::settled`] waits for their replacements.
     ///
     /// # Errors
     /// If they have not within 180 s.
@@ -68,6 +70,13 @@ pub trait ClusterExt: Sealed {
     /// # Errors
     /// If there is no leader.
     async fn env(&self) -> Result<BTreeMap<&'static str, String>, Failure>;
+
+    /// Returns `NOMAD_ADDR` and `NOMAD_TOKEN` for any Nomad client, as `rehearse proxy` does. The address is plain HTTP on
+    /// 127.0.0.1, follows a failover like a load balancer, and works until the cluster is dropped.
+    ///
+    /// # Errors
+    /// If no port can be opened.
+    fn proxy_env(&self) -> Result<BTreeMap<&'static str, String>, Failure>;
 }
 
 impl ClusterExt for Cluster {
@@ -76,7 +85,9 @@ impl ClusterExt for Cluster {
     }
 
     async fn set_nomad_var(&self, path: &str, key: &str, value: &str) -> Result<(), Failure> {
-        self.changes().secrets.add(value);
+        let mut secrets = rehearse_nomad::secrets::RunSecrets::default();
+        secrets.add(value);
+        self.add_secrets(&secrets).map_err(Failure::environment)?;
         let variables = [(path.into(), [(key.into(), value.into())].into())].into();
         Ok(crate::adapt::create_given_variables(&self.api().await?, &variables).await?)
     }
@@ -87,6 +98,9 @@ impl ClusterExt for Cluster {
             .map_err(for_test)?;
         let on = Pick::Named(vec![agent.name().clone()]);
         let injected = runner::inject_and_keep(&with_journal(self).await?, fault.into(), &on).await;
+        if matches!(fault, Fault::Isolate | Fault::Partition | Fault::Detach) {
+            self.changes().isolated.insert(agent.name().clone());
+        }
         injected.map(drop).map_err(Failure::environment)
     }
 
@@ -117,6 +131,7 @@ impl ClusterExt for Cluster {
                 undone.notes.join("; ")
             )));
         }
+        self.changes().isolated.clear();
         // Until a client has registered again, the servers may still report its old state.
         cluster
             .wait_ready(
@@ -131,6 +146,18 @@ impl ClusterExt for Cluster {
 
     async fn env(&self) -> Result<BTreeMap<&'static str, String>, Failure> {
         Ok(nomad_variables(self.inner(), self.leader().await?.info()))
+    }
+
+    fn proxy_env(&self) -> Result<BTreeMap<&'static str, String>, Failure> {
+        // No job has an empty ID.
+        let address = match self.changes().balancers.entry(Default::default()) {
+            Entry::Occupied(running) => running.get().0,
+            Entry::Vacant(slot) => {
+                let proxy = ApiProxy::start(self.inner())?;
+                slot.insert((proxy.address, Box::new(proxy))).0
+            }
+        };
+        Ok(ApiProxy::variables(self.inner(), address))
     }
 }
 

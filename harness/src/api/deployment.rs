@@ -134,6 +134,28 @@ impl Deployment<'_> {
         self.way_to(found.await.map_err(failed)?).await
     }
 
+    /// Waits until the job is whole again after a fault: by the rules of `expect "settled"`, and with nothing left to
+    /// place. An allocation on a client that is down, paused or isolated does not count.
+    ///
+    /// # Errors
+    /// With the rule that is still broken after [`Job::timeout`](crate::Job::timeout).
+    pub async fn settled(&self) -> Result<(), Failure> {
+        let cluster = self.cluster()?;
+        let mut faulty = cluster.changes().isolated.clone();
+        let working = working_agents(cluster).await?;
+        faulty.extend(
+            working
+                .left_out()
+                .all()
+                .iter()
+                .map(|agent| agent.info.name.clone()),
+        );
+        faulty.retain(|name| working.servers().all(|leader| leader.info.name != *name));
+        let settled =
+            crate::probe::wait_until_whole(cluster.inner(), &self.id, &faulty, self.timeout).await;
+        settled.map_err(|error| self.failure(error.to_string()))
+    }
+
     pub(super) async fn way_to(&self, at: (Ipv4Addr, u16)) -> Result<SocketAddr, Failure> {
         let mut forwarders = JoinSet::new();
         let address = Directory::of(self.cluster.inner())

@@ -44,7 +44,9 @@ async fn run(
     };
     let mut secrets = secrets::of_cluster(&cluster.setup().request);
     secrets.add_all(&secrets::of_jobs(&jobs.files));
-    cluster.changes().secrets.add_all(&secrets);
+    cluster
+        .add_secrets(&secrets)
+        .map_err(Failure::environment)?;
     let hidden = |mut text: String| {
         secrets.hide(&mut text);
         text

@@ -199,10 +199,9 @@ impl Rehearsal {
             watched.files.add_companions(&new.request);
         }
         let weak_boot = new.weak_boot();
-        let clusters = ClusterSource::New {
-            engine: test.setup.connect().await?,
-            new,
-        };
+        let (engine, mut test) = (test.setup.connect().await?, test);
+        test.setup.request.runtime = Some(crate::process::Runtime::of(engine.as_ref()));
+        let clusters = ClusterSource::New { engine, new };
         let outcome = self.play(inputs, &clusters, &test).await?;
         match weak_boot {
             Some(why) => Err(Failure::not_passed(Exit::Inconclusive, why)),
@@ -228,9 +227,8 @@ impl Rehearsal {
         if let Some(watched) = &mut inputs.watched {
             watched.check_for(&test.setup.request).await?;
             cluster
-                .changes()
-                .secrets
-                .add_all(&secrets::of_jobs(&watched.files));
+                .add_secrets(&secrets::of_jobs(&watched.files))
+                .map_err(Failure::environment)?;
         }
         let clusters = ClusterSource::Existing {
             name: cluster.name().to_owned(),

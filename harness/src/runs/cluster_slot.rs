@@ -74,6 +74,12 @@ impl<'o> ClusterSlot<'o> {
     /// need several are then skipped with a reason.
     async fn create(&self, new: &NewClusters, size: &Size) -> Result<DockerCluster, Failure> {
         let mut request = new.of_size(size, self.options.keep_failed);
+        request.log_folder = Some(
+            self.options
+                .reporter
+                .folder
+                .join(format!("killed-{}", request.spec.name)),
+        );
         if let Some(watched) = self.options.watched
             && (size.clients > 0 || size.is_adopted)
         {

@@ -284,6 +284,11 @@ async fn run_one(
     let mut with_jobs = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
     with_jobs.request.keeps_jobs = shares_jobs;
     let request = complete(with_jobs.request, options, cluster, history, &size, &run).await?;
+    if options.clusters.is_new() {
+        for secrets in [&request.secrets, &run.scenario.secrets()] {
+            crate::cluster::store_secrets(cluster, secrets).map_err(Failure::environment)?;
+        }
+    }
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
     let broken = before::broken_old_versions(options, &run, &report);

@@ -1,4 +1,4 @@
-//! `up` leaves nothing behind, even if it is interrupted or killed.
+//! `up` and `run` leave nothing behind, even if they are interrupted or killed.
 
 use std::time::Duration;
 
@@ -6,12 +6,14 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use nomad_harness::docker::labels;
 use nomad_harness::poll::{Look, eventually};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::Sandbox;
 
 crate::tests! {
     an_interrupted_up_removes_everything: [Docker],
     sweep_removes_what_a_killed_up_left: [Docker],
+    a_killed_run_leaves_only_its_logs: [Docker],
     up_replaces_the_cluster_of_a_killed_up: [Docker],
     a_container_killed_from_outside_while_up_waits_is_named: [Docker],
     a_cluster_with_missing_parts_can_be_removed: [Docker],
@@ -88,6 +90,44 @@ async fn sweep_removes_what_a_killed_up_left() {
         assert!(out.contains("removed what was left of `killed`"), "{out}");
         sandbox.assert_nothing_left("killed").await;
     }
+}
+
+async fn a_killed_run_leaves_only_its_logs() {
+    let sandbox = Sandbox::new().await;
+    let reports = sandbox.folder.path().join("reports");
+    let mut command = sandbox.rehearse();
+    command
+        .args([
+            "run",
+            "leader-failover",
+            "--engine",
+            "simulator",
+            "--report",
+        ])
+        .arg(&reports);
+    let mut child = command
+        .stderr(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    let cluster = loop {
+        let line = lines.next_line().await.unwrap().expect("the run begins");
+        if let Some((_, rest)) = line.split_once(" on cluster `") {
+            break rest.split('`').next().unwrap().to_owned();
+        }
+    };
+    child.kill().await.unwrap();
+    let look = || async {
+        match sandbox.left_of(&cluster).await {
+            left if left.is_empty() => Look::Done(()),
+            left => Look::NotYet(left.join(", ")),
+        }
+    };
+    eventually(2 * SOON, 40 * TICK, "nothing is left", look)
+        .await
+        .unwrap();
+    let log = reports.join(format!("killed-{cluster}/server-1.log"));
+    assert_ne!(std::fs::read_to_string(log).unwrap(), "");
 }
 
 async fn up_replaces_the_cluster_of_a_killed_up() {

@@ -19,6 +19,7 @@ crate::tests! {
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
     a_wrong_setting_fails_the_check_but_not_a_run_that_skips_it: [Agents],
     a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker],
+    in_ci_only_a_missing_network_leads_to_the_simulator: [Agents],
     without_a_download_a_cached_release_of_nomad_itself_runs: [Agents, Nomad],
 }
 
@@ -225,6 +226,37 @@ async fn without_a_download_a_cached_release_of_nomad_itself_runs() {
             "{printed}"
         );
     }
+}
+
+async fn in_ci_only_a_missing_network_leads_to_the_simulator() {
+    let sandbox = Sandbox::without_docker().await;
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let busy = format!("http://{}", listener.local_addr().unwrap());
+    let router = axum::Router::new().fallback(|| async { StatusCode::TOO_MANY_REQUESTS });
+    tokio::spawn(axum::serve(listener, router).into_future());
+    for (mirror, variable, expected, text) in [
+        (busy.as_str(), "CI", 10, "REHEARSE_ENGINE=simulator"),
+        (
+            "http://127.0.0.1:1",
+            "GITHUB_ACTIONS",
+            0,
+            "::warning title=SIMULATED::",
+        ),
+    ] {
+        let mut command = sandbox.rehearse();
+        command
+            .args(["up", "--engine=auto", "--servers=1", "--clients=0"])
+            .envs([
+                ("PATH", ""),
+                (variable, "true"),
+                ("REHEARSE_RELEASES", mirror),
+                ("REHEARSE_RELEASE_KEY_ADDRESS", mirror),
+            ])
+            .env("XDG_CACHE_HOME", sandbox.folder.path().join("cache"));
+        let (code, _, err) = sandbox.texts(command).await;
+        assert!(code == expected && err.contains(text), "{code}: {err}");
+    }
+    sandbox.run_ok(&["down"]).await;
 }
 
 /// Stores a program as if it had been downloaded.

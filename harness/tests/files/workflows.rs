@@ -25,7 +25,7 @@ crate::tests! {
     an_unknown_architecture_is_refused_by_every_release_script: [],
     the_workflow_and_the_matrix_have_all_that_the_nightly_script_runs: [],
     an_unknown_version_or_part_is_refused_before_anything_runs: [],
-    the_action_saves_its_caches_before_the_verdict: [],
+    the_action_saves_its_caches_whatever_the_verdict: [],
     the_action_passes_fail_on_only_if_it_is_set: [],
 }
 
@@ -345,7 +345,7 @@ fn an_unknown_version_or_part_is_refused_before_anything_runs() {
         (
             "nomad.sh",
             &["1.8.4"][..],
-            "one of: 1.6.3 1.7.7 1.9.7 1.11.3",
+            "one of: 1.6.3 1.7.7 1.9.7 1.11.2 1.11.3",
         ),
         ("nightly.sh", &["scenarios-1.8.4"], "unknown part"),
         (
@@ -419,16 +419,22 @@ fn the_gate_runs_the_test_command_of_the_readme() {
     );
 }
 
-/// Returns the action's steps up to the one that runs `rehearse`.
+/// Returns the action's steps that run even if `rehearse` fails.
 fn action_steps() -> Vec<Value> {
     let text = fs::read_to_string(root().join("ci/action.yml")).unwrap();
     let action = to_json(&YamlLoader::load_from_str(&text).unwrap()[0]);
     let steps = action["runs"]["steps"].as_array().unwrap();
     let last = steps.iter().position(|step| step["id"] == "rehearse");
-    steps[..=last.unwrap()].to_vec()
+    let (before, after) = steps.split_at(last.unwrap() + 1);
+    let always = after.iter().filter(|step| {
+        step["if"]
+            .as_str()
+            .is_some_and(|condition| condition.contains("!cancelled()"))
+    });
+    before.iter().chain(always).cloned().collect()
 }
 
-fn the_action_saves_its_caches_before_the_verdict() {
+fn the_action_saves_its_caches_whatever_the_verdict() {
     let (mut restored, mut saved) = (Vec::new(), Vec::new());
     for mut step in action_steps() {
         match step["uses"]
@@ -445,7 +451,10 @@ fn the_action_saves_its_caches_before_the_verdict() {
 }
 
 fn the_action_passes_fail_on_only_if_it_is_set() {
-    let step = action_steps().pop().unwrap();
+    let step = action_steps()
+        .into_iter()
+        .find(|step| step["id"] == "rehearse")
+        .unwrap();
     assert_eq!(step["env"]["FAIL_ON"], "${{ inputs['fail-on'] }}");
     let files = [
         ("bin/rehearse", "#!/bin/sh\necho \"$@\"\n"),

@@ -2,7 +2,8 @@ use nomad_harness::prelude::*;
 
 #[tokio::test]
 async fn a_killed_leader_is_replaced_and_answers_after_its_start() -> TestResult {
-    let cluster = Cluster::builder().clients(1).start().await?;
+    let builder = Cluster::builder().nomad_version("1.11.3");
+    let cluster = builder.clients(1).start().await?;
     let old = cluster.leader().await?;
     old.kill().await?;
     assert_ne!(cluster.leader().await?.name(), old.name());
@@ -13,7 +14,8 @@ async fn a_killed_leader_is_replaced_and_answers_after_its_start() -> TestResult
 
 #[tokio::test]
 async fn a_partitioned_leader_is_replaced_and_votes_again() -> TestResult {
-    let cluster = Cluster::builder().clients(1).start().await?;
+    let builder = Cluster::builder().nomad_version("1.11.3");
+    let cluster = builder.clients(1).start().await?;
     let old = cluster.leader().await?;
     old.isolate().await?;
     assert_ne!(cluster.leader().await?.name(), old.name());
@@ -37,7 +39,23 @@ async fn a_drain_moves_the_shop() -> TestResult {
     let instance = shop.instances().await?.remove(0);
     let client = instance.client();
     cluster.drain(client).await?;
-    assert_ne!(shop.address("http").await?.ip(), client.info().address);
+    shop.settled().await?;
+    assert_ne!(shop.instances().await?[0].client().name(), client.name());
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_plain_http_client_outlives_the_leader() -> TestResult {
+    let cluster = Cluster::builder().nomad_version("1.11.3").start().await?;
+    let env = cluster.proxy_env()?;
+    let jobs = format!("{}/v1/jobs", env["NOMAD_ADDR"]);
+    assert_eq!(reqwest::get(&jobs).await?.status(), 403);
+    cluster.leader().await?.kill().await?;
+    cluster.leader().await?;
+    let request = reqwest::Client::new()
+        .get(&jobs)
+        .bearer_auth(&env["NOMAD_TOKEN"]);
+    assert_eq!(request.send().await?.status(), 200);
     Ok(())
 }
 

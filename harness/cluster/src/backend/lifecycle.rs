@@ -185,7 +185,7 @@ impl LifecycleError {
 }
 
 /// Removes all objects of one run.
-pub(super) async fn remove_run(docker: &dyn DockerEngine, run: &str) -> Result<(), SweepError> {
+pub(crate) async fn remove_run(docker: &dyn DockerEngine, run: &str) -> Result<(), SweepError> {
     for found in sweep::collect(docker, &[(labels::RUN, Some(run))]).await? {
         sweep::remove_objects(docker, found).await?;
     }

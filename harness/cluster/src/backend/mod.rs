@@ -19,7 +19,7 @@ mod grow;
 mod guests;
 mod job_network;
 mod keep_tasks;
-mod lifecycle;
+pub(crate) mod lifecycle;
 mod missing;
 mod order;
 mod own_setting;

@@ -34,6 +34,9 @@ pub struct ClusterRequest {
     pub subnet: Option<Subnet>,
     pub options: Options,
     pub job_network: JobNetwork,
+    /// Where the logs of an ephemeral cluster go if its process is killed.
+    #[doc(hidden)]
+    pub log_folder: Option<std::path::PathBuf>,
     /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
     fixed_counts: Vec<Role>,
     /// The process with which an ephemeral cluster ends.
@@ -67,6 +70,7 @@ impl ClusterRequest {
             subnet: None,
             options: Options::default(),
             job_network: JobNetwork::default(),
+            log_folder: None,
             fixed_counts: Vec::new(),
             owner: Owner::this(),
         }

@@ -111,6 +111,13 @@ impl Agent<'_> {
     /// # Errors
     /// [`ControlError`].
     pub async fn isolate_from(&self, peers: &[AgentName]) -> Result<(), ControlError> {
+        if self
+            .cluster
+            .servers()
+            .all(|server| server.name() == self.name() || peers.contains(server.name()))
+        {
+            self.cluster.changes().isolated.insert(self.name().clone());
+        }
         self.cluster.target().isolate(self.name(), peers).await
     }
 
@@ -119,6 +126,7 @@ impl Agent<'_> {
     /// # Errors
     /// [`ControlError`].
     pub async fn heal(&self) -> Result<(), ControlError> {
+        self.cluster.changes().isolated.remove(self.name());
         self.cluster.inner.heal(self.name()).await
     }
 

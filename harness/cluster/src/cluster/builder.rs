@@ -50,7 +50,7 @@ impl StartError {
 ///
 /// What the code leaves open comes from the variables that the command reads, too: `REHEARSE_ENGINE`,
 /// `REHEARSE_NOMAD_VERSION`, `REHEARSE_NOMAD_BINARY`, `REHEARSE_IMAGE`, `REHEARSE_ARCH`, `REHEARSE_TARGET`,
-/// `REHEARSE_PULL` and `REHEARSE_SUBNET`.
+/// `REHEARSE_PULL` and `REHEARSE_SUBNET`. With `REHEARSE_NO_FALLBACK=1`, a missing Nomad or Docker is an error.
 #[derive(Clone, Debug)]
 #[must_use = "a builder does nothing until it is started"]
 pub struct ClusterBuilder {

@@ -1,22 +1,23 @@
 //! Writes the logs of a test's agents and tasks into cargo's target folder.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+use std::{fs, io};
 
 use futures::future::{join_all, select_ok};
+use rehearse_nomad::secrets::RunSecrets;
 
-use super::{Cluster, Error};
-use crate::backend::{DockerCluster, StateRoot};
+use super::Error;
+use crate::backend::DockerCluster;
 use crate::causes::with_causes;
-use crate::docker::DockerEngine;
 use crate::nomad::Stream;
 use crate::nomad::types::AllocStub;
 use crate::spec::{AgentName, Role};
 use crate::target::Target as _;
 
+const SECRETS: &str = "secrets.json";
 const AGENT_LINES: usize = 2000;
 const TASK_BYTES: usize = 256 * 1024;
 /// Only the newest allocations are read.
@@ -68,24 +69,40 @@ fn file_name(text: &str) -> String {
     name.chars().take(120).collect()
 }
 
-/// Opens the cluster again, because its own connections belong to the test's runtime.
+/// Adds to what the saved logs must not show. It is in a file, because a reaper may write them.
+#[doc(hidden)]
+pub fn store_secrets(cluster: &DockerCluster, secrets: &RunSecrets) -> io::Result<()> {
+    let mut all = stored_secrets(cluster)?;
+    all.add_all(secrets);
+    crate::files::replace(
+        &cluster.folder().path().join(SECRETS),
+        &serde_json::to_string(&all)?,
+    )
+}
+
+fn stored_secrets(cluster: &DockerCluster) -> io::Result<RunSecrets> {
+    match fs::read(cluster.folder().path().join(SECRETS)) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(RunSecrets::default()),
+        json => Ok(serde_json::from_slice(&json?)?),
+    }
+}
+
+/// Leaves out the allocations up to `first_index`.
 pub(super) async fn write(
-    cluster: &Cluster,
-    root: &StateRoot,
-    docker: Arc<dyn DockerEngine>,
+    opened: &DockerCluster,
+    first_index: u64,
+    folder: &Path,
 ) -> Result<(), Error> {
-    let opened = DockerCluster::open(cluster.name(), root, docker).await?;
-    let first_index = cluster.turn.as_ref().map_or(0, |turn| turn.first_index);
     let agents = opened.named_with_companions(&[])?;
     let (of_agents, of_tasks) = futures::join!(
-        join_all(agents.iter().map(|agent| agent_log(&opened, agent))),
-        task_logs(&opened, first_index)
+        join_all(agents.iter().map(|agent| agent_log(opened, agent))),
+        task_logs(opened, first_index)
     );
-    let secrets = cluster.changes().secrets.with_tokens_of(&opened);
-    fs::create_dir_all(&cluster.log_folder)?;
+    let secrets = stored_secrets(opened)?.with_tokens_of(opened);
+    fs::create_dir_all(folder)?;
     for (name, mut text) in of_agents.into_iter().chain(of_tasks) {
         secrets.hide(&mut text);
-        fs::write(cluster.log_folder.join(name), text)?;
+        fs::write(folder.join(name), text)?;
     }
     Ok(())
 }

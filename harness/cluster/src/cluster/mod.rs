@@ -7,7 +7,7 @@ mod hints;
 mod leader;
 mod logs;
 #[cfg(feature = "simulator")]
-mod reaper;
+pub(crate) mod reaper;
 mod setup;
 #[cfg(feature = "simulator")]
 mod shared;
@@ -25,7 +25,7 @@ pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
-pub use self::logs::folder_for_test;
+pub use self::logs::{folder_for_test, store_secrets};
 pub use self::setup::{KEEP_CLUSTER, Setup};
 use crate::backend::{DockerCluster, LifecycleError, StateRoot, tear_down};
 use crate::causes::with_causes;
@@ -68,6 +68,8 @@ pub struct Changes {
     pub is_disturbed: bool,
     /// What its logs must not show.
     pub secrets: RunSecrets,
+    /// The agents that are cut off from others.
+    pub isolated: std::collections::BTreeSet<crate::spec::AgentName>,
     /// The user's containers that are cut off.
     cut_off: Vec<String>,
     /// The address of each load balancer, and what keeps it running, by job and port.
@@ -115,12 +117,16 @@ impl Cluster {
     /// Takes over a cluster that was started for this setup.
     #[must_use]
     pub fn new(inner: DockerCluster, mut setup: Setup) -> Self {
-        setup.announce(&inner);
         setup.request.runtime = Some(Runtime::of(inner.docker().as_ref()));
+        setup.announce(&inner);
         Self {
             inner: Arc::new(inner),
+            log_folder: setup
+                .request
+                .log_folder
+                .clone()
+                .unwrap_or_else(|| folder_for_test("cluster")),
             setup: Arc::new(setup),
-            log_folder: folder_for_test("cluster"),
             turn: None,
             changes: Arc::default(),
             is_owner: true,
@@ -139,6 +145,13 @@ impl Cluster {
             changes: self.changes.clone(),
             is_owner: false,
         }
+    }
+
+    /// Hides these in errors, and in the logs that are saved.
+    pub fn add_secrets(&self, secrets: &RunSecrets) -> std::io::Result<()> {
+        let mut changes = self.changes();
+        changes.secrets.add_all(secrets);
+        store_secrets(&self.inner, secrets)
     }
 
     fn end_handles(&self) {
@@ -177,7 +190,17 @@ impl Cluster {
     async fn end(&self) -> Result<(), Error> {
         let (name, docker) = (self.name(), self.setup.connect().await?);
         let root = StateRoot::new(&self.setup.environment.state_root);
-        match logs::write(self, &root, docker.clone()).await {
+        let save = async {
+            // Its own connections belong to the test's runtime.
+            let opened = DockerCluster::open(name, &root, docker.clone()).await?;
+            logs::write(
+                &opened,
+                self.turn.as_ref().map_or(0, |turn| turn.first_index),
+                &self.log_folder,
+            )
+            .await
+        };
+        match save.await {
             Ok(()) => eprintln!(
                 "logs of `{name}`, {}: {}",
                 self.engine().label(),

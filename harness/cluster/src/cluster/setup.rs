@@ -73,6 +73,9 @@ impl Choices {
         if request.runtime.is_none() {
             request.runtime = read(variables, "REHEARSE_TARGET", parse_runtime)?.flatten();
         }
+        if read(variables, "REHEARSE_NO_FALLBACK", parse_switch)? == Some(true) {
+            forbid_fallbacks(request, variables);
+        }
         request.options.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
         request.options.ephemeral = !request.options.keep;
         Ok(())
@@ -104,6 +107,23 @@ impl Choices {
             }
         }
         Ok(())
+    }
+}
+
+/// Makes the choices that are still open: Docker, and real Nomad.
+fn forbid_fallbacks(request: &mut ClusterRequest, variables: Variables<'_>) {
+    request.runtime.get_or_insert(Runtime::Docker);
+    let engine = &mut request.engine;
+    if engine.kind == EngineKind::Auto && !engine.names_nomad() && engine.simulator_only().is_none()
+    {
+        let machine = Environment {
+            path: variables("PATH").map(Into::into),
+            ..Environment::default()
+        };
+        engine.kind = match machine.find_program("nomad") {
+            Some(_) if Arch::host() == Some(request.spec.arch) => EngineKind::Binary,
+            _ => EngineKind::Release,
+        };
     }
 }
 
@@ -173,11 +193,21 @@ impl Setup {
     /// Says what runs, unless this process has said the same before.
     pub fn announce(&self, cluster: &dyn Target) {
         let platforms: BTreeSet<_> = cluster.agents().iter().map(AgentInfo::platform).collect();
-        let line = format!(
+        let mut line = format!(
             "{} on {}",
             cluster.engine().label(),
             Vec::from_iter(platforms).join(", ")
         );
+        if self.request.runtime == Some(Runtime::Processes) {
+            line += ", as processes without containers";
+        }
+        if let Some(annotation) = crate::engine::take_annotation() {
+            // `cargo test` would hide the output of `eprint!`, and may be in the middle of a line.
+            drop(std::io::Write::write_all(
+                &mut std::io::stderr(),
+                format!("\n{annotation}\n").as_bytes(),
+            ));
+        }
         match self.listener {
             Some(_) => super::disclosure::record(&line),
             None => super::disclose(&line),
@@ -196,7 +226,8 @@ impl Setup {
     }
 
     /// With a box, this large future is compiled here, and not in each of the user's test programs.
-    pub(super) fn start(self) -> BoxFuture<'static, Result<Cluster, StartError>> {
+    pub(super) fn start(mut self) -> BoxFuture<'static, Result<Cluster, StartError>> {
+        self.request.log_folder = Some(super::folder_for_test("cluster"));
         Box::pin(async {
             let (docker, never) = (self.connect().await?, Box::pin(std::future::pending()));
             let inner = self
@@ -240,6 +271,24 @@ mod tests {
             ..EngineRequest::default()
         };
         assert_eq!((request.spec.arch, request.engine), (Arch::S390x, expected));
+    }
+
+    #[test]
+    fn one_variable_forbids_both_fallbacks_but_no_choice() {
+        for (variables, expected) in [
+            ("NO_FALLBACK=0", (EngineKind::Auto, None)),
+            (
+                "NO_FALLBACK=1",
+                (EngineKind::Release, Some(Runtime::Docker)),
+            ),
+            (
+                "NO_FALLBACK=1 ENGINE=simulator TARGET=process",
+                (EngineKind::Simulator, Some(Runtime::Processes)),
+            ),
+        ] {
+            let request = complete(Choices::default(), variables).unwrap();
+            assert_eq!((request.engine.kind, request.runtime), expected);
+        }
     }
 
     #[test]

@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::reaper::Reaper;
+use super::reaper::turn_file;
 use super::{Cluster, Error, Setup, StartError, Turn};
 use crate::backend::as_written::FilesError;
 use crate::backend::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
@@ -73,17 +73,12 @@ fn common_name(setup: &Setup) -> String {
 
 async fn lock(setup: &Setup) -> io::Result<File> {
     crate::process::private_folder(&setup.environment.state_root)?;
-    let reaper = Reaper::of(setup);
-    let file = match File::create_new(reaper.lock_file()) {
-        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-            File::options().write(true).open(reaper.lock_file())?
-        }
-        created => {
-            let file = created?;
-            reaper.spawn()?;
-            file
-        }
-    };
+    let path = turn_file(&setup.environment.state_root, &setup.request.spec.name);
+    let file = File::options()
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .open(path)?;
     if !files::lock_within(&file, TURN_WITHIN, || {}).await? {
         return Err(io::Error::other(
             "it was in use for an hour; a test must drop it before it asks for it again",

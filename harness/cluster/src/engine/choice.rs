@@ -55,19 +55,22 @@ async fn best_release(
 ) -> Result<Program, EngineError> {
     let source = request.releases();
     let known = failed_servers().get(&source.base).cloned();
+let mut accident = None;
     let why = match known {
         Some(why) => why,
         None if release::available(&release::newest(), context.arch).is_err() => {
             format!("no releases for {}", context.arch)
         }
         None => match wanted_release(context, request, "no `nomad` on PATH").await {
+Err(error) if is_accident(&error, context) => with_causes(accident.insert(error)),
             Err(error) if is_only_unavailable(&error) => note_failure(&error, &source.base),
             outcome => return outcome,
         },
     };
     let mut others = source.cached_versions(context.arch);
     others.reverse();
-    if !failed_servers().contains_key(&source.base) {
+let is_down = matches!(&accident, Some(EngineError::Release { source, .. }) if matches!(**source, ReleaseError::Download(_)));
+    if !is_down && !failed_servers().contains_key(&source.base) {
         others.extend(FALLBACKS);
     }
     let failed = FailedReleases::new(&source, context.docker);
@@ -79,7 +82,26 @@ async fn best_release(
             outcome => return outcome,
         }
     }
+    if let Some(error) = accident {
+        return Err(error);
+    }
+    if context.environment.github_actions {
+        let text = crate::escape::line(&reason).replace('%', "%25");
+        *ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner) = Some(format!("::warning title=SIMULATED::Nothing here runs on Nomad itself: {text}"));
+    }
     simulator::provide(context, request, &reason).await
+}
+
+/// The released events have no variant for it.
+static ANNOTATION: Mutex<Option<String>> = Mutex::new(None);
+
+/// Returns the line that GitHub Actions shows as a warning, once after each fallback to the simulator.
+pub fn take_annotation() -> Option<String> {
+    ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner).take()
+}
+
+fn is_accident(error: &EngineError, context: &EngineContext<'_>) -> bool {
+    matches!(error, EngineError::Release { source, .. } if source.forbids_substitute(context.environment))
 }
 
 /// Describes why a release cannot be had, and remembers that if the server is the cause.

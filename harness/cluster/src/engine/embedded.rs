@@ -10,6 +10,7 @@ use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::SystemTime;
 
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -72,15 +73,27 @@ pub(super) fn program(this: &Path) -> Option<io::Result<PathBuf>> {
     Some(up_to_date_copy(this, &folder).map_err(|error| named(&folder, &error)))
 }
 
+/// Returns when the agent inside a program was compiled. The copy never runs the tests, so editing them must not replace
+/// it and its image. Cargo keeps this crate and the agent's beside a test; elsewhere, the program's own time counts.
+fn agent_built_at(this: &Path) -> io::Result<SystemTime> {
+    let (linked, mut newest) = (fs::metadata(this)?.modified()?, None);
+    for entry in fs::read_dir(this.with_file_name("."))?.flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.ends_with(".rlib")
+            && (name.starts_with("libagent-") || name.starts_with("librehearse_cluster-"))
+        {
+            newest = newest.max(entry.metadata().and_then(|meta| meta.modified()).ok());
+        }
+    }
+    Ok(newest.map_or(linked, |library| library.min(linked)))
+}
+
 fn up_to_date_copy(this: &Path, folder: &Path) -> io::Result<PathBuf> {
     fs::create_dir_all(folder)?;
     // Tests run at the same time.
     let lock = File::create(folder.join("lock"))?;
     lock.lock()?;
-    let (copy, built) = (
-        folder.join("rehearse-agent"),
-        fs::metadata(this)?.modified()?,
-    );
+    let (copy, built) = (folder.join("rehearse-agent"), agent_built_at(this)?);
     if fs::metadata(&copy).and_then(|meta| meta.modified()).ok() == Some(built) {
         return Ok(copy);
     }
@@ -107,6 +120,24 @@ fn up_to_date_copy(this: &Path, folder: &Path) -> io::Result<PathBuf> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_new_library_makes_the_agent_a_new_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let build = |name: &str, seconds| {
+            let time = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(seconds);
+            File::create(folder.path().join(name))
+                .unwrap()
+                .set_modified(time)
+                .unwrap();
+            agent_built_at(&folder.path().join("test")).unwrap()
+        };
+        assert_ne!(build("test", 2), build("test", 3), "without the library");
+        let first = build("libagent-1.rlib", 1);
+        assert_eq!(build("test", 4), first);
+        let not_linked_yet = build("libagent-1.rlib", 5);
+        assert!(![first, not_linked_yet].contains(&build("test", 6)));
+    }
 
     #[test]
     fn a_copy_of_a_test_program_is_the_agent() {

@@ -46,6 +46,9 @@ use crate::spec::{Arch, Pull};
 use crate::target::EngineInfo;
 use crate::time_scale::TimeScale;
 
+#[doc(hidden)]
+pub use choice::take_annotation;
+
 pub use self::error::EngineError;
 
 pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};

@@ -46,6 +46,8 @@ use crate::target::Capability;
 use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
+#[doc(hidden)]
+pub use self::settled::wait_until_whole;
 pub use crate::job::request::Request;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,

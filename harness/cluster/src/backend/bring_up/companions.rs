@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use super::layout::main_program;
 use super::{Attempt, UpError};
+use crate::backend::as_written::FilesError;
 use crate::backend::companions::{CompanionError, CompanionRequest, Stored};
 use crate::companion::Product;
 use crate::docker::EngineFacts;
@@ -34,6 +35,7 @@ impl Attempt<'_> {
                         self.has_optional.store(true, Ordering::Relaxed);
                         *installed = Some(program);
                     }
+                    Err(why) if self.is_failed_download(&why) => return Err(why),
                     Err(why) => request.give_up(product, &why, self.progress),
                 }
             }
@@ -48,6 +50,11 @@ impl Attempt<'_> {
         }
         let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
         Ok(Some(Stored::new(consul, vault, within)?))
+    }
+
+    /// Returns whether Consul or Vault must not be imitated after this error.
+    pub(super) fn is_failed_download(&self, error: &UpError) -> bool {
+        matches!(error, UpError::Files(FilesError::Companion(CompanionError::Release { source, .. })) if source.forbids_substitute(self.environment))
     }
 
     async fn get_companion(

@@ -165,6 +165,8 @@ impl ClusterRequest {
         let mut common = Common::new(spec, folder.path(), options.ephemeral);
         labels::set(&mut common.labels, labels::OWNER, &self.owner);
         self.job_network.add_label(&mut common.labels).await?;
+        #[cfg(feature = "simulator")]
+        crate::cluster::reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
         let attempt = Attempt {
             spec,
             machines: self.machines.as_deref(),
@@ -239,7 +241,9 @@ struct Attempt<'a> {
 
 impl Attempt<'_> {
     fn may_be_due_to_optional(&self, error: &UpError) -> bool {
-        self.has_optional.load(Ordering::Relaxed) && !matches!(error, UpError::Interrupted { .. })
+        self.has_optional.load(Ordering::Relaxed)
+            && !self.is_failed_download(error)
+            && !matches!(error, UpError::Interrupted { .. })
     }
 
     async fn run_or_undo(

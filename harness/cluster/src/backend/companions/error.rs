@@ -55,7 +55,8 @@ impl CompanionError {
                 "rehearse up --engine binary --nomad-binary PATH    # or --engine release"
                     .to_owned(),
             ),
-            Self::Program { product, .. } | Self::Release { product, .. } => {
+Self::Release { product, .. } => Some(format!("rehearse up --{}-binary PATH    # to imitate it, set REHEARSE_ENGINE=simulator", product.command())),
+            Self::Program { product, .. } => {
                 Some(format!("rehearse up --{}-binary PATH", product.command()))
             }
             _ => None,

@@ -223,7 +223,10 @@ impl Fetcher {
         for _ in 0..RESUMPTIONS {
             let before = length(part).await?;
             match self.transfer(url, part, before, report).await {
-                Err(DownloadError::Broken { received, .. }) if received > before => {
+                Err(
+                    DownloadError::Broken { received, .. }
+                    | DownloadError::Stalled { received, .. },
+                ) if received > before => {
                     tracing::info!(%url, received, "transfer interrupted, continuing it");
                 }
                 outcome => return outcome,

@@ -37,6 +37,7 @@ use no_signature as signature;
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
 
+use crate::environment::Environment;
 use crate::spec::Arch;
 
 pub use download::shown as printable;
@@ -204,6 +205,23 @@ pub enum ReleaseError {
 }
 
 impl ReleaseError {
+    /// Returns whether a substitute would hide an accident: the server was reached but did not deliver, and this is a
+    /// Rust test or CI, where nobody reads the output of a success.
+    pub(crate) fn forbids_substitute(&self, environment: &Environment) -> bool {
+        let was_reached = match self {
+            Self::Download(source) | Self::NoKey { source, .. } => match source {
+                DownloadError::Unreachable { source, .. } => !source.is_connect() && !source.is_builder(),
+                DownloadError::Status { status, .. } => *status != reqwest::StatusCode::PROXY_AUTHENTICATION_REQUIRED,
+                DownloadError::NoRoots { .. } | DownloadError::Tls(_) => false,
+                _ => true,
+            },
+            Self::NoSuchVersion { .. } => true,
+            _ => false,
+        };
+        let is_ci = std::env::var_os("CI").is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no));
+        was_reached && (!environment.is_program || environment.github_actions || is_ci)
+    }
+
     /// Returns the command that fixes it, if there is one.
     #[must_use]
     pub fn hint(&self) -> Option<String> {
@@ -241,12 +259,15 @@ impl ReleaseError {
                 "export SSL_CERT_FILE=PEM    # your authority's certificate".to_owned()
             }
             Self::Download(_) => {
-                "rehearse up --nomad-binary PATH    # or --engine simulator: no network needed"
+                "rehearse up --nomad-binary PATH    # no network needed"
                     .to_owned()
             }
             Self::NoCache => "export XDG_CACHE_HOME=FOLDER".to_owned(),
             Self::Locked { .. } => return None,
         };
+        if matches!(self, Self::Download(_) | Self::NoKey { .. }) || matches!(self, Self::NoSuchVersion { version, .. } if *version == newest()) {
+            return Some(format!("{hint}. For simulated agents, set REHEARSE_ENGINE=simulator"));
+        }
         Some(hint)
     }
 }

@@ -27,7 +27,7 @@ use crate::nomad::types::Evaluation;
 use crate::plural::counted;
 use crate::poll::{self, Look};
 use crate::step::{Scene, fresh};
-use crate::target::Capability;
+use crate::target::{Capability, Target};
 
 /// Longer than the 200 ms for which clients batch their updates, and the 250 ms of the deployment watcher.
 const MOMENT: Duration = Duration::from_millis(600);
@@ -114,7 +114,8 @@ impl Violation {
             known_bug: version
                 .parse()
                 .ok()
-                .and_then(|version| known::identify(&version, rule, view, job)),
+                .and_then(|version| known::identify(&version, rule, view, job))
+                .map(ToString::to_string),
             step: 0,
             allocations: view.allocations_of(job).map(Alloc::describe).collect(),
             evaluations: view
@@ -284,4 +285,45 @@ impl Probe for Settled {
     fn needs(&self) -> Vec<ClusterNeed> {
         vec![Capability::RealNomad.into()]
     }
+}
+
+/// Waits outside of a run until a job has settled, and waits for nothing. The `faulty` agents are not asked.
+pub fn wait_until_whole<'a>(
+    target: &'a dyn Target,
+    job: &'a str,
+    faulty: &'a std::collections::BTreeSet<crate::spec::AgentName>,
+    within: Duration,
+) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
+    Box::pin(async move {
+        let scene = Scene::without_run(target);
+        // Any agent may have been restarted, so each is entered once.
+        for agent in target.agents() {
+            let fault = crate::step::ActiveFault {
+                fault: crate::fault::Fault::Kill.into(),
+                agent: agent.name.clone(),
+            };
+            scene.ledger.add(fault.fault, &fault.agent);
+            if !faulty.contains(&fault.agent) {
+                scene.ledger.remove(&fault);
+            }
+        }
+        let (agents, probe) = (
+            scene.untouched(),
+            Settled {
+                job: Some(job.to_owned()),
+                keep_going: false,
+            },
+        );
+        let look = || async {
+            let seen = probe.look(&scene, &agents).await;
+            let view = answer!(probe.read(&scene, &agents).await);
+            view.jobs
+                .iter()
+                .find_map(|job| rules::waits_for(&view, job))
+                .map_or(seen, |what| Look::NotYet(format!("it waits for {what}")))
+        };
+        poll::eventually(within, Duration::ZERO, &probe.to_string(), look)
+            .await
+            .map(drop)
+    })
 }

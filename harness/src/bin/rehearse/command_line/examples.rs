@@ -35,6 +35,7 @@ pub const EXAMPLES: &[(&str, &str)] = &[
         "rehearse conformance --filter deployment --on demo",
     ),
     ("top", "rehearse top demo --once"),
+    ("proxy", "rehearse proxy demo -- pytest"),
     ("ui", "rehearse ui demo"),
     ("inject", "rehearse inject kill leader --cluster demo"),
     ("status", "rehearse status demo"),

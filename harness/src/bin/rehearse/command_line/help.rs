@@ -17,7 +17,7 @@ const TASKS: &[(&str, &str)] = &[
     ),
     (
         "Clusters",
-        "up down ls status top ui env logs exec stop start sweep",
+        "up down ls status top ui env proxy logs exec stop start sweep",
     ),
     ("Jobs and Nomad", "job conformance"),
     ("Terraform and AWS", "lint plan pki lever"),

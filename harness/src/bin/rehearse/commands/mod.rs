@@ -19,6 +19,7 @@ mod man;
 mod matrix;
 mod pki;
 mod plan;
+mod proxy;
 mod report;
 mod run;
 mod scenario;
@@ -54,6 +55,7 @@ pub enum Command {
     Top(top::Args),
     Ui(ui::Args),
     Env(env::Args),
+    Proxy(proxy::Args),
     Logs(logs::Args),
     Exec(exec::Args),
     Stop(stop::Args),
@@ -88,6 +90,7 @@ pub async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, F
         Command::Conformance(args) => conformance::run(args, context).await,
         Command::Status(args) => status::run(args, context).await,
         Command::Top(args) => top::run(args, context).await,
+        Command::Proxy(args) => proxy::run(args, context).await,
         Command::Ui(args) => ui::run(args, context).await,
         Command::Env(args) => env::run(args, context).await,
         Command::Logs(args) => logs::run(args, context).await,

@@ -87,7 +87,7 @@ pub fn each_message(lines: &[String]) {
     }
 }
 
-fn print_message(text: &str) {
+pub(super) fn print_message(text: &str) {
     let _ignored = LIVE_LINES.suspend(|| writeln!(std::io::stderr().lock(), "{text}"));
 }
 

@@ -47,6 +47,9 @@ impl Drop for View {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
         }
+        if let Some(annotation) = nomad_harness::engine::take_annotation() {
+            output::print_message(&annotation);
+        }
     }
 }
 

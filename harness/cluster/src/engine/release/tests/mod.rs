@@ -371,7 +371,10 @@ async fn a_server_that_does_not_answer_is_reported_as_unreachable() {
         ),
         "{error_text}"
     );
-    assert!(error_text.contains("--engine simulator"), "{error_text}");
+    assert!(
+        error_text.contains("REHEARSE_ENGINE=simulator"),
+        "{error_text}"
+    );
     source.reachable().await.unwrap_err();
 }
 
@@ -396,7 +399,11 @@ async fn a_fetch_ends_if_the_server_is_silent_and_keeps_the_received_part() {
     server.behave(Behaviour::default());
     let fetched = fetch(&source).await.unwrap();
     assert_eq!(std::fs::read(fetched).unwrap(), program);
-    assert_eq!(server.ranges(), ["bytes=100000-"]);
+    assert_eq!(
+        server.ranges(),
+        ["bytes=100000-"; 2],
+        "the first fetch has tried to resume, too"
+    );
 }
 
 #[tokio::test]

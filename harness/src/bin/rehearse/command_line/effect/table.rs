@@ -13,6 +13,7 @@ const TEXT_ONLY: &[&str] = &[
     "tour",
     "top",
     "ui",
+    "proxy",
     "logs",
     "exec",
     "completions",

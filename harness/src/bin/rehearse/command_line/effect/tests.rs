@@ -62,6 +62,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("job stop", "cluster purge"),
     ("status", "cluster"),
     ("top", "cluster once"),
+    ("proxy", "cluster command"),
     ("ui", "cluster no-browser"),
     ("env", "cluster"),
     ("logs", "cluster follow tail"),

@@ -4,12 +4,15 @@
 use std::net::SocketAddr;
 use std::sync::Mutex;
 
-use hyper::Request;
-use hyper::header::{COOKIE, HOST, HeaderName, ORIGIN};
+use hyper::header::{CONTENT_TYPE, COOKIE, HeaderName, HeaderValue, SET_COOKIE};
+use hyper::{Request, Response, StatusCode};
+use nomad_harness::proxy;
+
+const TOKEN: &str = "x-nomad-token";
 
 /// What to do with a request.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Access {
+enum Access {
     /// It has opened the link. It gets this cookie.
     First {
         cookie: String,
@@ -19,7 +22,7 @@ pub enum Access {
 }
 
 pub struct Guard {
-    host: String,
+    host: SocketAddr,
     /// The path of the link, until it is used.
     link: Mutex<Option<String>>,
     /// `NAME=VALUE`. Browsers share cookies between ports, so the name contains the port.
@@ -49,7 +52,7 @@ pub fn page_that_opens(address: &str) -> String {
 impl Guard {
     pub fn new(address: SocketAddr) -> Self {
         Self {
-            host: address.to_string(),
+            host: address,
             link: Mutex::new(Some(format!("/open/{}", random()))),
             cookie: format!("rehearse-{}={}", address.port(), random()),
         }
@@ -60,12 +63,50 @@ impl Guard {
         format!("http://{}{}", self.host, path.unwrap_or_default())
     }
 
-    pub fn check<B>(&self, request: &Request<B>) -> Access {
-        // Another name is a page whose DNS entry points to 127.0.0.1.
-        let is_our_host = header_values(request, HOST).eq([self.host.as_str()]);
-        let is_our_origin = header_values(request, ORIGIN)
-            .all(|origin| origin.strip_prefix("http://") == Some(&self.host));
-        if !is_our_host || !is_our_origin {
+    /// Returns the filter that gives the allowed requests this token.
+    pub fn into_filter(self, token: Option<HeaderValue>) -> proxy::Filter {
+        Box::new(move |request| match self.check(request) {
+            Access::First { cookie } => {
+                let page = Response::builder()
+                    .header(CONTENT_TYPE, "text/html")
+                    .header(SET_COOKIE, cookie);
+                Some(
+                    page.body(page_that_opens("/ui/").into())
+                        .expect("the headers are constants and digits"),
+                )
+            }
+            Access::Refused => {
+                let text = "Only the browser that opened the link has access. For a new link, start `rehearse ui` again.\n";
+                Some(proxy::plain_text(StatusCode::FORBIDDEN, text.to_owned()))
+            }
+            // A user who signs in with another token sees what that one allows.
+            Access::Allowed
+                if request
+                    .headers()
+                    .get(TOKEN)
+                    .is_some_and(|own| !own.is_empty()) =>
+            {
+                None
+            }
+            Access::Allowed => {
+                if let Some(token) = &token {
+                    request.headers_mut().insert(TOKEN, token.clone());
+                }
+                // Otherwise, `exec` takes the token from the first message of its WebSocket, where the UI has none.
+                let uri = request
+                    .uri()
+                    .to_string()
+                    .replace("ws_handshake=true", "ws_handshake=false");
+                if let Ok(uri) = uri.parse() {
+                    *request.uri_mut() = uri;
+                }
+                None
+            }
+        })
+    }
+
+    fn check<B>(&self, request: &Request<B>) -> Access {
+        if !proxy::is_direct(request.headers(), self.host) {
             return Access::Refused;
         }
         let path = request.uri().path();

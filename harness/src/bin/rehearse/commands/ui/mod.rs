@@ -1,15 +1,13 @@
 //! `rehearse ui`.
 
 mod guard;
-mod proxy;
 
 use std::net::Ipv4Addr;
 use std::process::ExitCode;
 
-use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
-use nomad_harness::files;
 use nomad_harness::target::Target as _;
+use nomad_harness::{files, proxy};
 use tokio::net::TcpListener;
 
 use self::guard::Guard;
@@ -43,8 +41,12 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Err(Failure::input(problem)
             .hint("rehearse top    # or use real Nomad: rehearse up --nomad-binary PATH"));
     }
-    let servers = Directory::of(&cluster).of_region(None);
-    let servers = servers.servers().map(|server| server.api.clone()).collect();
+    let servers = proxy::servers_of(&cluster);
+    let token = servers
+        .first()
+        .and_then(|api| api.token())
+        .map(|token| token.secret().parse());
+    let token = token.transpose().map_err(Failure::environment)?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))
         .await
         .map_err(Failure::environment)?;
@@ -67,7 +69,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         std::future::pending().await
     };
     tokio::select! {
-        () = proxy::serve(listener, guard, servers) => {}
+        () = proxy::serve(listener, guard.into_filter(token), servers) => {}
         () = signals::interrupted() => {}
         () = open => {}
     }

@@ -1,0 +1,229 @@
+//! Serves a cluster's API without TLS on 127.0.0.1. Each request goes to a working server, with the client certificate.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use http_body_util::{BodyExt as _, Limited};
+use hyper::body::Incoming;
+use hyper::header::{self, HeaderMap, HeaderValue};
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::upgrade::OnUpgrade;
+use hyper::{Request, Response, StatusCode};
+use hyper_util::rt::TokioIo;
+use reqwest::Body;
+use tokio::net::TcpListener;
+use tokio::sync::oneshot;
+
+use crate::causes::with_causes;
+use crate::directory::Directory;
+use crate::failure::Failure;
+use crate::nomad::Api;
+use crate::runs::nomad_variables;
+use crate::target::Target as _;
+use crate::target::docker::DockerCluster;
+
+/// A request is kept in memory, so that it can be sent to another server.
+const BODY_MAX: usize = 64 << 20;
+const HEALTH_CHECK_WITHIN: Duration = Duration::from_secs(2);
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
+/// May change a request, or return the response to it.
+pub type Filter = Box<dyn Fn(&mut Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
+
+/// A proxy that adds no token. It ends when this is dropped.
+pub struct ApiProxy {
+    pub address: SocketAddr,
+    _stop: oneshot::Sender<()>,
+}
+
+impl ApiProxy {
+    /// It has its own thread and connections, so that a test may block its runtime with a synchronous client.
+    pub fn start(cluster: &DockerCluster) -> Result<Self, Failure> {
+        let mut servers = servers_of(cluster);
+        // The machines of `--from` may have no TLS.
+        let own = cluster
+            .folder()
+            .read_cli(&cluster.record().spec.region)
+            .ok();
+        for api in &mut servers {
+            *api = api.showing(
+                own.as_ref()
+                    .map(|(_, pair)| (pair.certificate.as_str(), pair.key.as_str())),
+            )?;
+        }
+        Self::spawn(servers).map_err(Failure::environment)
+    }
+
+    fn spawn(servers: Vec<Api>) -> std::io::Result<Self> {
+        let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        listener.set_nonblocking(true)?;
+        let (address, (stop, stopped)) = (listener.local_addr()?, oneshot::channel());
+        let filter: Filter = Box::new(move |request| {
+            let refusal =
+                "This address accepts no requests from web pages, or for other host names.\n";
+            (!is_direct(request.headers(), address))
+                .then(|| plain_text(StatusCode::FORBIDDEN, refusal.to_owned()))
+        });
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
+        let listener = {
+            let _context = runtime.enter();
+            TcpListener::from_std(listener)?
+        };
+        let serving = Box::pin(serve(listener, filter, servers));
+        std::thread::spawn(move || {
+            drop(runtime.block_on(futures::future::select(serving, stopped)))
+        });
+        Ok(Self {
+            address,
+            _stop: stop,
+        })
+    }
+
+    /// Returns `NOMAD_ADDR` and `NOMAD_TOKEN` for the proxy at this address.
+    pub fn variables(
+        cluster: &DockerCluster,
+        address: SocketAddr,
+    ) -> BTreeMap<&'static str, String> {
+        let mut variables = nomad_variables(cluster, &cluster.agents()[0]);
+        variables.retain(|name, _| *name == "NOMAD_TOKEN");
+        variables.insert("NOMAD_ADDR", format!("http://{address}"));
+        variables
+    }
+}
+
+/// Returns whether a request is for this address, and not from another site. Another `Host` is a page whose DNS entry
+/// points to 127.0.0.1.
+pub fn is_direct(headers: &HeaderMap, address: SocketAddr) -> bool {
+    let host = address.to_string();
+    headers.get_all(header::HOST).iter().eq([&host])
+        && headers
+            .get_all(header::ORIGIN)
+            .iter()
+            .all(|origin| *origin == format!("http://{host}"))
+}
+
+pub fn servers_of(cluster: &DockerCluster) -> Vec<Api> {
+    let agents = Directory::of(cluster).of_region(None);
+    agents.servers().map(|server| server.api.clone()).collect()
+}
+
+struct Proxy {
+    filter: Filter,
+    servers: Vec<Api>,
+    /// The server that answered last. If it is gone, e.g. after `rehearse inject kill leader`, the next one is used.
+    current: AtomicUsize,
+}
+
+pub async fn serve(listener: TcpListener, filter: Filter, servers: Vec<Api>) {
+    let current = AtomicUsize::new(0);
+    let proxy = Arc::new(Proxy {
+        filter,
+        servers,
+        current,
+    });
+    while let Ok((stream, _)) = listener.accept().await {
+        let proxy = proxy.clone();
+        let service = service_fn(move |request| {
+            let proxy = proxy.clone();
+            async move { Ok::<_, Infallible>(proxy.answer(request).await) }
+        });
+        let connection = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
+        // Errors are ignored: the client may close the connection at any time.
+        tokio::spawn(async move { connection.with_upgrades().await.is_ok() });
+    }
+}
+
+impl Proxy {
+    async fn answer(&self, mut request: Request<Incoming>) -> Response<Body> {
+        if let Some(response) = (self.filter)(&mut request) {
+            return response;
+        }
+        let response = self.pass_on(request).await;
+        response.unwrap_or_else(|error| {
+            plain_text(StatusCode::BAD_GATEWAY, with_causes(error.as_ref()))
+        })
+    }
+
+    /// Returns a server that knows a leader, or else one that responds. The request itself cannot show that: a paused
+    /// server keeps its connections open, and a blocking query waits for minutes by design.
+    async fn choose_server(&self) -> Option<&Api> {
+        let (first, mut chosen) = (self.current.load(Ordering::Relaxed), None);
+        for at in (first..self.servers.len()).chain(0..first) {
+            match self.servers[at]
+                .stale()
+                .timeout(HEALTH_CHECK_WITHIN)
+                .leader()
+                .await
+            {
+                Ok(Some(_)) => {
+                    chosen = Some(at);
+                    break;
+                }
+                Err(error) if error.status().is_none() => {}
+                _ => chosen = Some(at),
+            }
+        }
+        self.current.store(chosen?, Ordering::Relaxed);
+        Some(&self.servers[chosen?])
+    }
+
+    async fn pass_on(&self, mut request: Request<Incoming>) -> Result<Response<Body>, Error> {
+        let client = hyper::upgrade::on(&mut request);
+        let (mut head, body) = request.into_parts();
+        let body = Limited::new(body, BODY_MAX).collect().await?.to_bytes();
+        for name in [
+            header::HOST,
+            header::ORIGIN,
+            header::COOKIE,
+            header::TRANSFER_ENCODING,
+        ] {
+            head.headers.remove(name);
+        }
+        let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
+        let server = self
+            .choose_server()
+            .await
+            .ok_or("no server of the cluster responds")?;
+        let call = server
+            .http()
+            .request(head.method, format!("{}{path}", server.addr()));
+        Ok(response_of(
+            call.headers(head.headers).body(body).send().await?,
+            client,
+        ))
+    }
+}
+
+pub fn plain_text(status: StatusCode, text: String) -> Response<Body> {
+    let mut response = Response::new(text.into());
+    *response.status_mut() = status;
+    response.headers_mut().insert(
+        header::CONTENT_TYPE,
+        HeaderValue::from_static("text/plain; charset=utf-8"),
+    );
+    response
+}
+
+/// Returns a server's answer. If it opens a WebSocket, also connects that with the client.
+fn response_of(answer: reqwest::Response, client: OnUpgrade) -> Response<Body> {
+    if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
+        return answer.into();
+    }
+    let mut response = Response::new(Body::default());
+    *response.status_mut() = answer.status();
+    *response.headers_mut() = answer.headers().clone();
+    tokio::spawn(async move {
+        let (mut server, client) = (answer.upgrade().await.ok()?, client.await.ok()?);
+        tokio::io::copy_bidirectional(&mut server, &mut TokioIo::new(client))
+            .await
+            .ok()
+    });
+    response
+}
