@@ -363,5 +363,5 @@ async fn an_expired_token_is_refused(fixture: &Fixture) -> Law {
         }
     };
     let (life, tick) = (Duration::from_secs(70), Duration::from_millis(200));
-    eventually(life, tick, "a token that is refused", look).await?
+    eventually(life, tick, "a token that is rejected", look).await?
 }

@@ -81,7 +81,7 @@ async fn a_client_gets_the_members_from_a_server(fixture: &Fixture) -> Law {
     let count = items(&seen["Members"]).len();
     ensure!(count == fixture.directory.servers().count(), "got {seen}")?;
     let own = client.info.name.as_str();
-    ensure!(seen["ServerName"] != own, "a client answered by itself")
+    ensure!(seen["ServerName"] != own, "a client responded by itself")
 }
 
 async fn of_role(fixture: &Fixture, role: Role) -> Result<Value, Broken> {

@@ -123,7 +123,7 @@ async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> Law {
         }
     };
     let answer = fixture
-        .until("an answer with an age", look)
+        .until("a response with an age", look)
         .await?
         .status(200)?;
     let contact = answer.header("x-nomad-lastcontact").unwrap_or_default();

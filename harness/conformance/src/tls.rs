@@ -33,12 +33,12 @@ async fn ask(fixture: &Fixture, config: ApiConfig) -> Result<Result<u16, ApiErro
             outcome => Look::Done(Ok(outcome.map(|answer| answer.status))),
         }
     };
-    fixture.until("an answer or a refusal", look).await
+    fixture.until("a response or a TLS alert", look).await
 }
 
 fn config(fixture: &Fixture, role: Role) -> Result<ApiConfig, Broken> {
     if fixture.authority.is_empty() {
-        return Err(Broken::new("the cluster's authority is not known"));
+        return Err(Broken::new("the cluster's CA is not known"));
     }
     Ok(ApiConfig {
         addr: fixture.first(role)?.info.api_addr.clone(),
@@ -61,7 +61,7 @@ fn refused(outcome: Result<u16, ApiError>) -> Law {
         Err(error) if error.is_tls_refusal() => Ok(()),
         Err(error) => Err(Broken::from(error)),
         Ok(status) => Err(Broken::new(format!(
-            "expected no answer, got HTTP {status}"
+            "expected no response, got HTTP {status}"
         ))),
     }
 }
@@ -110,7 +110,7 @@ async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> 
         };
         ensure!(
             accepted == is_trusted,
-            "accepted with {whose} authority: {accepted}"
+            "accepted with {whose} CA: {accepted}"
         )?;
     }
     Ok(())

@@ -86,7 +86,7 @@ impl<'t> Watch<'t> {
             }
         };
         // If an agent runs but does not answer, the laws that need it are broken.
-        let found = eventually(UNCLEAR_MAX, UNCLEAR_INTERVAL, "an answer", look).await;
+        let found = eventually(UNCLEAR_MAX, UNCLEAR_INTERVAL, "a response", look).await;
         if let Ok(Some(state)) = found {
             self.lost.send_modify(|first| {
                 first.get_or_insert((agent.clone(), state));

@@ -33,7 +33,7 @@ pub(crate) enum ImageGuess {
 
 impl fmt::Display for ImageGuess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const WITH_NOMAD: &str = "if the image contained Nomad, its user and its folders";
+        const WITH_NOMAD: &str = "if the image contained Nomad, its user and its directories";
         match self {
             Self::Consul => write!(
                 f,
@@ -43,7 +43,7 @@ impl fmt::Display for ImageGuess {
             Self::NomadFolder => {
                 write!(
                     f,
-                    "it does not create Nomad's folder, {RUNS_AS} {WITH_NOMAD}"
+                    "it does not create Nomad's directory, {RUNS_AS} {WITH_NOMAD}"
                 )
             }
             Self::UsualFiles(paths) => {
@@ -115,7 +115,12 @@ pub(crate) async fn boot_and_guess(
         if !is_needed && installs && !attempt.0.disk.noted("failed.script").is_empty() {
             let mut plain = boot_once(docker, subject, options, ImageContent::Usual, None).await?;
             if plain.is_well() && works(&plain) {
-                plain.disk.write(&format!("/rehearse/{BROKEN_TEMPLATE}"), 0o644, 0, image.label());
+                plain.disk.write(
+                    &format!("/rehearse/{BROKEN_TEMPLATE}"),
+                    0o644,
+                    0,
+                    image.label(),
+                );
                 return Ok((plain, None));
             }
         }

@@ -111,13 +111,13 @@ pub(crate) fn made_up_note(made_up: &[Cause]) -> Option<String> {
     let mut notes = Vec::new();
     if !values.is_empty() {
         notes.push(format!(
-            "values that only AWS knows were made up: {} (set them with `--assume ADDRESS=VALUE`)",
+            "values that only AWS knows got placeholders: {} (set them with `--assume ADDRESS=VALUE`)",
             values.join(", ")
         ));
     }
     if !files.is_empty() {
         notes.push(format!(
-            "the content of files that are not here was made up: {}",
+            "the content of files that are not here is a placeholder: {}",
             files.join(", ")
         ));
     }

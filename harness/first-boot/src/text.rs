@@ -155,7 +155,7 @@ fn heading(kind: Kind) -> &'static str {
         Kind::Account => "would create or change accounts",
         Kind::Service => "would call the service manager",
         Kind::Start => "would start, without the service manager",
-        Kind::Cloud => "would call AWS (secrets are made up here)",
+        Kind::Cloud => "would call AWS (secrets are placeholders here)",
         Kind::Agent => "would call the agent, which does not run here",
         Kind::Wait => "would wait",
         Kind::Machine => "would read or change the machine's settings",

@@ -92,13 +92,13 @@ const ADVISORIES: &[Advisory] = &[
         Kind::Broken,
         (1, 7, 0),
         (1, 7, 1),
-        "keys are not copied to the other servers, and workload identities are refused after a change of leader",
+        "keys are not copied to the other servers, and workload identities are rejected after a change of leader",
     ),
     fault(
         Kind::Broken,
         (1, 7, 0),
         (1, 7, 2),
-        "the scheduler crashes on nodes without reservable processor cores",
+        "the scheduler crashes on nodes without reservable CPU cores",
     ),
     fault(
         Kind::Withdrawn,
@@ -124,7 +124,7 @@ const ADVISORIES: &[Advisory] = &[
         Kind::Faulty,
         (2, 0, 1),
         (2, 0, 2),
-        "requests for the node pool `all` are refused, and the UI's pages for clients and topology do not open",
+        "requests for the node pool `all` are rejected, and the UI's pages for clients and topology do not open",
     ),
     // The records of the next two say that Enterprise 2.1.0 is fixed, but the fixes are in the notes of 2.1.1.
     cve(
@@ -146,7 +146,7 @@ const ADVISORIES: &[Advisory] = &[
         (1, 1, 0),
         (2, 0, 4),
         &[(1, 10, 14), (1, 11, 8)],
-        "a Docker task can mount any folder of its host",
+        "a Docker task can mount any directory of its host",
     ),
     cve(
         "CVE-2026-7474",

@@ -86,7 +86,7 @@ impl<E: Numbered> Journal<E> {
             .recursive(true)
             .mode(0o700)
             .create(folder)
-            .map_err(disk("create the folder of", path))?;
+            .map_err(disk("create the directory of", path))?;
         let mut file = File::options()
             .read(true)
             .append(true)

@@ -86,7 +86,7 @@ pub fn left_out_of(
 fn line(reason: Reason, paths: &[PathBuf]) -> String {
     let why = match reason {
         Reason::Unreadable => "warning: left out what cannot be read",
-        Reason::LinkedFolder => "note: left out links to folders",
+        Reason::LinkedFolder => "note: left out links to directories",
         Reason::NoResource => "warning: left out jobs that no `nomad_job` resource uses",
         Reason::InSubfolder => "warning: left out scenarios in subfolders",
         Reason::WrongEnding => "warning: left out scenarios that do not end in `.scenario.hcl`",

@@ -307,7 +307,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_check_that_hangs_ends_at_the_deadline() {
         let start = tokio::time::Instant::now();
-        let outcome = eventually::<(), _, _>(20 * TICK, TICK, "an answer", || async {
+        let outcome = eventually::<(), _, _>(20 * TICK, TICK, "a response", || async {
             std::future::pending().await
         })
         .await;

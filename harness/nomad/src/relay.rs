@@ -140,7 +140,7 @@ struct Waiting<'r>(&'r Relay, Option<Instant>);
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
         if self.1.is_some_and(|since| since.elapsed() >= HELLO_WITHIN) {
-            drop(self.0.failed(&"no answer"));
+            drop(self.0.failed(&"no response"));
         }
     }
 }

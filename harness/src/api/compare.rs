@@ -34,7 +34,7 @@ impl From<&str> for Results {
 impl Results {
     fn read(self) -> Result<Side, Failure> {
         let folder = self.0.ok_or_else(|| {
-            Failure::input("cannot compare a report that was not written to a folder")
+            Failure::input("cannot compare a report that was not written to a directory")
         })?;
         Side::read(&folder).map_err(Failure::input)
     }

@@ -171,7 +171,7 @@ impl JobInputs {
         let mut warning = None;
         if without_mark != rules {
             warning = Some(format!(
-                "warning: the policy `{file}` begins with a byte order mark, which `nomad acl policy apply` refuses: \
+                "warning: the policy `{file}` begins with a byte order mark, which `nomad acl policy apply` rejects: \
                  save it as UTF-8 without one"
             ));
         }
@@ -192,7 +192,7 @@ impl JobInputs {
             Err(error) => format!("cannot read `{}`: {error}", local.display()),
             Ok(found) if is_volume && !found.is_dir() => {
                 format!(
-                    "a host volume needs a folder, and `{}` is none",
+                    "a host volume needs a directory, and `{}` is none",
                     local.display()
                 )
             }
@@ -282,7 +282,7 @@ async fn validate(site: &JobCluster<'_>, file: &str, job: &ParsedJob) -> Result<
     match answer["Error"].as_str().unwrap_or_default() {
         "" => Ok(()),
         error => Err(Failure::input(format!(
-            "{file}: Nomad refuses the job: {}",
+            "{file}: Nomad rejects the job: {}",
             escape::words(error)
         ))),
     }
@@ -303,7 +303,7 @@ pub(super) async fn attach_policies(
             if error.is_retryable() {
                 Failure::environment(error)
             } else {
-                Failure::input(format!("Nomad refuses the policy `{file}`: {error}"))
+                Failure::input(format!("Nomad rejects the policy `{file}`: {error}"))
             }
         })?;
     }

@@ -73,7 +73,7 @@ pub(super) async fn pull_images(
             && let Some(adapt::Login { user, .. }) = &image.login
         {
             return Err(Failure::input(format!(
-                "{file}: the registry of `{name}` refuses the password of `{user}` in `auth`: {why}"
+                "{file}: the registry of `{name}` rejects the password of `{user}` in `auth`: {why}"
             )));
         }
         if error.trouble == DockerErrorKind::NotFound {

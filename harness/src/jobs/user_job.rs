@@ -112,7 +112,7 @@ impl UserJob {
         }
         if self.file.prepared.values.arguments != self.file.given.arguments {
             finding = finding.with_remedy(
-                "; some of its variables have made-up values: ",
+                "; some of its variables have placeholder values: ",
                 "set them with `--job-var`",
             );
         }

@@ -119,5 +119,5 @@ pub fn refused(name: &str, error: ApiError) -> Failure {
     if error.status().is_none_or(|status| status == 403) || error.is_retryable() {
         return AttachError::from(error).into();
     }
-    Failure::input(escape::lines(&format!("Nomad refuses `{name}`: {error}")))
+    Failure::input(escape::lines(&format!("Nomad rejects `{name}`: {error}")))
 }

@@ -66,8 +66,9 @@ pub async fn to_undo_on_aws(attached: &Attached) -> Result<Vec<String>, Failure>
     let mut lines = Vec::from_iter(found.iter().map(|(agent, done)| unrecorded(agent, done)));
     lines.extend(to_undo(&attached.folder, Some(&machines), survey.as_ref().ok()).await?);
     if let Err(AttachError::Environment { .. }) = survey {
-        lines
-            .push("look for the drains and jobs of other computers, once Nomad answers".to_owned());
+        lines.push(
+            "look for the drains and jobs of other computers, once Nomad responds".to_owned(),
+        );
     }
     Ok(lines)
 }
@@ -244,7 +245,7 @@ async fn wait_for_nomad(attached: &Attached, drains: &[Entry]) -> Result<Survey,
     let survey = poll::eventually(
         ANSWERS_WITHIN,
         Duration::from_secs(1),
-        "Nomad answers",
+        "Nomad responds",
         || async {
             match attached.survey_again(&drained).await {
                 Err(error @ AttachError::Access(_)) => Look::Done(Err(error)),

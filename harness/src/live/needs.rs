@@ -56,7 +56,7 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
 
 fn missing_for(call: &Call, has_acls: bool) -> Option<&'static str> {
     if !matches!(call.certificate, Certificate::Own | Certificate::None) {
-        Some("it needs the key of the cluster's certificate authority")
+        Some("it needs the key of the cluster's CA")
     } else if !has_acls && matches!(call.token, TokenSent::Revoked | TokenSent::Global) {
         Some("it creates a token, and the cluster has no ACLs")
     } else {

@@ -80,7 +80,7 @@ impl CellPlan {
             .all(|letter| letter.is_ascii_alphanumeric() || "-_.+".contains(letter));
         if !is_plain || name.starts_with(['.', '-']) {
             return Err(Failure::input(escape::line(&format!(
-                "the cell `{name}` cannot be a folder: use letters, digits and `-` in its name"
+                "the cell `{name}` cannot be a directory: use letters, digits and `-` in its name"
             ))));
         }
         Ok(reports.join(name))

@@ -88,7 +88,7 @@ fn text(adoption: &Adoption, coverage: &Coverage) -> String {
         text.push_str(&format!("\n  {}", escape::line(&cloud.text())));
     }
     if let Some(CloudJoin::Answered(cloud)) = &adoption.cloud {
-        text.push_str("; IDs and account are made up, and so are zones that are not known");
+        text.push_str("; IDs and account are placeholders, and so are zones that are not known");
         for unsure in &cloud.unsure {
             let unsure = escape::line(unsure);
             text.push_str(&format!("\n  assumed, because it is not known: {unsure}"));

@@ -157,7 +157,7 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
             "`{folder}` contains a `{name}` that is not from rehearse: it would be replaced"
         );
         return Err(
-            Failure::input(problem).hint("--report target/rehearsals    # or another folder")
+            Failure::input(problem).hint("--report target/rehearsals    # or another directory")
         );
     }
     Folder::try_out(folder)

@@ -169,7 +169,7 @@ impl Reporter {
     /// Adds the report of a run.
     pub fn add(&self, number: usize, report: FullReport) {
         if report.evidence.is_none() {
-            self.message("this report could not be written to a folder:");
+            self.message("this report could not be written to a directory:");
             let json = escape::json(&report::to_json(&report));
             json.lines().for_each(|line| self.message(line));
         }

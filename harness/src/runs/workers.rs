@@ -139,7 +139,7 @@ pub async fn run_all(
             if most < options.jobs.min(runs.len()) {
                 options.reporter.message(&format!(
                     "running {jobs} instead of {} clusters at the same time: the engine's machine has \
-                     {} processors and {} MiB of memory",
+                     {} CPUs and {} MiB of memory",
                     options.jobs,
                     machine.processors,
                     machine.memory >> 20

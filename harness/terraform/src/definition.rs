@@ -128,7 +128,7 @@ pub enum DefinitionError {
         dir: PathBuf,
     },
     /// It contains only a configuration for Terragrunt, which uses one for Terraform.
-    #[error("`{}` is a configuration for Terragrunt: run `terragrunt init`, and use the folder that it makes in `.terragrunt-cache`, with its `inputs` as variables", dir.display())]
+    #[error("`{}` is a configuration for Terragrunt: run `terragrunt init`, and use the directory that it makes in `.terragrunt-cache`, with its `inputs` as variables", dir.display())]
     Terragrunt {
         /// The folder.
         dir: PathBuf,

@@ -31,7 +31,7 @@ pub fn selected(dir: &Path, data_dir: Option<&Path>, named: Option<&str>) -> Str
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StateError {
     /// It is stored elsewhere.
-    #[error("the state of `{}` is not in the folder, but in the backend `{backend}`", dir.display())]
+    #[error("the state of `{}` is not in the directory, but in the backend `{backend}`", dir.display())]
     Elsewhere {
         /// The folder.
         dir: PathBuf,

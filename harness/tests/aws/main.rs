@@ -51,10 +51,7 @@ async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {
     let moto = Moto::start().await;
     let (code, out, err) = moto.run(&["run", "leader-failover"]).await;
     assert_eq!(code, 2, "{out}{err}");
-    assert!(
-        err.contains("cannot read the authority's certificate"),
-        "{err}"
-    );
+    assert!(err.contains("cannot read the CA's certificate"), "{err}");
     for shown in [
         "cluster  `demo`, Nomad 1.8.3, in us-east-2",
         "account  123456789012",

@@ -108,7 +108,7 @@ async fn agents_for_aws_start_with_their_configuration_except_for_known_differen
     let arch = nomad_harness::spec::Arch::host().unwrap();
     let out = sandbox.run_ok(&up("adopted", OURS)).await;
     for declared in [
-        "`provider=aws` is not changed: rehearse answers requests to EC2 (eu-central-1) and the metadata \
+        "`provider=aws` is not changed: rehearse responds to requests to EC2 (eu-central-1) and the metadata \
          service",
         "3 servers: server.encrypt: a secret on AWS",
         "3 clients: plugin.raw_exec.config.enabled: false on AWS, true here",

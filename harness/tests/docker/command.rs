@@ -261,7 +261,7 @@ async fn reports_are_written_to_the_given_folder_and_can_be_compared() {
         .map(|entry| entry.unwrap().path())
         .filter(|path| path.is_dir())
         .collect();
-    assert_eq!(folders.len(), 2, "one folder for each run");
+    assert_eq!(folders.len(), 2, "one directory for each run");
     for folder in &folders {
         let page = std::fs::read_to_string(folder.join("report.html")).unwrap();
         assert!(page.contains("SIMULATED"));

@@ -54,7 +54,7 @@ async fn run(sandbox: &Sandbox, nomad: &Path, arguments: &[&str]) -> (i32, Strin
 /// The copy gets the settings for Nomad 2, which it does not know.
 async fn a_setting_of_ours_that_nomad_itself_refuses_is_our_bug() {
     const OURS: &str =
-        "a bug of rehearse with Nomad 2.0.99 (it has run on 2.0.5): `client-1` refuses";
+        "a bug of rehearse with Nomad 2.0.99 (it has run on 2.0.5): `client-1` rejects";
     let sandbox = Sandbox::new().await;
     let (old, new) = (find::nomad().unwrap(), nomad_as("2.0.99").await);
 

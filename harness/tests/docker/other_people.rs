@@ -376,7 +376,7 @@ async fn a_configuration_for_terraform_0_11_comes_up_with_a_note_about_its_age()
         ])
         .await;
     for expected in [
-        "current Terraform refuses this configuration",
+        "current Terraform rejects this configuration",
         "`aws_instance.bastion` does not run Nomad, so it is left out",
         "client.json` creates",
         "server.json` creates",

@@ -48,7 +48,7 @@ crate::tests! {
 const TABLE: &[(&str, Finder)] = &[
     ("no-failover", Scenario("leader-failover", 1)),
     ("lost-write", Law("six_versions_are_kept")),
-    ("acl-open", BringUp("refuses calls without a token")),
+    ("acl-open", BringUp("rejects calls without a token")),
     (
         "token-never-expires",
         PatientLaw("an_expired_token_is_refused"),

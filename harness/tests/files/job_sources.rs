@@ -153,7 +153,7 @@ fn other_files_in_a_folder_are_named_and_do_not_fail_it() {
     let line = "ln -s gone jobs/c.hcl; ln -s . jobs/d; rehearse job check jobs";
     let (code, text) = shell(&files, line);
     let expected = "warning: left out what cannot be read: `jobs/c.hcl`\n\
-                    note: left out links to folders: `jobs/d`\n\
+                    note: left out links to directories: `jobs/d`\n\
                     note: left out files without a job: `jobs/a.json`, `jobs/b.hcl`\n\
                     ok: jobs/web.nomad";
     assert!(code == Some(0) && text.starts_with(expected), "{text}");

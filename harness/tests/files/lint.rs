@@ -236,7 +236,7 @@ fn a_plan_with_only_a_digest_of_the_user_data_gives_a_note() {
     };
     let digest = shown("0a4d55a8d778e5022fab701977c5d840bbc486d0");
     assert!(
-        digest.ends_with("contains only the SHA-1 of the user data, not its text: lint the folder of the configuration instead"),
+        digest.ends_with("contains only the SHA-1 of the user data, not its text: lint the directory of the configuration instead"),
         "{digest}"
     );
     let text = shown("#!/bin/sh");

@@ -125,7 +125,7 @@ async fn an_agent_with_its_own_network_answers_right_after_a_restart() {
         }
     };
     // This machine remembers a neighbour's hardware address for at least 15 s.
-    let answers = eventually(Duration::from_secs(12), TICK, "the server answers", look).await;
+    let answers = eventually(Duration::from_secs(12), TICK, "the server responds", look).await;
     let after = interfaces();
     cluster.tear_down().await.unwrap();
     answers.unwrap();

@@ -75,7 +75,9 @@ fn append(tar: &mut tar::Builder<Vec<u8>>, from: &Path, to: &Path, mask: u32) ->
         header.set_size(content.len() as u64);
         tar.append_data(&mut header, to, &content[..])
     } else {
-        Err(named(io::Error::other("it is neither a file nor a folder")))
+        Err(named(io::Error::other(
+            "it is neither a file nor a directory",
+        )))
     }
 }
 

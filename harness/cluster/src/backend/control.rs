@@ -558,7 +558,7 @@ impl Target for DockerCluster {
 
     async fn signer(&self, kind: CertificateKind) -> Result<Signer, ControlError> {
         let signer = self.signer_of(kind);
-        signer.map_err(self.failed("find the authority of", &all_agents()))
+        signer.map_err(self.failed("find the CA of", &all_agents()))
     }
 
     async fn give_settings(
@@ -577,12 +577,12 @@ impl Target for DockerCluster {
 
     async fn give_authorities(&self, agent: &AgentName, pem: &str) -> Result<(), ControlError> {
         let outcome = self.put_authorities(agent, pem).await;
-        outcome.map_err(self.failed("give an authority to", agent))
+        outcome.map_err(self.failed("give a CA to", agent))
     }
 
     async fn keep_authority(&self, signer: &Signer) -> Result<(), ControlError> {
         let outcome = self.take_up_authority(signer);
-        outcome.map_err(self.failed("keep the authority of", &all_agents()))
+        outcome.map_err(self.failed("keep the CA of", &all_agents()))
     }
 
     async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {

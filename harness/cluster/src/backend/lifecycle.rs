@@ -386,7 +386,7 @@ impl DockerCluster {
     pub(crate) async fn answers(&self, agent: &AgentName) -> Result<bool, LifecycleError> {
         let api = self.api(agent).stale();
         let within = self.record.engine.slowness.allowed(ANSWERS_WITHIN);
-        let waited = eventually(within, LOOK_AGAIN, "an answer", || {
+        let waited = eventually(within, LOOK_AGAIN, "a response", || {
             self.look_for_answer(agent, &api)
         });
         match waited.await {

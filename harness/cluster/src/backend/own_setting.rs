@@ -19,7 +19,7 @@ use crate::target::{AgentState, Target as _};
 /// An agent refuses a setting that the user has not asked for.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "this is a bug of rehearse with Nomad {version} (it has run on {}): `{agent}` refuses `{key}`, a setting that \
+    "this is a bug of rehearse with Nomad {version} (it has run on {}): `{agent}` rejects `{key}`, a setting that \
      rehearse wrote ({cause})",
     tested_instead_of(.version)
 )]

@@ -25,7 +25,7 @@ const ROOT_ONLY: std::ops::RangeInclusive<Version> = Version::new(1, 7, 0)..=Ver
 const TASK_PREFIX_MAX: u8 = 28;
 
 /// Begins [`Record::no_containers`] if the cause is a failure, and not the kind of cluster.
-pub(super) const REFUSED: &str = "the engine has refused the Docker proxy: ";
+pub(super) const REFUSED: &str = "the engine has rejected the Docker proxy: ";
 
 /// Returns the path of a client's socket.
 pub(super) fn client_socket() -> String {

@@ -133,7 +133,7 @@ impl DockerCluster {
         let access = address_and_secret(access);
         let relay = Relay::new(Ok(access.clone()));
         let within = self.record.engine.slowness.allowed(ANSWERS_WITHIN);
-        eventually(within, LOOK_AGAIN, "an answer", || async {
+        eventually(within, LOOK_AGAIN, "a response", || async {
             match relay.check().await {
                 Ok(()) => Look::Done(Ok(())),
                 Err(error) if self.runs(&self.relay_name()).await => {

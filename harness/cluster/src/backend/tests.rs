@@ -311,7 +311,7 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
         .await
         .unwrap();
     let swept = sweep(engine.docker.as_ref(), &root).await.unwrap();
-    assert_eq!(swept.swept, [], "its folder says that it was ready");
+    assert_eq!(swept.swept, [], "its directory says that it was ready");
     // As after `rehearse down "$NAME"` with an empty variable. The folder of all clusters is not a
     // cluster.
     for name in ["", ".", "..", "../demo", ".locks"] {
@@ -322,7 +322,7 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
     assert_eq!(
         engine.open().await.agents().len(),
         6,
-        "its folder still exists"
+        "its directory still exists"
     );
     let removed = tear_down("demo", engine.docker.as_ref(), &root, &silent).await;
     assert_eq!(removed.unwrap().len(), 1);

@@ -151,7 +151,7 @@ pub async fn connect(environment: &Environment) -> Result<Docker, ConnectError> 
         .await
         .map_err(|_| ConnectError::Unreachable {
             address: address.clone(),
-            reason: format!("no answer within {FIRST_ANSWER_MAX:?}"),
+            reason: format!("no response within {FIRST_ANSWER_MAX:?}"),
             origin,
         })?
         .map_err(failed)?;
@@ -197,9 +197,9 @@ fn unreachable(address: &str, origin: Origin, error: &DockerError) -> ConnectErr
 fn first_line(reply: &str) -> String {
     let line = reply.lines().map(str::trim).find(|line| !line.is_empty());
     match line {
-        None => "no Docker engine answers there".to_owned(),
+        None => "no Docker engine responds there".to_owned(),
         Some(line) if line.starts_with('<') => {
-            "a web server answers there, not a Docker engine".to_owned()
+            "a web server responds there, not a Docker engine".to_owned()
         }
         Some(line) => line.to_owned(),
     }

@@ -284,7 +284,7 @@ async fn look_for_nomad(environment: &Environment) -> NomadEvidence {
     let unreachable = match tokio::time::timeout(REACHABLE_MAX, source.reachable()).await {
         Ok(Ok(())) => None,
         Ok(Err(error)) => Some(with_causes(&error)),
-        Err(_) => Some(format!("no answer within {REACHABLE_MAX:?}")),
+        Err(_) => Some(format!("no response within {REACHABLE_MAX:?}")),
     };
     NomadEvidence {
         on_path: environment.find_program("nomad"),

@@ -46,7 +46,7 @@ pub async fn test_network(
         }
     };
     let faults = match test_faults(&cluster).await {
-        Ok(()) => Finding::ok("faults", "packets are refused in both directions"),
+        Ok(()) => Finding::ok("faults", "packets are rejected in both directions"),
         Err(error) => Finding::warn("faults", with_causes(error.as_ref()))
             .cost("scenarios with network faults are skipped or inconclusive"),
     };

@@ -55,21 +55,21 @@ async fn best_release(
 ) -> Result<Program, EngineError> {
     let source = request.releases();
     let known = failed_servers().get(&source.base).cloned();
-let mut accident = None;
+    let mut accident = None;
     let why = match known {
         Some(why) => why,
         None if release::available(&release::newest(), context.arch).is_err() => {
             format!("no releases for {}", context.arch)
         }
         None => match wanted_release(context, request, "no `nomad` on PATH").await {
-Err(error) if is_accident(&error, context) => with_causes(accident.insert(error)),
+            Err(error) if is_accident(&error, context) => with_causes(accident.insert(error)),
             Err(error) if is_only_unavailable(&error) => note_failure(&error, &source.base),
             outcome => return outcome,
         },
     };
     let mut others = source.cached_versions(context.arch);
     others.reverse();
-let is_down = matches!(&accident, Some(EngineError::Release { source, .. }) if matches!(**source, ReleaseError::Download(_)));
+    let is_down = matches!(&accident, Some(EngineError::Release { source, .. }) if matches!(**source, ReleaseError::Download(_)));
     if !is_down && !failed_servers().contains_key(&source.base) {
         others.extend(FALLBACKS);
     }
@@ -87,7 +87,9 @@ let is_down = matches!(&accident, Some(EngineError::Release { source, .. }) if m
     }
     if context.environment.github_actions {
         let text = crate::escape::line(&reason).replace('%', "%25");
-        *ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner) = Some(format!("::warning title=SIMULATED::Nothing here runs on Nomad itself: {text}"));
+        *ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner) = Some(format!(
+            "::warning title=SIMULATED::Nothing here runs on Nomad itself: {text}"
+        ));
     }
     simulator::provide(context, request, &reason).await
 }
@@ -97,7 +99,10 @@ static ANNOTATION: Mutex<Option<String>> = Mutex::new(None);
 
 /// Returns the line that GitHub Actions shows as a warning, once after each fallback to the simulator.
 pub fn take_annotation() -> Option<String> {
-    ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner).take()
+    ANNOTATION
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .take()
 }
 
 fn is_accident(error: &EngineError, context: &EngineContext<'_>) -> bool {
@@ -111,7 +116,7 @@ fn note_failure(error: &EngineError, server: &str) -> String {
         && let ReleaseError::Download(download) = &**source
     {
         if download.is_untrusted() {
-            why += " (hint: set SSL_CERT_FILE to your authority's certificate)";
+            why += " (hint: set SSL_CERT_FILE to your CA's certificate)";
         }
         failed_servers().insert(server.to_owned(), why.clone());
     }

@@ -42,7 +42,7 @@ pub enum EngineError {
         path: PathBuf,
     },
     /// A folder was given instead of the program.
-    #[error("`{}` is a folder, expected the program itself{}", .path.display(), if .holds.is_some() { "" } else { ", and there is no `nomad` in it" })]
+    #[error("`{}` is a directory, expected the program itself{}", .path.display(), if .holds.is_some() { "" } else { ", and there is no `nomad` in it" })]
     IsFolder {
         /// The folder.
         path: PathBuf,

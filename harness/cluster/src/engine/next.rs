@@ -122,7 +122,7 @@ pub fn unsupported(from: &Version, to: &Version) -> Vec<String> {
     if numbers(to) < numbers(from) {
         warnings.push(format!(
             "Nomad does not support a downgrade from {from} to {to}: servers need a new cluster, \
-            and clients an empty data folder"
+            and clients an empty data directory"
         ));
         return warnings;
     }
@@ -135,7 +135,7 @@ pub fn unsupported(from: &Version, to: &Version) -> Vec<String> {
     }
     if numbers(from) < (1, 6, 0) && numbers(to) >= (1, 9, 0) {
         warnings.push(format!(
-            "servers from 1.9.0 on refuse clients older than 1.6.0: until they are upgraded, clients \
+            "servers from 1.9.0 on reject clients older than 1.6.0: until they are upgraded, clients \
             with {from} are shown as down, and their allocations as lost"
         ));
     }
@@ -208,7 +208,7 @@ mod tests {
 
     #[test]
     fn there_is_a_warning_before_servers_refuse_old_clients() {
-        let refused = "refuse clients older than 1.6.0";
+        let refused = "reject clients older than 1.6.0";
         for (from, to, is_refused) in [
             ("1.5.17", "1.9.7", true),
             ("1.5.17", "2.0.5", true),

@@ -73,14 +73,14 @@ async fn a_folder_given_as_program_is_reported_with_the_program_in_it() {
     };
     let error = request_program(&given).await.0.unwrap_err();
     let expected = format!(
-        "`{shown}` is a folder, expected the program itself, and there is no `nomad` in it"
+        "`{shown}` is a directory, expected the program itself, and there is no `nomad` in it"
     );
     assert_eq!(error.to_string(), expected);
     let hint = format!("rehearse up --nomad-binary {arch}PATH");
     assert_eq!(error.hint(), Some(hint));
     std::fs::write(folder.join("nomad"), "").unwrap();
     let error = request_program(&given).await.0.unwrap_err();
-    let expected = format!("`{shown}` is a folder, expected the program itself");
+    let expected = format!("`{shown}` is a directory, expected the program itself");
     assert_eq!(error.to_string(), expected);
     let hint = format!("rehearse up --nomad-binary {arch}{shown}/nomad");
     assert_eq!(error.hint(), Some(hint));

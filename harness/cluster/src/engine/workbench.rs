@@ -229,7 +229,7 @@ impl Supply<'_> {
             Ok(image) => Some(image.name),
             Err(error) => {
                 self.progress.note(format!(
-                    "the scripts' requests to Nomad get made-up answers: {error}"
+                    "the scripts' requests to Nomad get mock responses: {error}"
                 ));
                 None
             }

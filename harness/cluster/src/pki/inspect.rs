@@ -198,10 +198,7 @@ fn check_authority(
     if let Ok((_, parsed)) = X509Certificate::from_der(der)
         && !parsed.is_ca()
     {
-        report.fatal(
-            file,
-            "cannot sign certificates: it is not marked as an authority",
-        );
+        report.fatal(file, "cannot sign certificates: it is not marked as a CA");
     }
     check_validity(file, der, now, report);
 }
@@ -212,7 +209,7 @@ fn check_validity(file: &Path, der: &CertificateDer<'_>, now: OffsetDateTime, re
     };
     if algorithm(&parsed) == "Ed25519" {
         // Nomad's `tlsutil` supports only RSA and ECDSA.
-        report.fatal(file, "has an Ed25519 key, which Nomad refuses");
+        report.fatal(file, "has an Ed25519 key, which Nomad rejects");
     }
     let validity = parsed.validity();
     let (begins, ends) = (
@@ -301,7 +298,7 @@ fn check_chain(
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut roots = rustls::RootCertStore::empty();
     if let Err(error) = roots.add(authority.clone().into_owned()) {
-        report.fatal(file, format!("the authority cannot be trusted: {error}"));
+        report.fatal(file, format!("the CA cannot be trusted: {error}"));
         return;
     }
     let roots = Arc::new(roots);
@@ -314,7 +311,7 @@ fn check_chain(
     match client {
         Ok(verifier) => {
             if let Err(error) = verifier.verify_client_cert(leaf, &[], at) {
-                report.fatal(file, format!("is refused by servers: {error}"));
+                report.fatal(file, format!("is rejected by servers: {error}"));
             }
         }
         Err(error) => report.fatal(file, error.to_string()),
@@ -331,7 +328,7 @@ fn check_chain(
     {
         report.fatal(
             file,
-            format!("is refused by clients that expect `{wanted}`: {error}"),
+            format!("is rejected by clients that expect `{wanted}`: {error}"),
         );
     }
 }
@@ -414,7 +411,7 @@ mod tests {
         assert_eq!(
             found
                 .iter()
-                .filter(|text| text.contains("is refused by"))
+                .filter(|text| text.contains("is rejected by"))
                 .count(),
             6,
             "{found:?}"

@@ -37,7 +37,7 @@ pub enum RotateError {
         file: PathBuf,
     },
     /// Agents would refuse certificates that this authority signs now.
-    #[error("agents would refuse the new certificates, so nothing was changed: {why}")]
+    #[error("agents would reject the new certificates, so nothing was changed: {why}")]
     Refused {
         /// The problem with the first of them.
         why: String,

@@ -350,7 +350,7 @@ impl DockerEngine for Processes {
     }
 
     async fn limit_cpus(&self, id: &str, cpus: Option<f64>) -> Result<(), DockerError> {
-        const ACTION: &str = "limit the processors of";
+        const ACTION: &str = "limit the CPU of";
         let limited = self.control_groups_of(ACTION, id)?.limit_cpus(cpus);
         limited.map_err(io_error(ACTION, id))
     }

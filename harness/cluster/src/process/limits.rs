@@ -36,8 +36,7 @@ fn find_parent_groups(mounts: &str, own: &str) -> io::Result<Vec<PathBuf>> {
         let at = place.split(' ').nth(4)?;
         (kind.starts_with("cgroup2 ") && at == "/sys/fs/cgroup").then(|| PathBuf::from(at))
     });
-    let missing =
-        || io::Error::other("this system has no control groups for processors and memory");
+    let missing = || io::Error::other("this system has no control groups for CPU and memory");
     new.map(|place| vec![place]).ok_or_else(missing)
 }
 

@@ -32,12 +32,12 @@ pub use crate::docker::processes::Processes;
 pub const ID: &str = "processes";
 
 /// What is missing in a cluster of processes, in one line.
-pub const DIFFERENCE: &str = "the agents run as processes of this machine, without containers: network, processor, \
+pub const DIFFERENCE: &str = "the agents run as processes of this machine, without containers: network, CPU, \
     memory and disk faults need root or Docker";
 
 /// Reported before jobs can run.
-pub const TASKS: &str = "jobs run as processes of your user. They get their own environment, home folder and temporary \
-    folder, but can read and change your files: run only jobs that you trust";
+pub const TASKS: &str = "jobs run as processes of your user. They get their own environment, home directory and temporary \
+    directory, but can read and change your files: run only jobs that you trust";
 
 impl Processes {
     /// Returns the engine of this machine.
@@ -83,7 +83,8 @@ pub enum Runtime {
 }
 
 impl Runtime {
-    pub(crate) fn of(engine: &dyn DockerEngine) -> Self {
+    #[doc(hidden)]
+    pub fn of(engine: &dyn DockerEngine) -> Self {
         if engine.processes().is_some() {
             Self::Processes
         } else {

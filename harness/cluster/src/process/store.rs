@@ -135,7 +135,7 @@ impl Processes {
 
     /// Creates an agent's folders.
     pub(super) fn add_agent(&self, plan: &StoredProcess) -> Result<PathBuf, DockerError> {
-        const ACTION: &str = "create the folder of";
+        const ACTION: &str = "create the directory of";
         let folder = self.run_folder(&plan.labels).join(&plan.name);
         fill_agent_folder(&folder, plan).map_err(io_error(ACTION, &plan.name))?;
         Ok(folder)

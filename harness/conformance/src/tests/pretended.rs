@@ -63,7 +63,7 @@ impl Pretended {
         let answer = move |uri: axum::http::Uri| async move {
             assert!(
                 alive(uri.path()),
-                "this ends the connection without an answer"
+                "this ends the connection without a response"
             );
             body
         };

@@ -150,7 +150,11 @@ pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
         problem(&agent.machine, text, &place).followed_by(last_words(&boot.ran.first, &command));
     let doubt = boot.doubt_about_script(boot.cause_of_stop(), None, boot.download_for_stop());
     // Not even a syntax error is certain in a template that may belong to another machine.
-    let finding = if boot.has_certain_template { boot.marking_stop(finding) } else { finding };
+    let finding = if boot.has_certain_template {
+        boot.marking_stop(finding)
+    } else {
+        finding
+    };
     Some(with_inner_line(finding, agent).excused_by(doubt))
 }
 
@@ -438,7 +442,7 @@ impl Agent {
             file.is_some_and(|file| file.mode & 0o100 != 0 && file.content != Content::Folder)
         })?;
         let text = format!(
-            "`{}` runs {path}, but its system mounts /run with `noexec`: use another folder",
+            "`{}` runs {path}, but its system mounts /run with `noexec`: use another directory",
             self.machine.name
         );
         Some(verdict::doubt(

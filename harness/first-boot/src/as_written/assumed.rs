@@ -32,7 +32,7 @@ const KINDS: [(&str, &str, &str, bool); 16] = [
     ("request", "request to a started agent succeeds", "requests to started agents succeed", false),
     ("refusal", "request that fails here succeeds in the whole cluster", "requests that fail here succeed in the whole cluster", false),
     ("timing", "request comes after the cluster has a leader", "requests come after the cluster has a leader", false),
-    ("call", "imitated command succeeds", "imitated commands succeed", false),
+    ("call", "mocked command succeeds", "mocked commands succeed", false),
 ];
 
 impl BootWithInputs {

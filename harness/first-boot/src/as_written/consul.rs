@@ -42,7 +42,11 @@ impl AsWritten {
     pub(crate) fn add_consul(&mut self, machines: Adoption) {
         let unresolved = self.all().find_map(|agent| {
             let host = agent.boot.consul.as_ref()?.joined_name()?;
-            Some(format!("`{}` joins `{host}` at {}, which does not resolve here", agent.machine.name, agent.lines.with(host)))
+            Some(format!(
+                "`{}` joins `{host}` at {}, which does not resolve here",
+                agent.machine.name,
+                agent.lines.with(host)
+            ))
         });
         let why = match (unresolved, &machines.cloud) {
             _ if self.all().any(|agent| agent.boot.consul.is_none()) => {
@@ -54,9 +58,9 @@ impl AsWritten {
             _ if self.all().any(|agent| agent.asks_consul("join")) => {
                 "the scripts join its agents while they run".to_owned()
             }
-(Some(why), _) => why,
+            (Some(why), _) => why,
             (_, Some(CloudJoin::Replaced(why))) => {
-                format!("its searches get no answer here, because {why}")
+                format!("its searches get no response here, because {why}")
             }
             _ => return self.consul = Consul::Runs(Box::new(machines)),
         };

@@ -206,7 +206,7 @@ impl BootWithInputs {
 
     pub(super) fn unanswered(&self) -> Option<String> {
         let request = self.notes("unanswered").next()?;
-        Some(format!("an answer to `{request}`"))
+        Some(format!("a response to `{request}`"))
     }
 
     /// Returns the line at which a configuration file cannot be parsed.
@@ -310,7 +310,7 @@ impl BootWithInputs {
                 Some("what it waits for".to_owned())
             }
             End::Exited(1..) if is_made_up && !is_explained => {
-                Some("a real answer to its requests".to_owned())
+                Some("a real response to its requests".to_owned())
             }
             End::Exited(_) | End::OverTime(_) => None,
         }

@@ -108,7 +108,7 @@ impl<'a> Identity<'a> {
             .broken_chain(peer, side)
             .or_else(|| self.missing_name(peer, side))?;
         let (refuser, name) = (&peer.agent.machine.name, &self.agent.machine.name);
-        let text = format!("`{refuser}` refuses the certificate of `{name}`: {why}");
+        let text = format!("`{refuser}` rejects the certificate of `{name}`: {why}");
         Some(problem(&self.agent.machine, text, &site))
     }
 

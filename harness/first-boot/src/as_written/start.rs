@@ -91,7 +91,7 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
     {
         let Some((user, folder)) = disk.noted("started-by").split_once(' ') else {
             return Err(NoStart::Unknown(
-                "an installer that is imitated here".to_owned(),
+                "an installer that is mocked here".to_owned(),
             ));
         };
         return Ok(Start {

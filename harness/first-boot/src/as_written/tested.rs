@@ -263,7 +263,7 @@ impl Agent {
             ""
         };
         let details = format!(
-            "an imitation has answered {}{more}",
+            "a mock has responded to {}{more}",
             quoted(requests.iter().take(REQUESTS_MAX))
         );
         Some(Gap::needed(

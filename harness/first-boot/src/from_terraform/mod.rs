@@ -53,7 +53,7 @@ pub struct FromOptions<'a> {
 #[non_exhaustive]
 pub enum FromError {
     #[error(
-        "this cluster would not start on AWS: Terraform refuses its configuration: {}",
+        "this cluster would not start on AWS: Terraform rejects its configuration: {}",
         reasons.join("\n  and: ")
     )]
     Refused { dir: PathBuf, reasons: Vec<String> },

@@ -208,7 +208,7 @@ fn note_outdated_syntax(draft: &mut Draft<'_>) {
         ),
     };
     draft.notes.push(format!(
-        "current Terraform refuses this configuration; it is read as Terraform 0.11 would: {}: {}{more}",
+        "current Terraform rejects this configuration; it is read as Terraform 0.11 would: {}: {}{more}",
         first.site, first.message
     ));
 }

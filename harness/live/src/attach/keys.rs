@@ -195,7 +195,7 @@ fn resolve(url: &Url) -> Result<SocketAddr, AttachError> {
 
 /// Returns the authorities that the `nomad` command would trust, as PEM.
 fn authorities(variables: &BTreeMap<String, String>) -> Result<String, AccessError> {
-    const WHAT: &str = "authority's certificate";
+    const WHAT: &str = "CA's certificate";
     if let Some(file) = variables.get("NOMAD_CACERT") {
         return read_file(WHAT, Path::new(file));
     }

@@ -479,7 +479,7 @@ async fn entrance(machines: &[Instance], keys: &Keys, ssh: &Ssh) -> Result<Route
     }
     if let Some(why) = routes.iter().find_map(|route| route.problem.as_ref()) {
         error = AttachError::environment(
-            format!("Nomad's API answers on none of the machines ({why})"),
+            format!("Nomad's API responds on none of the machines ({why})"),
             HINT,
         );
     }

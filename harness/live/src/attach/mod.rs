@@ -194,7 +194,7 @@ async fn ask(api: &Api, keys: &mut Keys) -> Result<Roster, AttachError> {
         && wanted != roster.region
     {
         let problem = format!(
-            "`NOMAD_REGION` is `{wanted}`, but the agent that answers is in `{}`",
+            "`NOMAD_REGION` is `{wanted}`, but the agent that responds is in `{}`",
             roster.region
         );
         return Err(AttachError::input(

@@ -229,7 +229,9 @@ impl NomadCluster {
         let Some(driver) = clients.driver() else {
             return Err(format!(
                 "the sample jobs need one driver on all their clients, but `raw_exec` is missing on {}, and `exec` on {}; use `--job FILE`",
-                clients.without("raw_exec"), clients.without("exec")));
+                clients.without("raw_exec"),
+                clients.without("exec")
+            ));
         };
         if needs_built_in_program(job) {
             return Err(format!(
@@ -291,7 +293,7 @@ impl NomadCluster {
         machine: &Instance,
         waits: &Waits,
     ) -> Result<(), PollError> {
-        let what = format!("the API of `{agent}` answers");
+        let what = format!("the API of `{agent}` responds");
         let interval = waits.interval.min(std::time::Duration::from_millis(250));
         poll::eventually(waits.agent, interval, &what, || {
             self.routes[agent].reconnect(machine, &self.ssh)
@@ -392,15 +394,23 @@ impl Target for NomadCluster {
         let mut notes = Vec::new();
         let mut by_version = BTreeMap::<&str, Vec<&str>>::new();
         for agent in &self.roster.agents {
-            by_version.entry(&agent.version).or_default().push(agent.name.as_str());
+            by_version
+                .entry(&agent.version)
+                .or_default()
+                .push(agent.name.as_str());
         }
         if by_version.len() > 1 {
-            let groups = by_version.iter().map(|(version, names)| format!("{version} on {}", names.join(", ")));
-            notes.push(format!("the agents' versions differ, and the oldest counts for `needs`: {}", Vec::from_iter(groups).join("; ")));
+            let groups = by_version
+                .iter()
+                .map(|(version, names)| format!("{version} on {}", names.join(", ")));
+            notes.push(format!(
+                "the agents' versions differ, and the oldest counts for `needs`: {}",
+                Vec::from_iter(groups).join("; ")
+            ));
         }
         if let Some((server, _)) = self.unreachable(Role::Server) {
             notes.push(format!(
-                "`{server}` cannot be reached from here, so another agent answered in its place"
+                "`{server}` cannot be reached from here, so another agent responded in its place"
             ));
         }
         let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));

@@ -144,7 +144,7 @@ impl Route {
                 .any(|server| peers.contains(&server.address))
                 && self.is_own(&api).await.map_err(why)?)
         {
-            return Err("another agent answers there".to_owned());
+            return Err("another agent responds there".to_owned());
         }
         (self.api, self.place, self.peers, self.problem) = (api, place, peers, None);
         Ok(())

@@ -51,7 +51,7 @@ impl Tunnel {
         if process.is_none() {
             let started = tokio::time::timeout(LOGIN_WITHIN, self.start(ssh, host)).await;
             *process = Some(
-                started.map_err(|_| SshError("its forwarding does not answer".to_owned()))??,
+                started.map_err(|_| SshError("its forwarding does not respond".to_owned()))??,
             );
             // Requests to a machine that was off have rightly failed.
             drop(self.relay.take_trouble());

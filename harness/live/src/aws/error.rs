@@ -18,7 +18,7 @@ pub enum AwsError {
     #[error(transparent)]
     Credentials(#[from] CredentialsError),
     /// There was no answer.
-    #[error("`{action}`: no answer from {endpoint} after {tries} attempts: {reason}")]
+    #[error("`{action}`: no response from {endpoint} after {tries} attempts: {reason}")]
     Unreachable {
         action: String,
         /// The address.
@@ -29,7 +29,7 @@ pub enum AwsError {
         tries: u32,
     },
     /// AWS returned an error.
-    #[error("AWS refused `{action}` in `{region}`: {message} ({code}, HTTP {status}{})", attempts(*.tries))]
+    #[error("AWS rejected `{action}` in `{region}`: {message} ({code}, HTTP {status}{})", attempts(*.tries))]
     Refused {
         service: Service,
         action: String,

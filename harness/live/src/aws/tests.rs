@@ -137,7 +137,7 @@ async fn temporary_errors_are_repeated_up_to_a_limit() {
     );
     assert_eq!(
         error.to_string(),
-        "AWS refused `StopInstances` in `eu-central-1`: Request limit exceeded (RequestLimitExceeded, HTTP 503, after 4 attempts)"
+        "AWS rejected `StopInstances` in `eu-central-1`: Request limit exceeded (RequestLimitExceeded, HTTP 503, after 4 attempts)"
     );
     assert_eq!(
         error.hint().unwrap(),

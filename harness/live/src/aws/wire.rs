@@ -154,7 +154,7 @@ async fn answer(request: reqwest::RequestBuilder) -> Result<Answer, String> {
         bytes.extend_from_slice(&piece);
         if bytes.len() > REPLY_SIZE_MAX {
             return Err(format!(
-                "the answer is longer than {} MiB",
+                "the response is longer than {} MiB",
                 REPLY_SIZE_MAX >> 20
             ));
         }
@@ -168,7 +168,7 @@ async fn answer(request: reqwest::RequestBuilder) -> Result<Answer, String> {
 /// Returns the text of the last cause. The outer ones repeat the address.
 fn innermost(error: &reqwest::Error) -> String {
     if error.is_timeout() {
-        return "no answer in time".to_owned();
+        return "no response in time".to_owned();
     }
     let mut last: &dyn std::error::Error = error;
     while let Some(source) = last.source() {

@@ -75,7 +75,7 @@ impl AccessError {
     pub fn hint(&self) -> Option<String> {
         Some(match self {
             Self::File { what: "token", .. } => {
-                "scripts/bootstrap-acl.sh    # in the Terraform folder".to_owned()
+                "scripts/bootstrap-acl.sh    # in the Terraform directory".to_owned()
             }
             Self::File { .. } => "rehearse pki show --dir pki".to_owned(),
             Self::NoAddress { agent, .. } => {

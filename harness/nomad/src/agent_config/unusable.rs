@@ -11,7 +11,7 @@ use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_
 use crate::spec::{Adopted, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 
 const DATA: &str = "the data is in the container's volume";
-const CORES: &str = "this machine has other processor cores";
+const CORES: &str = "this machine has other CPU cores";
 const FILE: &str = "the file is not in the container, and there is no Consul here";
 const METRICS: &str = "there is no service here that collects metrics";
 
@@ -168,7 +168,7 @@ impl Changes<'_> {
         let mut keys = self.adopted.settings.iter().map(|setting| &setting.key);
         let logstore = keys.any(|key| key.starts_with("server.raft_logstore."));
         if logstore && *self.version >= LOGSTORE {
-            let why = "Nomad refuses it together with `raft_logstore`";
+            let why = "Nomad rejects it together with `raft_logstore`";
             self.leave_out("server.raft_boltdb.no_freelist_sync", why);
         }
     }
@@ -176,7 +176,7 @@ impl Changes<'_> {
     fn client(&mut self) {
         self.set("client.alloc_mounts_dir", quote(ALLOC_MOUNTS_DIR), DATA);
         for (name, folder) in host_volumes(self.adopted) {
-            let why = "a folder in the container's volume, empty at the first start";
+            let why = "a directory in the container's volume, empty at the first start";
             self.replace(&format!("client.host_volume.{name}.path"), &folder, why);
         }
         self.drivers();

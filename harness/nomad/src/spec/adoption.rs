@@ -85,7 +85,7 @@ impl CloudJoin {
     pub fn text(&self) -> String {
         match self {
             Self::Answered(cloud) => format!(
-                "`provider=aws` is not changed: rehearse answers requests to EC2 ({}) and the metadata service, \
+                "`provider=aws` is not changed: rehearse responds to requests to EC2 ({}) and the metadata service, \
                  according to the machines' tags, roles and tokens",
                 cloud.asked.iter().cloned().collect::<Vec<_>>().join(", ")
             ),
@@ -410,7 +410,7 @@ mod tests {
             machines: Vec::new(),
             unsure: Vec::new(),
         }));
-        let answered = "; `provider=aws` is not changed: rehearse answers requests to EC2 (us-east-2) and the \
+        let answered = "; `provider=aws` is not changed: rehearse responds to requests to EC2 (us-east-2) and the \
                         metadata service";
         assert!(adoption.note().starts_with(&format!("{plain}{answered}")));
         adoption.cloud = Some(CloudJoin::Replaced("this Nomad lacks it".to_owned()));

@@ -404,7 +404,7 @@ pub trait Target: Send + Sync {
     }
     /// Returns the authority that signs such certificates; for `Foreign`, a new one.
     async fn signer(&self, _: CertificateKind) -> Result<Signer, ControlError> {
-        unsupported("find the authority of", &all_agents())
+        unsupported("find the CA of", &all_agents())
     }
     /// Writes the agent's configuration with these changes. It reads that when it starts or reloads its files.
     #[doc(hidden)]
@@ -417,12 +417,12 @@ pub trait Target: Send + Sync {
     }
     /// Gives the agent its trusted authorities (PEM). It reads them when it starts or reloads its files.
     async fn give_authorities(&self, agent: &AgentName, _pem: &str) -> Result<(), ControlError> {
-        unsupported("give an authority to", agent)
+        unsupported("give a CA to", agent)
     }
     /// Stores the authority that signs from now on. Callers of the agents present its certificate, and trust it and
     /// the authorities after it.
     async fn keep_authority(&self, _: &Signer) -> Result<(), ControlError> {
-        unsupported("keep the authority of", &all_agents())
+        unsupported("keep the CA of", &all_agents())
     }
     /// Makes the agent read its files again (SIGHUP).
     async fn reload(&self, agent: &AgentName) -> Result<(), ControlError> {

@@ -145,7 +145,7 @@ impl Authority {
     /// If the files do not contain an authority with a P-256 key.
     pub fn of_pair(region: &str, pair: Pair, now: OffsetDateTime) -> Result<Self, TlsError> {
         let failed = |source| TlsError {
-            what: "authority from its files".to_owned(),
+            what: "CA from its files".to_owned(),
             source,
         };
         let key = key_of_pem(&pair.key).map_err(failed)?;

@@ -306,7 +306,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     } else if hcl_text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
             let message =
-                "Nomad refuses JSON with a byte order mark: save the file as UTF-8 without one";
+                "Nomad rejects JSON with a byte order mark: save the file as UTF-8 without one";
             log.error(0, About::Names, message);
         }
         json::check(&values, &mut log)
@@ -387,7 +387,7 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
         if let Some(gone) = before.iter().find(|problem| !problems.contains(problem)) {
             let place = Some((gone.line, gone.column));
             let message =
-                "a file was found only beside the job, so run `nomad` in the job's folder";
+                "a file was found only beside the job, so run `nomad` in the job's directory";
             let warning = Finding::new(log.file, place, Severity::Warning, About::Values, message);
             log.findings.push(warning);
         }

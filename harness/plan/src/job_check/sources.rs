@@ -39,7 +39,7 @@ pub enum SourceError {
     Rendered(#[from] JobFileError),
     #[error(transparent)]
     Terraform(#[from] ReadError),
-    #[error("the folder `{0}` has no job files and no `nomad_job` resources, and is no pack")]
+    #[error("the directory `{0}` has no job files and no `nomad_job` resources, and is no pack")]
     NoJobs(String),
     #[error("{site}: {why}")]
     Unknown { site: Site, why: String },

@@ -20,7 +20,7 @@ pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
         .filter(|_| file.ends_with(".tpl"))
     {
         Some((pack, _)) => format!(
-            "`[[ ]]` shows a template of a Nomad Pack: name its folder `{pack}`, and `nomad-pack render` renders it"
+            "`[[ ]]` shows a template of a Nomad Pack: name its directory `{pack}`, and `nomad-pack render` renders it"
         ),
         None => format!(
             "`[[ ]]` shows a template that is not rendered: use `levant render {} | rehearse job check -`, or for a pack, `nomad-pack render`",
@@ -49,7 +49,7 @@ pub(super) fn explain_error(findings: &mut Vec<Finding>, text: &str) {
         *findings = vec![error.clone()];
     } else if placeholder.is_match(line) {
         error.message +=
-            ". If Terraform renders this file, name the folder that has its `nomad_job`";
+            ". If Terraform renders this file, name the directory that has its `nomad_job`";
     }
 }
 

@@ -23,7 +23,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "client-not-root",
         severity: Severity::Error,
         effect: Effect::Jobs,
-        why: "a client creates folders, networks and cgroups for its tasks, and uses Docker. Without root, most drivers do not work, and no job is placed",
+        why: "a client creates directories, networks and cgroups for its tasks, and uses Docker. Without root, most drivers do not work, and no job is placed",
         mend: "in the clients' systemd unit, remove `User=`, or set `User=root`",
         check: not_root,
     },
@@ -31,7 +31,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "client-cpu-not-detected",
         severity: Severity::Warning,
         effect: Effect::Jobs,
-        why: "on arm64 machines of AWS, Nomad 1.7 and later get the speed of the processors from `dmidecode`, which Amazon Linux 2023 lacks. Without it, a client is ready, but no job is placed on it",
+        why: "on arm64 machines of AWS, Nomad 1.7 and later get the speed of the CPU from `dmidecode`, which Amazon Linux 2023 lacks. Without it, a client is ready, but no job is placed on it",
         mend: "install `dmidecode` before the agent starts, or set `cpu_total_compute` in the block `client`",
         check: cpu_not_detected,
     },
@@ -52,13 +52,15 @@ pub(super) fn installs_package(machine: &Machine) -> bool {
 }
 
 fn package_install(machine: &Machine) -> Option<String> {
-commands::running(machine, &commands::PACKAGE_MANAGERS).into_iter().find(|line| is_install(line))
+    commands::running(machine, &commands::PACKAGE_MANAGERS)
+        .into_iter()
+        .find(|line| is_install(line))
 }
 
 /// Returns whether a machine installs Nomad's package and leaves its configuration file as it is. With it, the agent is
 /// server and client, and `bootstrap_expect` is 1.
 pub(super) fn keeps_package_file(machine: &Machine) -> bool {
-let Some(install) = package_install(machine) else {
+    let Some(install) = package_install(machine) else {
         return false;
     };
     let data = &machine.user_data;

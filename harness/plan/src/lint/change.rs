@@ -44,7 +44,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "group-tags-refused",
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "version 5.0 of the AWS provider removed `tags` of autoscaling groups and the data source `aws_subnet_ids`, so Terraform refuses the configuration",
+        why: "version 5.0 of the AWS provider removed `tags` of autoscaling groups and the data source `aws_subnet_ids`, so Terraform rejects the configuration",
         mend: "write a block `tag { key, value, propagate_at_launch }` for each tag, use `aws_subnets`, or require `version = \"~> 4.67\"`",
         check: |subject| {
             let configuration = subject.configuration;

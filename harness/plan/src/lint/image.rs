@@ -29,7 +29,7 @@ pub(super) const RULES: &[Rule] = &[
         severity: Severity::Warning,
         effect: Effect::Start,
         why: "Packer probably builds no image from it, and its scripts are not checked here",
-        mend: "correct it. `packer validate` shows whether Packer refuses it, too",
+        mend: "correct it. `packer validate` shows whether Packer rejects it, too",
         check: unreadable,
     },
 ];
@@ -75,7 +75,7 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
                 && let Syntax::Refused(line, why) = Syntax::of(&text.replace('\r', ""))
             {
                 let site = Site::line_of(path, line);
-                hits.push(Hit::new(&site, format!("bash refuses the script: {why}")));
+                hits.push(Hit::new(&site, format!("bash rejects the script: {why}")));
             }
         }
     }

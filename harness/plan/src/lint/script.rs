@@ -44,7 +44,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "user-data-not-base64",
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "the user data of a launch template must be in base64. Otherwise AWS refuses it with `InvalidUserData.Malformed`",
+        why: "the user data of a launch template must be in base64. Otherwise AWS rejects it with `InvalidUserData.Malformed`",
         mend: "write `user_data = base64encode(...)`. Only launch templates need this",
         check: |subject| {
             let message = "the user data of the launch template is plain text";
@@ -55,7 +55,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "metadata-without-token",
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "if tokens are required, the metadata service refuses requests without one (401). The script then continues without the value, or fails",
+        why: "if tokens are required, the metadata service rejects requests without one (401). The script then continues without the value, or fails",
         mend: "get a token first: `TOKEN=$(curl -sX PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 300' http://169.254.169.254/latest/api/token)`, and send it: `-H \"X-aws-ec2-metadata-token: $TOKEN\"`",
         check: |subject| {
             subject.in_user_data(|machine| {
@@ -69,7 +69,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "user-data-too-large",
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "AWS refuses user data of more than 16 KiB, in the plan or at the first start",
+        why: "AWS rejects user data of more than 16 KiB, in the plan or at the first start",
         mend: "download certificates and large files at boot instead of embedding them",
         check: |subject| {
             subject.in_user_data(|machine| {
@@ -216,7 +216,7 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
             .clone()?;
         let site = places.locate(text).into_iter().take(line).flatten().last();
         let message = format!(
-            "bash refuses the boot script: {}",
+            "bash rejects the boot script: {}",
             subject.cluster.secrets.hide(&why)
         );
         Some((machine, site.unwrap_or(data.site.clone()), message))
@@ -403,12 +403,23 @@ fn started_file(command: &Command) -> Option<&str> {
 
 fn not_repeatable(script: &Script) -> Option<String> {
     let mut removed = Vec::new();
-    for Pipeline { text, context, commands, .. } in &script.pipelines {
+    for Pipeline {
+        text,
+        context,
+        commands,
+        ..
+    } in &script.pipelines
+    {
         for command in commands {
             if command.program() == "rm" {
                 removed.extend(command.operands());
-            } else if context.on_failure == OnFailure::Fails && !context.is_guarded && refuses_existing_file(command) {
-                let created = command.option('o', "--output").or(command.operands().last());
+            } else if context.on_failure == OnFailure::Fails
+                && !context.is_guarded
+                && refuses_existing_file(command)
+            {
+                let created = command
+                    .option('o', "--output")
+                    .or(command.operands().last());
                 if created.is_none_or(|path| !removed.contains(&path)) {
                     return Some(format!("a second run fails at `{text}`"));
                 }

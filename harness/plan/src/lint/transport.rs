@@ -30,14 +30,14 @@ pub(super) const RULES: &[Rule] = &[
         id: "tls-hostname-unverified",
         severity: Severity::Error,
         effect: Effect::Open,
-        why: "every certificate of the authority, even that of a client, is accepted as that of a \
+        why: "every certificate of the CA, even that of a client, is accepted as that of a \
               server, and its owner can take part in Raft",
         mend: "set `tls.verify_server_hostname = true`",
         check: |subject| {
             unset(
                 subject,
                 "tls.verify_server_hostname",
-                "every certificate of the authority is accepted as that of a server",
+                "every certificate of the CA is accepted as that of a server",
             )
         },
     },
@@ -45,13 +45,13 @@ pub(super) const RULES: &[Rule] = &[
         id: "tls-clients-unverified",
         severity: Severity::Warning,
         effect: Effect::Open,
-        why: "the API then also answers without a certificate, and only a token protects the cluster",
+        why: "the API then also responds without a certificate, and only a token protects the cluster",
         mend: "set `tls.verify_https_client = true`, and give the operator the `cli` certificate",
         check: |subject| {
             unset(
                 subject,
                 "tls.verify_https_client",
-                "the API answers without a client certificate",
+                "the API responds without a client certificate",
             )
         },
     },
@@ -113,7 +113,7 @@ pub(super) const RULES: &[Rule] = &[
         severity: Severity::Note,
         effect: Effect::Unjudged,
         why: "only configurations in the user data can be checked. TLS, gossip, ACLs and joining of these machines were not checked",
-        mend: "if you linted a saved plan, lint its folder instead. Otherwise, `rehearse up --from DIR` checks the files that the boot leaves",
+        mend: "if you linted a saved plan, lint its directory instead. Otherwise, `rehearse up --from DIR` checks the files that the boot leaves",
         check: missing_configuration,
     },
 ];
@@ -127,7 +127,7 @@ fn missing_configuration(subject: &Subject<'_>) -> Vec<Hit> {
         let (agent, data, mut problems) = (&machine.agent, &machine.user_data, Vec::new());
         if agent.is_unseen() && (machine.role.is_some() || no_roles) {
             let message = if data.text.is_none() && data.sha1.is_some() {
-                "the plan contains only the SHA-1 of the user data, not its text: lint the folder of the configuration instead"
+                "the plan contains only the SHA-1 of the user data, not its text: lint the directory of the configuration instead"
             } else if no_roles {
                 "found no configuration of an agent, and cannot determine whether this is a server or a client"
             } else {

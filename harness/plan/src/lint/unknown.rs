@@ -47,7 +47,7 @@ pub(super) const RULES: &[Rule] = &[
         id: "configuration-refused",
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "Terraform refuses this and creates nothing. What depends on it was not checked",
+        why: "Terraform rejects this and creates nothing. What depends on it was not checked",
         mend: "correct it, or set the missing value. `terraform plan` reports the same problem",
         check: refused,
     },
@@ -55,7 +55,7 @@ pub(super) const RULES: &[Rule] = &[
         id: OUTDATED,
         severity: Severity::Error,
         effect: Effect::Start,
-        why: "this is written for Terraform 0.11. Later versions refuse it and create nothing",
+        why: "this is written for Terraform 0.11. Later versions reject it and create nothing",
         mend: "run Terraform 0.11, or let Terraform 0.12 rewrite it (`terraform 0.12upgrade`)",
         check: |subject| {
             let outdated = subject.configuration.outdated.iter();

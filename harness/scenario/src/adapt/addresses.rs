@@ -128,7 +128,7 @@ fn check_containers(group: &Value, changes: &mut Changes) {
                 .into_iter()
                 .filter(|key| !config[key].is_null())
             {
-                changes.mistake(spot.join(key), format!("Docker refuses `{key}` for a container in the network of its group: set it in the group's `network`"));
+                changes.mistake(spot.join(key), format!("Docker rejects `{key}` for a container in the network of its group: set it in the group's `network`"));
             }
         } else if has_ports {
             let is_checked =

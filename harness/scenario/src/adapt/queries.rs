@@ -189,7 +189,7 @@ pub(super) fn check_templates(job: &Value, changes: &mut Changes) {
     }
     for query in of_job(job) {
         if let Some(mount) = query.stale_mount().filter(|_| query.reloads()) {
-            changes.warn(mount, format!("{STALE_MOUNT}: mount its folder"));
+            changes.warn(mount, format!("{STALE_MOUNT}: mount its directory"));
         }
         if query.reads_vault_without_token() {
             let why = format!(

@@ -128,7 +128,7 @@ pub(super) fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
                 }
             }
             if word.ends_with(":8500") {
-                uses.insert(("port 8500: nothing answers".to_owned(), ":8500"));
+                uses.insert(("port 8500: nothing responds".to_owned(), ":8500"));
             }
         }
     }

@@ -167,7 +167,7 @@ impl FittedJob {
             let function = query.call.function.as_str();
             if query.path().is_empty() && matches!(function, "key" | "nomadVar" | "secret") {
                 let text = format!(
-                    "only a client knows what `{function}` reads, so nothing was made up for it"
+                    "only a client knows what `{function}` reads, so it got no placeholder"
                 );
                 all.push(Substitute {
                     stage: Stage::Templates,

@@ -85,7 +85,7 @@ pub(super) fn fit(
             let answer = if new.starts_with("nomadService") {
                 "asks Nomad"
             } else {
-                "gets a made-up answer"
+                "gets a mock response"
             };
             let what = format!("`{function} \"{path}\"` in a template: {answer}");
             let fact = match function {
@@ -115,7 +115,7 @@ fn unauthenticated_response(
         changes.harmless(&block.owner, format!("{what}: gets your values"));
         return parse_json_call(&json!({ "Data": given }));
     }
-    let what = format!("{what}: gets a made-up answer");
+    let what = format!("{what}: gets a mock response");
     changes.assume(block.with_text("secret"), Fact::Secret(path), what);
     made_up_secret(call)
 }
@@ -226,7 +226,7 @@ fn replace_vault(task: &mut Value, features: &ClusterFeatures, spot: &Spot, chan
     changes.assume(
         spot.join("vault"),
         Fact::Vault,
-        "Vault: its token is made up",
+        "Vault: its token is a placeholder",
     );
     if task["Vault"]["Env"] != false {
         if !task["Env"].is_object() {
@@ -333,6 +333,6 @@ mod tests {
         assert_eq!(variables, expected);
         assert!(task["Vault"].is_null());
         assert_eq!(task["Env"]["VAULT_TOKEN"], MADE_UP);
-        assert_eq!(notes_as_text, ["`g.t`: Vault: its token is made up",]);
+        assert_eq!(notes_as_text, ["`g.t`: Vault: its token is a placeholder",]);
     }
 }

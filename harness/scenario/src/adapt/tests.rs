@@ -801,7 +801,7 @@ fn names_and_the_api_of_a_missing_consul_are_listed() {
         ),
         [
             "`g.t`: `redis.service.consul`: does not resolve, because there is no Consul here (`--consul` adds it)",
-            "`g.t`: port 8500: nothing answers, because there is no Consul here (`--consul` adds it)",
+            "`g.t`: port 8500: nothing responds, because there is no Consul here (`--consul` adds it)",
         ]
     );
     assert_eq!(

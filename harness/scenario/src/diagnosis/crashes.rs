@@ -160,7 +160,7 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
             "Signaling" | "Task hook message" => {
                 let text = format!("`{name}` was told to reload, but {}", queries::STALE_MOUNT);
                 let place = outline.place(&query.stale_mount()?);
-                Some(fixable(text, "mount its folder", place))
+                Some(fixable(text, "mount its directory", place))
             }
             _ => None,
         }

@@ -109,7 +109,7 @@ pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> 
             && ready > healthy + seen.together_ms
         {
             let text = format!(
-                "`{}` first answered {} after its start, but Nomad had called it healthy after {}, and stopped the next one",
+                "`{}` first responded {} after its start, but Nomad had called it healthy after {}, and stopped the next one",
                 alloc.name,
                 seconds(ready - started),
                 seconds(healthy - started),
@@ -152,7 +152,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
     } else if group.job.is_single(group.name) {
         only_instance(instance, when, is_hit, has_moved)
     } else if group.job.runs_alone(group.name) {
-        let text = format!("{title} runs on only one client here, so none answered when {when}");
+        let text = format!("{title} runs on only one client here, so none responded when {when}");
         problem(text).with_remedy(": ", "to test it on several, raise `--clients`")
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
         let mut place = group.place(alloc, &Setting::Affinity);
@@ -165,7 +165,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
             format!("add a `spread` to the group ({place})")
         };
         let text = format!(
-            "all {} instances of {title} were on one node, so none answered when {when}",
+            "all {} instances of {title} were on one node, so none responded when {when}",
             before.len()
         );
         problem(text).at(place).with_remedy(": ", remedy)
@@ -207,7 +207,8 @@ fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: b
         return problem(text).naming(group.place(alloc, &Setting::Constraint));
     }
     let place = group.place(alloc, &Setting::Count);
-    let text = format!("{title} has one instance (`count`, {place}), so none answered when {when}");
+    let text =
+        format!("{title} has one instance (`count`, {place}), so none responded when {when}");
     let or = if is_hit { "" } else { ", or use a `canary`" };
     let mut volumes = list(group.written(alloc), "Tasks")
         .iter()

@@ -123,7 +123,7 @@ impl<'s> Instance<'s> {
             let result = answer
                 .refusal
                 .as_ref()
-                .map_or("it answers".to_owned(), ToString::to_string);
+                .map_or("it responds".to_owned(), ToString::to_string);
             facts.push(format!(
                 "{}, at port {} (`{}`): {result}",
                 answer.subject, answer.ports.1, answer.label

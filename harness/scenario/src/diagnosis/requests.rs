@@ -208,7 +208,7 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagno
         if unexplained > 0 && !sent.is_breach && !sent.is_check {
             let name = &sent.to.service.name;
             let text = format!(
-                "{} to `{name}` failed during the fault, but some instance answered all the time",
+                "{} to `{name}` failed during the fault, but some instance responded all the time",
                 counted(unexplained, "request")
             );
             findings.push(Diagnosis::new(&sent.to.service.job, problem(text), false));

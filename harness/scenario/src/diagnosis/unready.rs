@@ -235,7 +235,7 @@ impl Instance<'_> {
                 .limits_ms
                 .filter(|(timeout_ms, _)| answer.took_ms > *timeout_ms)?;
             let why = format!(
-                "the answer takes {:.0} ms, and its `timeout` is {timeout_ms:.0} ms",
+                "the response takes {:.0} ms, and its `timeout` is {timeout_ms:.0} ms",
                 answer.took_ms
             );
             return Some((problem(why).naming(place("timeout")), FailureKind::TooLate));
@@ -353,7 +353,7 @@ impl Instance<'_> {
             (None, Some(rare), _) => {
                 let place = self.place(&rare.spot.join("interval"));
                 let why =
-                    format!("it answers, but its check runs too seldom (`interval`, {place})");
+                    format!("it responds, but its check runs too seldom (`interval`, {place})");
                 problem(why).at(place)
             }
             (None, None, Some(output)) => {
@@ -371,7 +371,7 @@ impl Instance<'_> {
                 return Some((why, kind));
             }
             (None, None, None) => {
-                problem("it answers, but has not for its whole `min_healthy_time`")
+                problem("it responds, but has not for its whole `min_healthy_time`")
                     .naming(self.update_place("min_healthy_time"))
             }
             (Some(Answer { subject, spot, .. }), ..) => {

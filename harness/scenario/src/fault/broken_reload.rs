@@ -15,7 +15,7 @@ const ENDS_WITHIN: Duration = Duration::from_secs(1);
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "broken-reload",
-    about: "replaces an agent's authority file with one without a certificate, and makes the agent reload its \
+    about: "replaces an agent's CA file with one without a certificate, and makes the agent reload its \
             files (SIGHUP). Nomad 1.10.1 and later exits because of that. Healing restores the file, and starts \
             the agent if it exited",
     needs: &[Released(Capability::Reconfigure)],

@@ -6,7 +6,7 @@ use crate::target::{Capability, CertificateKind, ControlError, Target};
 
 pub(super) const FOREIGN: FaultWord = FaultWord {
     name: "foreign-certificate",
-    about: "restarts an agent with a certificate from another authority",
+    about: "restarts an agent with a certificate from another CA",
     needs: &[Released(Capability::Reconfigure)],
     // The agent is stopped before it gets the certificate, and may refuse to start with it.
     takes_down: true,

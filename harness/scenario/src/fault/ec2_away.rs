@@ -8,7 +8,7 @@ use crate::target::{Capability, ControlError, Target};
 pub(super) const WORD: FaultWord = FaultWord {
     name: "ec2-away",
     about: "replaces a client with a new one that finds the servers through EC2 (`provider=aws`). `rehearse` \
-            answers instead of EC2, with an overload error. After healing, it answers with the servers",
+            responds instead of EC2, with an overload error. After healing, it responds with the servers",
     needs: &[Released(Capability::Ec2)],
     takes_down: true,
     inject: |target, agent, _| Box::pin(inject(target, agent)),
@@ -19,7 +19,7 @@ pub(super) const WORD: FaultWord = FaultWord {
 async fn inject(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError> {
     if target.agent(agent).map(|info| info.role) != Some(Role::Client) {
         let why = "it is a server; this fault only works on clients";
-        return Err(failure(target, agent, "answer in EC2's place to", why));
+        return Err(failure(target, agent, "respond in EC2's place to", why));
     }
     super::stop_if_running(target, agent).await?;
     target.wipe(agent).await?;
@@ -38,5 +38,5 @@ async fn heal(target: &dyn Target, agent: &AgentName) -> Result<(), ControlError
 
 async fn trace(target: &dyn Target) -> Option<String> {
     let refused = target.ec2_refusals().await;
-    (refused > 0).then(|| format!("{refused} requests to EC2 refused"))
+    (refused > 0).then(|| format!("{refused} requests to EC2 rejected"))
 }

@@ -6,7 +6,7 @@ use crate::target::{AgentState, Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "pause",
-    about: "freezes an agent; its connections stay open, but it does not answer",
+    about: "freezes an agent; its connections stay open, but it does not respond",
     needs: &[Released(Capability::Pause)],
     takes_down: false,
     inject: |target, agent, _| target.pause(agent),

@@ -16,7 +16,7 @@ fn find(target: &dyn Target, name: &AgentName) -> Option<Companion> {
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "seal",
-    about: "seals Vault, which then refuses every request",
+    about: "seals Vault, which then rejects every request",
     needs: &[Released(Capability::Vault)],
     takes_down: false,
     inject: |target, name, _| Box::pin(inject(target, name)),

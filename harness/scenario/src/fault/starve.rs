@@ -9,7 +9,7 @@ const CPUS: f64 = 0.01;
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "starve",
-    about: "limits an agent to 1 % of one processor",
+    about: "limits an agent to 1 % of one CPU core",
     needs: &[Released(Capability::Throttle)],
     takes_down: false,
     inject: |target, agent, _| target.throttle(agent, Some(CPUS)),

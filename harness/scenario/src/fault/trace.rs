@@ -87,7 +87,7 @@ impl AnyFault {
                 let packets = dropped_packets(target, agent).await?.checked_sub(before?)?;
                 Some(match packets {
                     // There may have been no traffic, and not every lost packet is counted.
-                    0 => "no packets counted, but the kernel was seen to refuse them".to_owned(),
+                    0 => "no packets counted, but the kernel was seen to reject them".to_owned(),
                     _ => format!("at least {packets} packets dropped"),
                 })
             }

@@ -22,8 +22,8 @@ pub use self::changes::{Changes, marked_nodes};
 pub use self::health::ClusterHealth;
 pub(crate) use self::jobs::Ownership;
 pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
-pub use self::limits::{Limits, Shown};
 use self::limits::refusal;
+pub use self::limits::{Limits, Shown};
 use self::others::Others;
 use crate::directory::Directory;
 use crate::finding::Finding;
@@ -194,7 +194,7 @@ impl Guard {
         let agents = scene.agents.without(&scene.ledger.touched());
         for server in agents.servers() {
             if let Err(error) = server.api.stale().timeout(5 * INTERVAL).leader().await {
-                return Look::NotYet(format!("`{}` does not answer ({error})", server.info.name));
+                return Look::NotYet(format!("`{}` does not respond ({error})", server.info.name));
             }
         }
         if agents.servers().next().is_none() {

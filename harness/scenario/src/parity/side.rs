@@ -25,7 +25,7 @@ pub struct Side {
 pub struct Run {
     pub report: Report,
     pub(super) findings: Vec<Finding>,
-pub(super) inventory: Option<Details>,
+    pub(super) inventory: Option<Details>,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
 }
@@ -57,7 +57,7 @@ pub enum SideError {
         found: u32,
     },
     /// There is no report.
-    #[error("no report of a run in `{}` (expected `result.json`, or folders that contain one)", path.display())]
+    #[error("no report of a run in `{}` (expected `result.json`, or directories that contain one)", path.display())]
     Empty { path: PathBuf },
 }
 
@@ -142,7 +142,10 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
     let of_dry_run = path.join(inventory::FILE);
     if of_dry_run.is_file() {
         let mut newer = read_file(&of_dry_run)?;
-        newer.retain(|dry| runs.iter().all(|run| run.report.started_at < dry.report.started_at));
+        newer.retain(|dry| {
+            runs.iter()
+                .all(|run| run.report.started_at < dry.report.started_at)
+        });
         runs.extend(newer);
     }
     Ok(runs)
@@ -170,11 +173,14 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     };
     let runs = reports.into_iter().filter(|report| !report.not_run).map(
         |FullReport {
-             report, findings, inventory, ..
+             report,
+             findings,
+             inventory,
+             ..
          }| Run {
             report,
             findings,
-inventory,
+            inventory,
             timeline: timeline.clone(),
         },
     );

@@ -160,7 +160,7 @@ async fn of_heartbeat(scene: &Scene<'_>, client: &Entry) -> Evidence {
     let (time, doubt) = match &age {
         Ok(Some(age)) => (asked.checked_sub(*age), "has sent no new heartbeat".into()),
         Ok(None) => (None, "has not registered since its start".into()),
-        Err(why) => (None, format!("does not answer: {why}")),
+        Err(why) => (None, format!("does not respond: {why}")),
     };
     // After its own fault, a client must at least be back within the step's limit.
     let is_away = time.is_none() && scene.last_change_of(&About::Agent(name.clone())).is_some();

@@ -31,7 +31,7 @@ pub enum GetError {
     #[error("broken: {0}")]
     Broken(String),
     /// The answer took too long.
-    #[error("no answer within {0:?}")]
+    #[error("no response within {0:?}")]
     TimedOut(Duration),
     /// The status was not 200.
     #[error("HTTP {status}: {body}")]
@@ -74,7 +74,7 @@ pub async fn check_health(
 pub(crate) enum Refusal {
     #[error(transparent)]
     Error(#[from] GetError),
-    #[error("the answer does not contain `{expected}`: {body}")]
+    #[error("the response does not contain `{expected}`: {body}")]
     Lacks { expected: String, body: String },
 }
 

@@ -23,7 +23,7 @@ pub async fn look(agents: &Directory) -> Look<String> {
         match opinion {
             Ok(None) => {}
             Ok(Some(address)) => others.push(leader::in_words(agents, name, address)),
-            Err(error) => others.push(format!("`{name}` does not answer ({error})")),
+            Err(error) => others.push(format!("`{name}` does not respond ({error})")),
         }
     }
     if others.is_empty() {

@@ -23,7 +23,7 @@ pub use self::AllocAddress as Place;
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
     name: "service",
-    about: "exactly this many instances of a job are healthy, and each answers HTTP requests",
+    about: "exactly this many instances of a job are healthy, and each responds to HTTP requests",
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::required("port", Type::Port, "the label of the port"),
@@ -31,7 +31,7 @@ pub const WORD: Word<Condition> = Word {
         Arg::optional(
             "version",
             Type::Text,
-            "the value of `version` that each must have in its JSON answer",
+            "the value of `version` that each must have in its JSON response",
         ),
     ],
     takes: &[],
@@ -96,12 +96,12 @@ async fn check_instance(
         Err(error) => Err(format!("`{name}` at {}:{}: {error}", at.0, at.1)),
         // A port that has become free may already belong to another allocation.
         Ok(body) if said(&body, "alloc").is_some_and(|other| other != alloc.id) => Err(format!(
-            "another allocation answers at the port of `{name}`"
+            "another allocation responds at the port of `{name}`"
         )),
         Ok(body) => match version {
             Some(version) if !reports_version(&body, version) => {
                 Err(match said(&body, "version") {
-                    Some(other) => format!("`{name}` answers as version `{other}`"),
+                    Some(other) => format!("`{name}` responds as version `{other}`"),
                     None => format!("`{name}` reports no version: {}", shortened(&body)),
                 })
             }
@@ -193,6 +193,6 @@ mod tests {
         let body = r#"{"version":"v2","node":"client-1","alloc":"x"}"#;
         assert!(reports_version(body, "v2"));
         assert!(!reports_version(body, "v"));
-        assert!(!reports_version("v2", "v2"), "not an answer of ours");
+        assert!(!reports_version("v2", "v2"), "not a response of ours");
     }
 }

@@ -120,7 +120,7 @@ async fn contradiction(
             Ok(None) => return Ok(Some(format!("`{name}` reports no leader"))),
             // Whether the other servers accept this certificate is for autopilot to say.
             Err(error) if error.certificate_problem().is_some() => {}
-            Err(error) => return Ok(Some(format!("`{name}` does not answer ({error})"))),
+            Err(error) => return Ok(Some(format!("`{name}` does not respond ({error})"))),
         }
     }
     Ok(None)

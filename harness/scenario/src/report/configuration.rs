@@ -135,13 +135,13 @@ mod tests {
             (server(1), Role::Server, answer("10s")),
             (server(2), Role::Server, answer("42s")),
             (server(3), Role::Server, answer("10s")),
-            (server(4), Role::Server, Err("no answer".to_owned())),
+            (server(4), Role::Server, Err("no response".to_owned())),
             (AgentName::new(Role::Client, 1), Role::Client, answer("10s")),
         ]);
         let names = |group: &Configured| ranges(group.names.iter().map(AgentName::as_str));
         let groups: Vec<String> = all.agents.iter().map(names).collect();
         assert_eq!(groups, ["server-1, server-3", "server-2", "client-1"]);
-        assert_eq!(all.not_read[0].why, "no answer");
+        assert_eq!(all.not_read[0].why, "no response");
     }
 
     #[test]

@@ -52,7 +52,7 @@ impl Heartbeat {
         let worst = *lock(&self.worst);
         (worst >= STALL).then(|| {
             format!(
-                "this machine gave the runner no processor time for {:.1} s",
+                "this machine gave the runner no CPU time for {:.1} s",
                 worst.as_secs_f64()
             )
         })

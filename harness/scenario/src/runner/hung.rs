@@ -30,7 +30,7 @@ async fn describe_if_hanging(scene: &Scene<'_>, agent: &AgentInfo) -> Option<Str
             let state = scene.target.state(&agent.name).await;
             matches!(state, Ok(AgentState::Running)).then(|| {
                 let (name, arch) = (&agent.name, agent.arch);
-                format!("emulated `{name}` ({arch}) is running but does not answer; it may be hanging in its emulator ({error})")
+                format!("emulated `{name}` ({arch}) is running but does not respond; it may be hanging in its emulator ({error})")
             })
         }
         // An agent that refuses or closes a connection does not hang.

@@ -427,7 +427,7 @@ fn in_folder(folder: &str) -> Result<Vec<Script>, LibraryError> {
     if found.is_empty() {
         return Err(LibraryError::Unmatched {
             pattern: folder.to_owned(),
-            hint: format!(": this folder has no file that ends in `{ENDING}`"),
+            hint: format!(": this directory has no file that ends in `{ENDING}`"),
         });
     }
     Ok(found)

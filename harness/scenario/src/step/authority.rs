@@ -17,8 +17,8 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: Form = Form {
     name: "rotate_authority",
-    about: "replaces the authority that signs the agents' certificates, without a restart: every agent first trusts \
-            the old and the new one, then gets a new certificate, and finally refuses certificates of the old one",
+    about: "replaces the CA that signs the agents' certificates, without a restart: every agent first trusts \
+            the old and the new one, then gets a new certificate, and finally rejects certificates of the old one",
     example: "rotate_authority {}",
     build: |_| Step::RotateAuthority,
     ..Form::USUAL
@@ -45,7 +45,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
     }
     scene.disturb_servers();
     Ok(format!(
-        "{} agents have certificates of a new authority, and refuse those of the old one",
+        "{} agents have certificates of a new CA, and reject those of the old one",
         agents.len()
     ))
 }
@@ -74,9 +74,9 @@ pub(super) async fn wait_for_trust(
     let verb = if trusted {
         "trusts the new"
     } else {
-        "refuses the old"
+        "rejects the old"
     };
-    let what = format!("{} {verb} authority", scene.target.called(agent));
+    let what = format!("{} {verb} CA", scene.target.called(agent));
     let within = scene.allowed(TRUSTED_WITHIN);
     poll::eventually(within, INTERVAL, &what, || async {
         // An existing connection does not show what the agent trusts now, so this opens a new one.

@@ -32,7 +32,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: Form = Form {
     name: "call",
-    about: "calls the HTTP API of an agent and checks the answer; tries once, unless `within` is given",
+    about: "calls the HTTP API of an agent and checks the response; tries once, unless `within` is given",
     args: &[
         Arg::required("path", Type::Text, "the path, e.g. `/v1/jobs?prefix=w`"),
         Arg::optional(
@@ -55,30 +55,34 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "certificate",
             Type::Choice(&["own", "none", "foreign", "expired", "other-region"]),
-            "which certificate to present: the cluster's, none, one from another authority, an expired \
+            "which certificate to present: the cluster's, none, one from another CA, an expired \
              one, or one for another region; default: `\"own\"`",
         ),
         Arg::optional(
             "status",
             Type::Count,
-            "the HTTP status that the answer must have; default: 200",
+            "the HTTP status that the response must have; default: 200",
         ),
         Arg::optional(
             "refused",
             Type::Flag,
-            "`true`: the TLS handshake must be refused",
+            "`true`: the TLS handshake must be rejected",
         ),
-        Arg::optional("contains", Type::Text, "text that the answer must contain"),
+        Arg::optional(
+            "contains",
+            Type::Text,
+            "text that the response must contain",
+        ),
         Arg::optional(
             "check",
             Type::Paths,
-            "values that the JSON answer must have, by path",
+            "values that the JSON response must have, by path",
         ),
         Arg::optional("within", Type::Duration, "tries again for this long"),
         Arg::optional(
             "save",
             Type::Texts,
-            "names for values of the answer, e.g. `{ id = \"[0].ID\" }`. Later `call` and `exec` steps use them as texts: `saved.id`",
+            "names for values of the response, e.g. `{ id = \"[0].ID\" }`. Later `call` and `exec` steps use them as texts: `saved.id`",
         ),
     ],
     example: r#"call {
@@ -373,24 +377,24 @@ async fn call_once(
 fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
     let shown: String = body.trim().chars().take(200).collect();
     let Some(wanted) = call.status else {
-        return Look::Never(format!("it was answered: HTTP {status}: {shown}"));
+        return Look::Never(format!("it got a response: HTTP {status}: {shown}"));
     };
     if status != wanted {
-        let seen = format!("answered {status}, expected {wanted}: {shown}");
+        let seen = format!("returned {status}, expected {wanted}: {shown}");
         return match status {
             NOT_IMPLEMENTED => Look::Never(seen),
             _ => Look::NotYet(seen),
         };
     }
     if let Some(text) = call.contains.as_ref().filter(|text| !body.contains(*text)) {
-        return Look::NotYet(format!("`{text}` is not in the answer: {shown}"));
+        return Look::NotYet(format!("`{text}` is not in the response: {shown}"));
     }
     if call.check.is_empty() {
         return Look::Done(format!("HTTP {status}"));
     }
     let reply: Value = match serde_json::from_str(body) {
         Ok(reply) => reply,
-        Err(error) => return Look::NotYet(format!("the answer is not JSON ({error}): {shown}")),
+        Err(error) => return Look::NotYet(format!("the response is not JSON ({error}): {shown}")),
     };
     let wrong: Vec<_> = call
         .check

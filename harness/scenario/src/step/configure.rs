@@ -25,7 +25,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 pub(super) const FORM: Form = Form {
     name: "configure",
-    about: "gives agents other settings, or moves them to a second certificate authority. Their tasks keep running. \
+    about: "gives agents other settings, or moves them to a second CA. Their tasks keep running. \
             This cannot be undone, so it is skipped with `--on`",
     args: &[
         Arg::required("on", Type::Agents, "which agents, all at once"),
@@ -42,12 +42,12 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "trust",
             Type::Choice(&["old", "both", "new"]),
-            "which authorities they trust, after a reload",
+            "which CAs they trust, after a reload",
         ),
         Arg::optional(
             "new_certificate",
             Type::Flag,
-            "`true`: then they get certificates of the new authority, which they must trust",
+            "`true`: then they get certificates of the new CA, which they must trust",
         ),
     ],
     choice: Choice::AtLeastOne(&["set", "trust", "new_certificate"]),
@@ -199,7 +199,7 @@ fn api(scene: &Scene<'_>, agent: &AgentName) -> Api {
 }
 
 pub(super) async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
-    let what = format!("`{agent}` answers after its start");
+    let what = format!("`{agent}` responds after its start");
     scene
         .wait(scene.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
             // It may not reach the other agents yet, and every real path asks them.

@@ -44,7 +44,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "paced",
             Type::Flag,
-            "`true`: at most two for each processor of this machine are unfinished at a time, and the step waits \
+            "`true`: at most two for each CPU core of this machine are unfinished at a time, and the step waits \
              for them; default: `false`",
         ),
     ],

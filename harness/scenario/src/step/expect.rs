@@ -47,7 +47,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "never",
             Type::Duration,
-            "passes if it is never true during this time; inconclusive if there was no answer for most of it",
+            "passes if it is never true during this time; inconclusive if there was no response for most of it",
         ),
         Arg::optional(
             "measured_as",

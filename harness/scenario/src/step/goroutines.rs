@@ -44,7 +44,7 @@ async fn stop_and_save(
     read: impl Future<Output = Result<String, String>>,
     file: &Path,
 ) -> Result<(), StepError> {
-    let mut goroutines = Err("it did not answer in time".to_owned());
+    let mut goroutines = Err("it did not respond in time".to_owned());
     let read_late = async {
         poll::rest(limit - BEFORE_KILL.min(limit / 2)).await;
         goroutines = read.await;
@@ -71,7 +71,7 @@ async fn read(api: &Api) -> Result<String, String> {
     let answer = api.timeout(BEFORE_KILL).exchange(&request).await;
     match answer.map_err(|error| error.to_string())? {
         answer if answer.status == 200 => Ok(answer.text()),
-        answer => Err(format!("it answered with status {}", answer.status)),
+        answer => Err(format!("it responded with status {}", answer.status)),
     }
 }
 
@@ -135,7 +135,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_kill_does_not_wait_for_the_goroutines() {
         let (error, saved, _) = stop(STOP_WITHIN, 1000, 1000).await;
-        assert!(error.ends_with("it did not answer in time"), "{error}");
+        assert!(error.ends_with("it did not respond in time"), "{error}");
         assert_eq!(saved, None);
     }
 }

@@ -95,10 +95,10 @@ pub(super) async fn never(
     match silent.last() {
         None => Ok(format!("false in all {looks} checks")),
         Some(_) if answered > 0 && unknown * 2 < start.elapsed() => Ok(format!(
-            "false in {answered} checks; {count} more had no answer"
+            "false in {answered} checks; {count} more had no response"
         )),
         Some((_, why)) => Err(StepError::inconclusive(format!(
-            "{what}: there was no answer in {count} of {looks} checks, so nothing is proved; last seen: {why}"
+            "{what}: there was no response in {count} of {looks} checks, so nothing is proved; last seen: {why}"
         ))),
     }
 }

@@ -42,7 +42,7 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     // A check that there is no leader needs an answer from each.
     for server in &picked {
         let api = scene.target.api(server).stale();
-        let what = "an answer at the new address";
+        let what = "a response at the new address";
         let answered = eventually(scene.allowed(ANSWERS_WITHIN), INTERVAL, what, || async {
             match api.leader().await {
                 Err(error) if error.status().is_none() => Look::Silent(error.to_string()),

@@ -34,7 +34,7 @@ pub(super) const GOSSIP_KEY: Form = Form {
 
 pub(super) const CERTIFICATE: Form = Form {
     name: "rotate_certificate",
-    about: "gives agents new certificates from the same authority; they load them on SIGHUP, without a restart",
+    about: "gives agents new certificates from the same CA; they load them on SIGHUP, without a restart",
     args: &[Arg::required("on", Type::Agents, "which agents")],
     example: r#"rotate_certificate {
   on = leader

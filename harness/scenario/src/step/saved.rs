@@ -21,7 +21,7 @@ pub(super) fn save(
         let value = match json_path::find(&reply, path)?[..] {
             [Value::String(text)] => text.clone(),
             [value @ (Value::Number(_) | Value::Bool(_))] => value.to_string(),
-            _ => return Err(format!("the answer has no single value at `{path}`")),
+            _ => return Err(format!("the response has no single value at `{path}`")),
         };
         scene.lock().saved.insert(placeholder(name), value);
     }

@@ -8,7 +8,7 @@ use crate::grammar::{Arg, Type};
 pub(super) const FORM: Form = Form {
     name: "scale",
     about: "changes the count of a group; each change makes a new version of the job, and Nomad \
-            refuses it during a deployment",
+            rejects it during a deployment",
     args: &[
         Arg::required("job", Type::Job, "the job"),
         Arg::required("group", Type::Group, "the group"),

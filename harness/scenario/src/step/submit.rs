@@ -21,7 +21,7 @@ pub(super) const FORM: Form = Form {
         Arg::required(
             "job",
             Type::JobFile,
-            "the job file, relative to the scenario's folder, or a built-in job",
+            "the job file, relative to the scenario's directory, or a built-in job",
         ),
         Arg::optional(
             "variables",
@@ -36,7 +36,7 @@ pub(super) const FORM: Form = Form {
         Arg::optional(
             "refused",
             Type::Flag,
-            "`true`: Nomad must answer with an error instead of accepting the job",
+            "`true`: Nomad must respond with an error instead of accepting the job",
         ),
     ],
     example: r#"submit {
@@ -83,7 +83,7 @@ pub(super) async fn run(
                 Ok(Ok(format!("refused: {error}")))
             }
             Ok(Ok(seen)) if scene.options.refused => Ok(Err(
-                FailureKind::WrongAnswer.error(format!("`{name}` was not refused: {seen}"))
+                FailureKind::WrongAnswer.error(format!("`{name}` was not rejected: {seen}"))
             )),
             outcome => outcome,
         }

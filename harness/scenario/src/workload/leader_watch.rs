@@ -30,7 +30,7 @@ pub(super) const WORD: Word<Workload> = Word {
     takes: &[
         Number {
             name: "leaderless_ms",
-            about: "longest time without a leader, or without an answer from any server",
+            about: "longest time without a leader, or without a response from any server",
         },
         Number {
             name: "leader_changes",
@@ -152,13 +152,13 @@ fn record_change(context: &Context, server: &AgentName, log: &[Stretch], view: &
     let record = |kind, words: String| context.recorder.record(kind, Some(server), words);
     let before = match before {
         Some(View::Silent) => {
-            record(Kind::Reachability, "answers again".to_owned());
+            record(Kind::Reachability, "responds again".to_owned());
             earlier.next().map(|stretch| &stretch.view)
         }
         before => before,
     };
     match view {
-        View::Silent => record(Kind::Reachability, "does not answer".to_owned()),
+        View::Silent => record(Kind::Reachability, "does not respond".to_owned()),
         same if Some(same) == before => {}
         View::Leader(leader) => record(Kind::LeaderSeen, format!("reports `{leader}` as leader")),
         View::NoLeader => record(Kind::LeaderSeen, "reports no leader".to_owned()),

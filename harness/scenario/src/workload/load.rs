@@ -51,12 +51,16 @@ pub(super) const WORD: Word<Workload> = Word {
             "the headers, e.g. `{ Host = \"shop.test\" }`",
         ),
         Arg::optional("body", Type::Text, "the body of the requests"),
-        Arg::optional("expect", Type::Text, "a text that each answer must contain"),
+        Arg::optional(
+            "expect",
+            Type::Text,
+            "a text that each response must contain",
+        ),
     ],
     takes: &[
         Number {
             name: "requests_answered",
-            about: "requests that were answered",
+            about: "requests that got a response",
         },
         Number {
             name: "requests_lost",
@@ -76,7 +80,7 @@ pub(super) const WORD: Word<Workload> = Word {
         },
         Number {
             name: "service_gap_ms",
-            about: "longest time in which no instance answered. If only some of them fail, it stays small: use \
+            about: "longest time in which no instance responded. If only some of them fail, it stays small: use \
                     `requests_lost`",
         },
     ],

@@ -147,7 +147,7 @@ impl RequestLog {
         let mut breaches = Vec::new();
         // Without any request, `requests_lost` would be 0.
         if answered.is_empty() && (load.loss != Loss::Any || self.done.len() + unsent == 0) {
-            breaches.push(format!("`{name}` answered no request"));
+            breaches.push(format!("`{name}` responded to no request"));
         }
         match load.loss {
             Loss::Nothing => {
@@ -161,7 +161,7 @@ impl RequestLog {
             }
             Loss::NoGap if gap > gap_max => {
                 breaches.push(format!(
-                    "`{name}` answered no request for {:.1} s",
+                    "`{name}` responded to no request for {:.1} s",
                     gap.as_secs_f64()
                 ));
             }

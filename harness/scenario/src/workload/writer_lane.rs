@@ -167,7 +167,7 @@ impl Lane<'_> {
         if let Err(error) = wait.call(&self.servers[self.number].api, write).await
             && error.is_unknown_token()
         {
-            let what = format!("`{server}` keeps refusing the token: {error}");
+            let what = format!("`{server}` keeps rejecting the token: {error}");
             self.observations
                 .lock()
                 .breaches
@@ -245,7 +245,7 @@ impl SharedObservations {
             Err(error) => {
                 self.failed(server, &error);
                 if !error.is_of_this_server() {
-                    let what = format!("a write was refused: {error}");
+                    let what = format!("a write was rejected: {error}");
                     self.lock().breaches.push(FailureKind::Refused.breach(what));
                     Next::End
                 } else if error.surely_not_applied() {

@@ -30,7 +30,7 @@ pub struct FleetArgs {
     /// Node pool of the workers. Use a separate pool: workers may run as root on its nodes.
     #[arg(long, value_name = "NAME")]
     node_pool: Option<String>,
-    /// The static program `rehearse` for the workers: its path on the nodes, or an address with its
+    /// The static binary `rehearse` for the workers: its path on the nodes, or an address with its
     /// checksum, e.g. `https://example.com/rehearse?checksum=sha256:...`.
     #[arg(long, value_name = "PATH|URL")]
     program: Option<String>,

@@ -47,7 +47,7 @@ impl Where {
 /// The options that name a live cluster.
 #[derive(clap::Args)]
 pub struct AttachArgs {
-    /// The machines on AWS: a Terraform folder with its selected workspace, a state file, or the output of
+    /// The machines on AWS: a Terraform directory with its selected workspace, a state file, or the output of
     /// `terraform show -json`; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
     pub attach: Option<PathBuf>,
@@ -230,7 +230,8 @@ impl Listing {
                 self.lines.push(format!("           {effect}"));
             }
         }
-self.lines.extend(skips(plans).iter().map(|line| format!("would    {line}")));
+        self.lines
+            .extend(skips(plans).iter().map(|line| format!("would    {line}")));
         let mut notes: Vec<String> = plans.iter().flat_map(PlannedRun::notes).collect();
         notes.sort();
         notes.dedup();
@@ -266,13 +267,18 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
     for plan in plans {
         if let Some(why) = &plan.skipped {
             let name = &plan.scenario.name;
-            let why = why.replace(&format!("scenario `{name}`"), "it").replace(&format!("rehearse run {name}"), "rehearse run NAME");
+            let why = why
+                .replace(&format!("scenario `{name}`"), "it")
+                .replace(&format!("rehearse run {name}"), "rehearse run NAME");
             by_reason.entry(why).or_default().push(plan);
         }
     }
     let lines = by_reason.into_iter().map(|(why, plans)| match plans[..] {
         [plan] => description(plan),
-        _ => format!("skip {}: {why}", rehearse_plan::lists::quoted(plans.iter().map(|plan| &plan.scenario.name))),
+        _ => format!(
+            "skip {}: {why}",
+            rehearse_plan::lists::quoted(plans.iter().map(|plan| &plan.scenario.name))
+        ),
     });
     lines.collect()
 }
@@ -323,7 +329,7 @@ impl LiveRun<'_> {
         for warning in session.warnings() {
             output::message(&format!("warning: {warning}"));
         }
-let plans = session.plan_all(&runs).await?;
+        let plans = session.plan_all(&runs).await?;
         listing.add("nomad", &session.agent_lines());
         listing.add("others", &session.other_jobs());
         listing.add_plans(&plans);

@@ -124,15 +124,17 @@ fn execute(command: Command, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 /// Replaces `-var` and `-var-file`, as Terraform and Nomad write them, by `--var` and `--var-file`: clap has no long
-/// options with one dash.
+/// options with one dash. Their `-json` and `version` work, too.
 fn with_two_dashes(args: impl IntoIterator<Item = OsString>) -> impl Iterator<Item = OsString> {
     // Arguments after `--` are for another program.
     let mut before_dashes = true;
-    args.into_iter().map(move |arg| {
+    args.into_iter().enumerate().map(move |(position, arg)| {
         before_dashes &= arg != "--";
         let text = arg.to_str().filter(|_| before_dashes).unwrap_or_default();
         match text.split('=').next() {
             Some("-var" | "-var-file") => format!("-{text}").into(),
+            _ if text == "-json" || text == "--json" => "--format=json".into(),
+            _ if text == "version" && position == 1 => "--version".into(),
             _ => arg,
         }
     })

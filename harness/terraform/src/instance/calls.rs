@@ -110,7 +110,7 @@ impl ModuleInstance {
             return None;
         }
         let message = format!(
-            "`{source}` is a folder, but Terraform would search a registry for it: write `./{source}`"
+            "`{source}` is a directory, but Terraform would search a registry for it: write `./{source}`"
         );
         let site = call.argument("source").map_or_else(
             || call.site.clone(),

@@ -289,6 +289,6 @@ async fn consul_runs_unasked_and_is_imitated_if_it_cannot() {
             .arg(find::nomad().unwrap());
         let (code, out, err) = sandbox.texts(command).await;
         assert_eq!(code, expected, "{out}{err}");
-        assert_eq!(err.matches("Consul is imitated").count(), notes, "{err}");
+        assert_eq!(err.matches("Consul is mocked").count(), notes, "{err}");
     }
 }

@@ -61,7 +61,7 @@ pub const CASES: &[Case] = &[
         next: None,
         expected: Expected::Fails,
         lines: &[
-            &["`early.g[", "first answered", "early.nomad.hcl:3"],
+            &["`early.g[", "first responded", "early.nomad.hcl:3"],
             &["warning: `hasty.g[", "`shutdown_delay", "hasty.nomad.hcl:5"],
             &["pause: `single` paused for"],
             &["warning: `stubborn.g[", "`kill_timeout`", "stubborn.nomad.hcl:27"],

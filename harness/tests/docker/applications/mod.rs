@@ -325,7 +325,7 @@ async fn a_refused_registry_password_is_an_error() {
     let (code, out, err) = sandbox.run(&[&up[..], &["--job", &web]].concat()).await;
     sandbox.run_ok(&["down", "private"]).await;
     assert_eq!(code, 30, "{out}{err}");
-    assert_line(&out, &["refuses the password of `shop`"]);
+    assert_line(&out, &["rejects the password of `shop`"]);
     assert!(!(out + &err).contains("hunter22"));
 }
 

@@ -35,7 +35,7 @@ const RULES: &[(&str, &str)] = &[
     ("does not listen yet", "never-ready/slow"),
     ("runs too seldom", "wrong-checks/rare"),
     ("its whole `min_healthy_time`", "wrong-checks/hurried"),
-    ("first answered", "seven-jobs/early"),
+    ("first responded", "seven-jobs/early"),
     ("add `shutdown_delay", "seven-jobs/hasty no-shutdown-delay/web stopped-wrongly/helped"),
     ("raise its `shutdown_delay`", "short-shutdown-delay/web"),
     ("a `kill_signal` that it can handle", "stopped-wrongly/killed"),

@@ -495,7 +495,7 @@ async fn one_machine_without_scripts_costs_only_its_own_faults(machines: &Machin
 
 async fn no_fault_hits_a_cluster_that_has_lost_a_server(machines: &Machines) {
     let steps = "exec {\non = \"server-3\"\ncommand = [\"systemctl\", \"stop\", \"nomad\"]\n}\ninject \"kill\" { on = \"server-2\" }";
-    let refusal = "the fault was not injected, because the cluster is not healthy: `server-3` does not answer";
+    let refusal = "the fault was not injected, because the cluster is not healthy: `server-3` does not respond";
     machines
         .expect(&machines.scenario(steps, AWS), 31, &[refusal])
         .await;

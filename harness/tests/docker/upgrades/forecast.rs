@@ -277,7 +277,7 @@ async fn what_cannot_run_here_is_still_judged() {
     assert!(!problems.contains("`mailed`"), "{problems}");
     for part in [
         "there is none in job `vaulted`",
-        "would refuse job `huge`",
+        "would reject job `huge`",
         "the ACL policy `readers`",
     ] {
         assert!(problems.contains(part), "{part}");

@@ -261,9 +261,9 @@ async fn an_upgrade_of_nomad_itself_names_each_problem_and_no_secret() {
     for part in [
         "`max_client_disconnect` in job `edge`",
         "`stop_after_client_disconnect` in job `fenced`",
-        "would refuse job `alloc`",
-        "would refuse job `sweep`",
-        "refuses the configuration",
+        "would reject job `alloc`",
+        "would reject job `sweep`",
+        "rejects the configuration",
         "everything is still there",
         "no problem was found in 1 of 5 jobs",
         "the way back: 1.9.7 loads",

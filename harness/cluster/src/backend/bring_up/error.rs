@@ -322,6 +322,6 @@ fn ec2_text(answers: &[String]) -> String {
     answers
         .iter()
         .take(EC2_ANSWERS_MAX)
-        .map(|answer| format!("\n  the simulated EC2 answered {answer}"))
+        .map(|answer| format!("\n  the simulated EC2 returned {answer}"))
         .collect()
 }

@@ -93,7 +93,7 @@ impl Attempt<'_> {
         }
         if !tools {
             let why =
-                "no image here contains the built-in program, which would answer instead of AWS";
+                "no image here contains the built-in program, which would respond instead of AWS";
             return Ok(Some(CloudJoin::Replaced(why.to_owned())));
         }
         for (arch, program) in programs {

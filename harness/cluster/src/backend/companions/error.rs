@@ -55,7 +55,10 @@ impl CompanionError {
                 "rehearse up --engine binary --nomad-binary PATH    # or --engine release"
                     .to_owned(),
             ),
-Self::Release { product, .. } => Some(format!("rehearse up --{}-binary PATH    # to imitate it, set REHEARSE_ENGINE=simulator", product.command())),
+            Self::Release { product, .. } => Some(format!(
+                "rehearse up --{}-binary PATH    # to mock it, set REHEARSE_ENGINE=simulator",
+                product.command()
+            )),
             Self::Program { product, .. } => {
                 Some(format!("rehearse up --{}-binary PATH", product.command()))
             }

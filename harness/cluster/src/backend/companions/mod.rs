@@ -77,7 +77,7 @@ impl CompanionRequest {
         self.optional().retain(|other| *other != product);
         let why = rehearse_nomad::causes::with_causes(why);
         let why = why.lines().next().unwrap_or_default();
-        progress.note(format!("{product} is imitated: {why}"));
+        progress.note(format!("{product} is mocked: {why}"));
     }
 }
 

@@ -31,7 +31,7 @@ impl Condition {
         match self {
             Self::Leader => "every server agrees on one leader",
             Self::Acl => {
-                "every server accepts the management token, and refuses calls without a token"
+                "every server accepts the management token, and rejects calls without a token"
             }
             Self::Voters => "every server votes",
             Self::Autopilot => "autopilot is healthy",
@@ -185,7 +185,7 @@ impl Unmet {
         let reason = match error {
             ApiError::Unreachable { reason, .. } => format!("no connection ({reason})"),
             ApiError::Broken { .. } => "not listening yet".to_owned(),
-            ApiError::TimedOut { after, .. } => format!("no answer within {after:?}"),
+            ApiError::TimedOut { after, .. } => format!("no response within {after:?}"),
             ApiError::Status { status, body, .. } => {
                 format!("HTTP {status}: {}", body.trim())
             }

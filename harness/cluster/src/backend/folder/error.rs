@@ -60,7 +60,7 @@ impl FolderError {
             Self::Disk { source, .. } => match source.kind() {
                 io::ErrorKind::StorageFull => Some("df -h    # the disk is full".to_owned()),
                 io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => Some(
-                    "export XDG_STATE_HOME=FOLDER    # a folder that you can write to".to_owned(),
+                    "export XDG_STATE_HOME=DIR    # a directory that you can write to".to_owned(),
                 ),
                 _ => None,
             },

@@ -45,7 +45,7 @@ impl fmt::Display for Health {
             Self::Stopped => f.write_str("stopped"),
             Self::ComingUp => f.write_str("coming up"),
             Self::Garbage => f.write_str("incomplete"),
-            Self::Gone => f.write_str("gone, only its folder is left"),
+            Self::Gone => f.write_str("gone, only its directory is left"),
             Self::Broken { missing } => write!(f, "broken: {missing}"),
         }
     }

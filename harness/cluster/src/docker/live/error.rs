@@ -9,7 +9,7 @@ pub(in crate::docker) fn wrap(action: &'static str, object: &str, error: Error) 
     let message = match &error {
         Error::DockerResponseServerError { message, .. } => message.clone(),
         Error::DockerStreamError { error } => error.clone(),
-        Error::RequestTimeoutError => "no answer in time".to_owned(),
+        Error::RequestTimeoutError => "no response in time".to_owned(),
         other => innermost(other),
     };
     classify(&error, &message).error(action, object, message)

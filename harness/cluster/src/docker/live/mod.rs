@@ -521,7 +521,7 @@ impl DockerEngine for Docker {
             ..models::ContainerUpdateBody::default()
         };
         let request = self.client.update_container(id, body);
-        ask("limit the processors of container", id, request).await
+        ask("limit the CPU of container", id, request).await
     }
 
     async fn memory_held(&self, id: &str) -> Result<u64, DockerError> {

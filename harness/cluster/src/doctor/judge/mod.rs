@@ -194,7 +194,7 @@ fn judge_privilege(capability: Option<&str>, trial: &Trial) -> Finding {
             Finding::ok(subject, format!("{what} runs, with {number} capabilities"))
         }
         Trial::Ran(_) => lacking("runs, but does not have the capability").fix(flag),
-        Trial::Refused(why) => lacking(&format!("is refused: {}", last_part(why))).fix(flag),
+        Trial::Refused(why) => lacking(&format!("is rejected: {}", last_part(why))).fix(flag),
         Trial::Broken(why) => lacking(&format!("starts, but {why}")),
     }
 }
@@ -317,11 +317,11 @@ fn judge_state(host: &HostEvidence) -> Finding {
     match (&host.state_refused, host.state_free) {
         (Some(why), _) => Finding::fail("state", format!("cannot write {why}"))
             .cost(cost)
-            .fix("export XDG_STATE_HOME=FOLDER    # a folder that you can write to"),
+            .fix("export XDG_STATE_HOME=DIR    # a directory that you can write to"),
         (None, Some(free)) if free < STATE_MIN => {
             Finding::fail("state", format!("{} free at {root}", size(free)))
                 .cost(cost)
-                .fix("export XDG_STATE_HOME=FOLDER    # a folder with free space")
+                .fix("export XDG_STATE_HOME=DIR    # a directory with free space")
         }
         (None, Some(free)) => Finding::ok("state", format!("{} free at {root}", size(free))),
         (None, None) => Finding::ok("state", format!("{root} is writable")),
@@ -382,10 +382,10 @@ fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
         }
     };
     let reachable = match &nomad.unreachable {
-        None => Finding::ok("nomad-release", format!("{} answers", nomad.releases)),
+        None => Finding::ok("nomad-release", format!("{} responds", nomad.releases)),
         Some(why) => Finding::note(
             "nomad-release",
-            format!("{} does not answer: {}", nomad.releases, last_part(why)),
+            format!("{} does not respond: {}", nomad.releases, last_part(why)),
         )
         .cost("HashiCorp's releases cannot be downloaded")
         .fix("export REHEARSE_RELEASES=URL    # a mirror that can be reached"),

@@ -125,7 +125,7 @@ fn problems() -> Vec<(&'static str, Level, Evidence)> {
         all.push((subject, level, evidence));
     };
     let missing = || NoEngine {
-        reason: "no answer".to_owned(),
+        reason: "no response".to_owned(),
         hint: Some("start it".to_owned()),
     };
     let refused = || Trial::Refused("OCI runtime create failed: caps: not permitted".to_owned());
@@ -181,7 +181,7 @@ fn problems() -> Vec<(&'static str, Level, Evidence)> {
     plant("simulator", Level::Warn, &|e| {
         e.nomad.on_path = None;
         e.nomad.cached.clear();
-        e.nomad.unreachable = Some("no answer".to_owned());
+        e.nomad.unreachable = Some("no response".to_owned());
     });
     all
 }

@@ -87,7 +87,7 @@ enum Unfetched {
     Host(String),
     #[error("only host names with the usual ports are asked")]
     Address,
-    #[error("the answer was {0}")]
+    #[error("the response was {0}")]
     Status(StatusCode),
     #[error("{}", with_causes(.0))]
     Download(#[from] DownloadError),

@@ -182,7 +182,7 @@ pub enum ReleaseError {
     #[error(transparent)]
     Download(#[from] DownloadError),
     /// There is no folder for the cache.
-    #[error("there is no cache folder: neither `XDG_CACHE_HOME` nor a home folder is set")]
+    #[error("there is no cache directory: neither `XDG_CACHE_HOME` nor a home directory is set")]
     NoCache,
     /// The cache cannot be used.
     #[error("cannot {action} `{}`", .path.display())]
@@ -210,15 +210,20 @@ impl ReleaseError {
     pub(crate) fn forbids_substitute(&self, environment: &Environment) -> bool {
         let was_reached = match self {
             Self::Download(source) | Self::NoKey { source, .. } => match source {
-                DownloadError::Unreachable { source, .. } => !source.is_connect() && !source.is_builder(),
-                DownloadError::Status { status, .. } => *status != reqwest::StatusCode::PROXY_AUTHENTICATION_REQUIRED,
+                DownloadError::Unreachable { source, .. } => {
+                    !source.is_connect() && !source.is_builder()
+                }
+                DownloadError::Status { status, .. } => {
+                    *status != reqwest::StatusCode::PROXY_AUTHENTICATION_REQUIRED
+                }
                 DownloadError::NoRoots { .. } | DownloadError::Tls(_) => false,
                 _ => true,
             },
             Self::NoSuchVersion { .. } => true,
             _ => false,
         };
-        let is_ci = std::env::var_os("CI").is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no));
+        let is_ci = std::env::var_os("CI")
+            .is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no));
         was_reached && (!environment.is_program || environment.github_actions || is_ci)
     }
 
@@ -256,17 +261,20 @@ impl ReleaseError {
             | Self::Unpack(UnpackError::Disk { source, .. })
             | Self::Disk { source, .. } => disk_hint(source)?,
             Self::Download(error) if error.is_untrusted() => {
-                "export SSL_CERT_FILE=PEM    # your authority's certificate".to_owned()
+                "export SSL_CERT_FILE=PEM    # your CA's certificate".to_owned()
             }
             Self::Download(_) => {
-                "rehearse up --nomad-binary PATH    # no network needed"
-                    .to_owned()
+                "rehearse up --nomad-binary PATH    # no network needed".to_owned()
             }
-            Self::NoCache => "export XDG_CACHE_HOME=FOLDER".to_owned(),
+            Self::NoCache => "export XDG_CACHE_HOME=DIR".to_owned(),
             Self::Locked { .. } => return None,
         };
-        if matches!(self, Self::Download(_) | Self::NoKey { .. }) || matches!(self, Self::NoSuchVersion { version, .. } if *version == newest()) {
-            return Some(format!("{hint}. For simulated agents, set REHEARSE_ENGINE=simulator"));
+        if matches!(self, Self::Download(_) | Self::NoKey { .. })
+            || matches!(self, Self::NoSuchVersion { version, .. } if *version == newest())
+        {
+            return Some(format!(
+                "{hint}. For simulated agents, set REHEARSE_ENGINE=simulator"
+            ));
         }
         Some(hint)
     }
@@ -276,7 +284,7 @@ fn disk_hint(error: &io::Error) -> Option<String> {
     match error.kind() {
         io::ErrorKind::StorageFull => Some("df -h    # the disk is full".to_owned()),
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => {
-            Some("export XDG_CACHE_HOME=FOLDER    # a folder that you can write to".to_owned())
+            Some("export XDG_CACHE_HOME=DIR    # a directory that you can write to".to_owned())
         }
         _ => None,
     }

@@ -37,7 +37,7 @@ impl Agent {
             return Some(Kind::BootNotTested.with(text).at(place));
         }
         let why = self.refused_request()?;
-        Some(Kind::BootNotTested.with(format!("whether a refused request matters ({why})")))
+        Some(Kind::BootNotTested.with(format!("whether a rejected request matters ({why})")))
     }
 
     fn refused_request(&self) -> Option<&str> {

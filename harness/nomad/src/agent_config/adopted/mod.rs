@@ -153,7 +153,7 @@ fn find_changes(
         all.set(
             &format!("tls.{name}"),
             path,
-            "this cluster has its own authority for certificates",
+            "this cluster has its own CA for certificates",
         );
     }
     for key in ["tls.http", "tls.rpc", "acl.enabled"] {

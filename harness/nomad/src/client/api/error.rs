@@ -129,7 +129,7 @@ const TEMPORARY_ERRORS: [&str; 19] = [
 
 /// How the reason begins if the agent ended the TLS handshake with an alert. This is not a variant of [`ApiError`],
 /// because a new variant would break programs that match all of them.
-const REFUSED_BY_AGENT: &str = "the agent refused the TLS connection";
+const REFUSED_BY_AGENT: &str = "the agent rejected the TLS connection";
 
 /// How the reason begins if this client did not accept the agent's certificate.
 const UNTRUSTED_AGENT: &str = "invalid peer certificate";

@@ -20,7 +20,7 @@ const DESCRIBE: &str = "ec2:DescribeInstances";
 const GET_PARAMETER: &str = "ssm:GetParameter";
 
 pub(super) const NO_PROFILE: &str =
-    "the machine has no `iam_instance_profile`, and EC2 refuses requests without a role";
+    "the machine has no `iam_instance_profile`, and EC2 rejects requests without a role";
 
 /// AWS's own policies that agents often have: actions that they allow for all resources, and others that they may allow.
 /// Only services whose calls are checked are listed.

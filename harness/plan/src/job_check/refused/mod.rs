@@ -98,7 +98,7 @@ pub(super) fn validate(file: &JobFileBlock, job: Option<&Job>, log: &mut Finding
     let history = History::of(&log.from, &used, verdict.refused.is_empty(), check_version);
     for (at, message) in verdict.refused {
         let message = match history.refused_since(at).filter(|_| log.version.is_none()) {
-            Some(first) => format!("{message} (refused from Nomad {first} on)"),
+            Some(first) => format!("{message} (rejected from Nomad {first} on)"),
             None => message,
         };
         log.error(at, About::Values, message);

@@ -389,7 +389,7 @@ fn new_rules_apply_from_their_release_on() {
         assert_eq!(errors(&text, version(accepting)), [""; 0], "{text}");
         assert_eq!(errors(&text, version(refusing)).len(), 1, "{text}");
         let (major, minor, patch) = refusing;
-        let since = format!("(refused from Nomad {major}.{minor}.{patch} on)");
+        let since = format!("(rejected from Nomad {major}.{minor}.{patch} on)");
         let found = errors(&text, None);
         assert!(found[0].ends_with(&since), "{found:?}");
     }

@@ -16,7 +16,7 @@ fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
     if total > JOB_MAX_COUNT && verdict.since(&[(1, 11, 0)]) {
         let largest = counts.zip(block.groups()).max_by_key(|(count, _)| *count);
         let message = format!(
-            "the counts of all groups add up to {total}: from Nomad 1.11.0 on, servers refuse more than \
+            "the counts of all groups add up to {total}: from Nomad 1.11.0 on, servers reject more than \
              {JOB_MAX_COUNT}, unless their `job_max_count` is higher"
         );
         verdict.warn(

@@ -169,7 +169,7 @@ fn standing_bar(scale: Scale, stretch: &Stretch) -> String {
         Standing::Leader => ("leader", "leads"),
         Standing::Follower => ("follower", "follows"),
         Standing::NoLeader => ("no-leader", "reports no leader"),
-        Standing::Silent => ("silent", "does not answer"),
+        Standing::Silent => ("silent", "does not respond"),
         Standing::Ready => ("ready", "ready"),
         Standing::Ineligible => ("ineligible", "ineligible"),
         Standing::Down => ("silent", "down"),

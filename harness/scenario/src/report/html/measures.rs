@@ -31,7 +31,7 @@ const LABELS: [(&str, &str); 19] = [
     ("request_ms_p99", "99 % of requests within"),
     ("write_ms_p50", "median write"),
     ("write_ms_p99", "99 % of writes within"),
-    ("service_gap_ms", "longest time without an answer"),
+    ("service_gap_ms", "longest time without a response"),
     ("write_gap_ms", "longest time without a write"),
     ("healthy_least", "fewest healthy instances"),
     ("replacing_most", "most instances replaced at once"),

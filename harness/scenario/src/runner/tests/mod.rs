@@ -332,7 +332,7 @@ async fn a_hanging_agent_makes_a_failure_inconclusive_only_if_it_is_emulated() {
         let report = run(&scenario(vec![impossible()]), &target, options).await;
         if emulated {
             assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
-            let hangs = "emulated `client-2` (s390x) is running but does not answer";
+            let hangs = "emulated `client-2` (s390x) is running but does not respond";
             assert!(reason(&report).starts_with(hangs), "{report:?}");
         } else {
             assert_eq!(report.verdict, Verdict::Failed, "{report:?}");
@@ -573,7 +573,7 @@ async fn a_write_goes_to_another_server_while_one_does_not_know_the_token_yet() 
 async fn a_server_that_keeps_refusing_the_token_is_not_hidden_by_the_others() {
     let report = write_with_a_refused_token(Kind::Measured).await;
     assert_ne!(report.verdict, Verdict::Passed, "{report:?}");
-    let expected = "`server-2` keeps refusing the token";
+    let expected = "`server-2` keeps rejecting the token";
     assert!(reason(&report).contains(expected), "{report:?}");
 }
 

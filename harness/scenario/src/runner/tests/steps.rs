@@ -461,20 +461,14 @@ async fn the_report_contains_the_configuration_of_agents_that_answered() {
         "30s"
     );
     assert!(!crate::report::to_json(&report).contains("hush"));
-    // The report does not wait for an agent that hangs.
+    // An agent that hangs is listed as not read.
     lock(&target.cluster).hanging = Some(AgentName::new(Role::Client, 2));
     let report = run_on(&target, vec![impossible()]).await;
     let configuration = report.configuration.expect("the others were read");
     let unread = &configuration.not_read[0];
     assert_eq!(unread.agent.as_str(), "client-2");
-    assert_eq!(unread.why, "no answer before the run ended");
+    assert!(unread.why.ends_with("within 5s"), "{}", unread.why);
     assert_eq!(configuration.agents[1].names.len(), 2);
-    // An agent that answers shortly after the last step of a short run is still included.
-    let cluster = target.cluster.clone();
-    let options = on_event(Kind::StepPassed, move || lock(&cluster).hanging = None);
-    let report = run(&scenario(vec![hold(1)]), &target, options).await;
-    let configuration = report.configuration.expect("it was read");
-    assert_eq!(configuration.not_read, []);
 }
 
 #[tokio::test]

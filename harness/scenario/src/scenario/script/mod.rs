@@ -105,6 +105,12 @@ impl Reader<'_> {
                 Structure::Block(block) if block.ident.as_str() == "scenario" => {
                     scenarios.push(block);
                 }
+                Structure::Block(block)
+                    if block.ident.as_str() == "job" && !body.has_blocks("scenario") =>
+                {
+                    let message = "this is a job, not a scenario: use `rehearse job test FILE`, or `rehearse job run FILE` on a running cluster";
+                    return self.refuse(block.ident.span(), message);
+                }
                 Structure::Block(block) => {
                     let name = block.ident.as_str();
                     self.add_unknown(block.ident.span(), "block", name, &["scenario", "variable"]);

@@ -360,7 +360,7 @@ impl Reader<'_> {
                 .filter(|n| args.has(n))
             {
                 let message =
-                    format!("a refused request has no answer, so `{other}` has no effect");
+                    format!("a rejected request has no response, so `{other}` has no effect");
                 self.add_problem(span(other), message);
             }
         }

@@ -229,7 +229,7 @@ fn lost_by(job: &Job, old: &Client, new: &Client) -> Vec<String> {
         for name in option_names(&task["Config"]) {
             if new.lacks_option(driver, name) && !old.lacks_option(driver, name) {
                 lost.push(format!(
-                    "refuse the option `{name}` of the driver `{driver}`"
+                    "reject the option `{name}` of the driver `{driver}`"
                 ));
             }
         }

@@ -93,12 +93,12 @@ pub(super) async fn compare(
             Some(why) if old.as_ref() == Some(&why) => (
                 Kind::Warning,
                 format!(
-                    "the configuration of `{name}` was not tested, because both versions refuse it here: {why}"
+                    "the configuration of `{name}` was not tested, because both versions reject it here: {why}"
                 ),
             ),
             Some(why) => (
                 Kind::Problem,
-                format!("Nomad {new} refuses the configuration of `{name}`: {why}"),
+                format!("Nomad {new} rejects the configuration of `{name}`: {why}"),
             ),
         };
         found.about_machines(kind, &[name], text);

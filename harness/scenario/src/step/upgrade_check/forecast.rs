@@ -64,6 +64,7 @@ impl Forecast {
         findings: &mut Vec<Finding>,
     ) -> Result<String, StepError> {
         let tested = jobs - self.count_jobs(&[Kind::Assumed]);
+        let warned = self.count_jobs(&[Kind::Warning]);
         let fine = jobs - self.count_jobs(&[Kind::Problem, Kind::Assumed]);
         for ((kind, before, after), names) in std::mem::take(&mut self.of_jobs) {
             let plural = if names.len() == 1 { "" } else { "s" };
@@ -79,7 +80,10 @@ impl Forecast {
         if fine > 0 {
             self.add(
                 Kind::Note,
-                format!("no problem was found in {fine} of {jobs} jobs"),
+                match warned {
+0 => format!("no problem was found in {fine} of {jobs} jobs"),
+_ => format!("apart from the warnings about {}, no problem was found in {fine} of {jobs} jobs", crate::plural::counted(warned, "job")),
+},
             );
         }
         self.findings.sort_by_key(|finding| finding.kind);

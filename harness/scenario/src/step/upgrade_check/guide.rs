@@ -50,13 +50,13 @@ const ROWS: &[Row] = &[
     Row {
         since: Version::new(1, 7, 0),
         kind: Warning,
-        text: "needs `dmidecode` to find the speed of the processors of",
+        text: "needs `dmidecode` to find the speed of the CPU of",
         applies_to: Part::Node(|node| node["Attributes"]["platform.aws.instance-type"].is_string()),
     },
     Row {
         since: Version::new(1, 7, 0),
         kind: Warning,
-        text: "measures processors in another way, which may change the capacity of",
+        text: "measures CPU in another way, which may change the capacity of",
         applies_to: Part::Node(|node| node["Attributes"]["cpu.frequency"].is_string()),
     },
     Row {
@@ -92,7 +92,7 @@ const ROWS: &[Row] = &[
     Row {
         since: Version::new(1, 8, 2),
         kind: Warning,
-        text: "isolates containers with Hyper-V by default, and otherwise refuses `ContainerAdmin`, on",
+        text: "isolates containers with Hyper-V by default, and otherwise rejects `ContainerAdmin`, on",
         applies_to: Part::Node(|node| node["Attributes"]["kernel.name"] == "windows"),
     },
     Row {
@@ -468,7 +468,7 @@ pub(super) fn apply(upgrade: &Upgrade<'_>, found: &mut Forecast) {
 fn judge_versions_of_clients(upgrade: &Upgrade<'_>, found: &mut Forecast) {
     let new = &upgrade.new;
     if *new >= Version::new(1, 9, 0) {
-        let start = format!("servers of Nomad {new} refuse clients older than 1.6: first upgrade ");
+        let start = format!("servers of Nomad {new} reject clients older than 1.6: first upgrade ");
         upgrade.about_nodes(&Version::new(1, 6, 0), |_| true, (Problem, &start), found);
     }
     // Nomad works with the two lines before its own, and 2.0 follows 1.11.
@@ -589,7 +589,7 @@ mod tests {
         );
         assert!(
             text.starts_with(
-                "servers of Nomad 1.9.7 refuse clients older than 1.6: first upgrade `old`"
+                "servers of Nomad 1.9.7 reject clients older than 1.6: first upgrade `old`"
             ),
             "{text}"
         );

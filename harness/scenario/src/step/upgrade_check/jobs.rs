@@ -258,7 +258,7 @@ pub(super) async fn compare(
     if without > 0 {
         found.add(Kind::NotTested, format!(
             "the files of {without} of {} jobs. Only the stored jobs were checked, and Nomad {new} may read a file \
-             differently, and then refuse or restart its job",
+             differently, and then reject or restart its job",
 jobs.len()));
     }
     Ok(())
@@ -289,11 +289,11 @@ impl Job {
         let hidden = |message: &str| without_values(&self.stored, message);
         let (before, after) = match (&self.answer, answer) {
             (Err(why), _) => {
-                let why = format!("{old} already refuses that here: {}", hidden(why));
+                let why = format!("{old} already rejects that here: {}", hidden(why));
                 return found.untested(self, &why);
             }
             (_, Err(why)) => {
-                let start = format!("Nomad {new} would refuse ");
+                let start = format!("Nomad {new} would reject ");
                 return found.about_job(Kind::Problem, start, self, format!(": {}", hidden(why)));
             }
             (Ok(before), Ok(after)) => (before, after),

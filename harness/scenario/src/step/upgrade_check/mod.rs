@@ -41,8 +41,8 @@ pub(super) const BEFORE: Form = Form {
 
 pub(super) const AFTER: Form = Form {
     name: "after_upgrade",
-    about: "fails if the upgraded servers have lost something since `before_upgrade`, or would refuse, restart or partly \
-            ignore a job, or refuse the files of `--agent-config`",
+    about: "fails if the upgraded servers have lost something since `before_upgrade`, or would reject, restart or partly \
+            ignore a job, or reject the files of `--agent-config`",
     example: "after_upgrade {}",
     build: |_| Step::AfterUpgrade,
     ..BEFORE

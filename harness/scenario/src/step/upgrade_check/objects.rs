@@ -75,8 +75,8 @@ pub(super) async fn compare(
             continue;
         };
         let (kind, start) = match object.refusal {
-            None => (Kind::Problem, format!("Nomad {} refuses", upgrade.new)),
-            Some(_) => (Kind::Warning, "both versions refuse".to_owned()),
+            None => (Kind::Problem, format!("Nomad {} rejects", upgrade.new)),
+            Some(_) => (Kind::Warning, "both versions reject".to_owned()),
         };
         found.add(kind, format!("{start} to store {title} again: {why}"));
     }

@@ -13,6 +13,8 @@ use super::settings::{Origin, Settings};
 
 /// Words of Nomad and Terraform, each with ours.
 const SYNONYMS: [(&str, &str); 3] = [("validate", "check"), ("list", "ls"), ("destroy", "down")];
+/// Commands that only `nomad` has.
+const OF_NOMAD: &str = "acl agent-info alloc deployment eval monitor namespace node operator plugin scaling server service system var volume";
 /// Word processors and web pages put these in the place of `--`.
 pub const LONG_DASHES: [char; 2] = ['–', '—'];
 
@@ -47,17 +49,41 @@ pub fn with_tips(mut error: clap::Error, mut command: &Command, words: &[OsStrin
     }
     if error.kind() == ErrorKind::InvalidSubcommand {
         let typed = context(ContextKind::InvalidSubcommand);
+        error.remove(ContextKind::SuggestedSubcommand);
         let synonym = SYNONYMS.iter().find(|(theirs, _)| *theirs == typed);
-        let names = command.get_subcommands().map(Command::get_name);
-        if let Some(name) = nearest(synonym.map_or(&typed, |(_, ours)| ours), names) {
+        // `lever` stops live machines, so a typo must never lead to it.
+        let names = command
+            .get_subcommands()
+            .map(Command::get_name)
+            .filter(|name| *name != "lever");
+        if command.get_name() == "rehearse" && is_in(OF_NOMAD, &typed) {
+            tips = vec![format!("this is a command of Nomad: 'rehearse proxy -- nomad {typed} ...', or see 'rehearse status'").into()];
+        } else if let Some(name) = nearest(synonym.map_or(&typed, |(_, ours)| ours), names) {
             let name = ContextValue::String(name.to_owned());
             error.insert(ContextKind::SuggestedSubcommand, name);
         }
+    }
+    if let Some(tip) = tip_for_habit(command.get_name(), error.kind(), &option) {
+        error.remove(ContextKind::SuggestedArg);
+        tips = vec![tip.into()];
     }
     if !tips.is_empty() {
         error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
     }
     error
+}
+
+/// For what people know from kind and Docker.
+fn tip_for_habit(command: &str, error: ErrorKind, argument: &str) -> Option<String> {
+    match (command, error) {
+        ("up" | "down" | "status", ErrorKind::UnknownArgument) if argument == "--name" => Some(
+            format!("the cluster's name is an argument: 'rehearse {command} NAME'"),
+        ),
+        ("exec", ErrorKind::UnknownArgument | ErrorKind::MissingRequiredArgument) => {
+            Some("put '--' before the command: 'rehearse exec client-1 -- ls -l'".to_owned())
+        }
+        _ => None,
+    }
 }
 
 /// Returns notes for a command that has refused its input.

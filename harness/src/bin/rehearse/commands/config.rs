@@ -17,7 +17,7 @@ use crate::print::output::{self, Format};
 /// `--nomad-version` is `nomad_version` in the file, and REHEARSE_NOMAD_VERSION in the environment.
 /// At the top of the file it applies to all commands, in a block such as `up { }` to one. The
 /// command line wins over the environment, and the environment over the file. The file is searched
-/// in this folder and those above; REHEARSE_CONFIG names another one, or none if it is empty.
+/// in this directory and those above; REHEARSE_CONFIG names another one, or none if it is empty.
 #[derive(clap::Args)]
 pub struct Args {
     #[command(subcommand)]
@@ -67,7 +67,7 @@ fn as_json(setting: &Shown) -> serde_json::Value {
 fn text(file: Option<&str>, shown: &[Shown]) -> String {
     let head = match file {
         Some(file) => escape::line(&format!("file: {file}")),
-        None => format!("no `{FILE}` in this folder or those above"),
+        None => format!("no `{FILE}` in this directory or those above"),
     };
     let mut lines: BTreeMap<(&str, &str, String), Vec<&str>> = BTreeMap::new();
     for setting in shown {

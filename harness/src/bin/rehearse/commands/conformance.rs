@@ -18,23 +18,23 @@ use crate::options::engines::{self, TargetArgs};
 use crate::print::output::{self, Format};
 use crate::signals;
 
-/// Check whether a cluster behaves like Nomad, with more than 450 laws about its API and scheduling.
+/// Check whether a cluster behaves like Nomad, with more than 450 checks of its API and scheduling.
 ///
-/// A law is a statement that must hold on every Nomad cluster. `docs/nomad-facts.md` explains the
-/// topics. If a simulated agent answers HTTP 501, the law counts as broken. Exit code: 0 if no law
+/// A conformance check is a statement that must hold on every Nomad cluster. `docs/nomad-facts.md` explains the
+/// topics. If a simulated agent returns HTTP 501, the check counts as broken. Exit code: 0 if no check
 /// is broken, 30 if one is, 31 if an agent ended before all were checked.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Only laws whose name or topic contains this text. May be repeated.
+    /// Only checks whose name or topic contains this text. May be repeated.
     #[arg(long, value_name = "TEXT")]
     filter: Vec<String>,
-    /// Only list the laws.
+    /// Only list the checks.
     #[arg(long)]
     list: bool,
     /// Check this cluster, and keep it [default: a new cluster, removed afterwards].
     #[arg(long, visible_alias = "cluster", value_name = "NAME")]
     on: Option<String>,
-    /// Number of laws to check at the same time.
+    /// Number of checks to run at the same time.
     #[arg(long, value_name = "NUMBER", default_value_t = 6)]
     parallel: usize,
     /// Multiply all time limits by this, for slow machines.
@@ -51,7 +51,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let cases = conformance::cases();
     for text in &args.filter {
         if !cases.iter().any(|case| case.is_named(text)) {
-            let problem = format!("no law contains `{text}` in its name or topic");
+            let problem = format!("no conformance check contains `{text}` in its name or topic");
             return Err(Failure::input(problem).hint("rehearse conformance --list"));
         }
     }

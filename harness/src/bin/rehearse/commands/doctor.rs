@@ -111,7 +111,7 @@ mod tests {
         Finding {
             subject: "net-admin".to_owned(),
             level,
-            found: "a container with NET_ADMIN is refused: unable to apply caps: operation not \
+            found: "a container with NET_ADMIN is rejected: unable to apply caps: operation not \
                     permitted: unknown"
                 .to_owned(),
             cost: Some("scenarios that disturb the network are skipped".to_owned()),

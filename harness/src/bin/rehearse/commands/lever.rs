@@ -31,7 +31,7 @@ pub struct Args {
     target: Where,
     #[command(flatten)]
     attach: AttachArgs,
-    /// Refuse a fault unless the cluster is known to be healthy, and its servers keep their majority.
+    /// Reject a fault unless the cluster is known to be healthy, and its servers keep their majority.
     #[arg(long)]
     require_healthy: bool,
 }

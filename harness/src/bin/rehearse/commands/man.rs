@@ -7,10 +7,10 @@ use nomad_harness::failure::Failure;
 
 use crate::print::output;
 
-/// Write manual pages to a folder: `rehearse.1`, and one for each command.
+/// Write manual pages to a directory: `rehearse.1`, and one for each command.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The folder; it is created if missing.
+    /// The directory; it is created if missing.
     dir: PathBuf,
 }
 

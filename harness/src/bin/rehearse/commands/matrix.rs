@@ -68,7 +68,7 @@ struct RunArgs {
 
 #[derive(clap::Args)]
 struct ReportArgs {
-    /// Folder for the reports. Each cell has a folder in it.
+    /// Directory for the reports. Each cell has a directory in it.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
 }

@@ -21,14 +21,14 @@ pub struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Create a folder with a new authority, its certificates and a gossip key.
+    /// Create a directory with a new CA, its certificates and a gossip key.
     Create(CreateArgs),
-    /// Show the content of a folder.
+    /// Show the content of a directory.
     Show(FolderArgs),
-    /// Create new certificates from the same authority, for servers, clients and the command line.
+    /// Create new certificates from the same CA, for servers, clients and the command line.
     ///
     /// Agents with old and new certificates trust each other, so you can replace the machines one at a
-    /// time with `scripts/roll.sh`. The authority and the gossip key stay the same.
+    /// time with `scripts/roll.sh`. The CA and the gossip key stay the same.
     Rotate(RotateArgs),
     /// Check the certificates as agents would: chains, names, keys, dates, file modes.
     Verify(FolderArgs),
@@ -36,7 +36,7 @@ enum Verb {
 
 #[derive(clap::Args)]
 struct FolderArgs {
-    /// The folder.
+    /// The directory.
     #[arg(long, default_value = "pki")]
     dir: PathBuf,
     /// Nomad region; it is part of the names in the certificates.
@@ -81,7 +81,7 @@ fn check_folder(args: &FolderArgs) -> Result<&FolderArgs, Failure> {
     if args.dir.is_dir() {
         Ok(args)
     } else {
-        Err(Failure::input(format!("no folder `{dir}`"))
+        Err(Failure::input(format!("no directory `{dir}`"))
             .hint(format!("rehearse pki create --dir {dir}")))
     }
 }
@@ -176,7 +176,7 @@ fn rotate(args: &RotateArgs) -> Result<ExitCode, Failure> {
                 format!("rehearse pki show --dir {} --region REGION", dir.display()),
             ),
             RotateError::Refused { .. } => Failure::input(error).hint(format!(
-                "rehearse pki verify --dir {}    # wrong authority key, or an expired authority?",
+                "rehearse pki verify --dir {}    # wrong CA key, or an expired CA?",
                 dir.display()
             )),
             RotateError::Write(_) => Failure::environment(error),
@@ -290,7 +290,7 @@ mod tests {
         let failure = check_folder(&folder("nope".into())).err().unwrap();
         assert_eq!(failure.code(), Exit::WrongInput);
         let error = failure.text();
-        assert!(error.contains("no folder `nope`"), "{error}");
+        assert!(error.contains("no directory `nope`"), "{error}");
         assert!(error.contains("rehearse pki create --dir nope"), "{error}");
     }
 

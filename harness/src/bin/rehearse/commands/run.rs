@@ -31,7 +31,7 @@ use crate::{app, signals};
 
 /// Run scenarios, on new clusters or on yours.
 ///
-/// Every run writes a folder with the page `report.html`, `result.json` and `timeline.json`, and
+/// Every run writes a directory with the page `report.html`, `result.json` and `timeline.json`, and
 /// the agents' logs if it did not pass. `index.html`, `results.json`, `junit.xml` and `summary.md`
 /// cover all runs. Exit code: 0 if all that ran passed, 30 if one failed, 31 if there is no clear
 /// result or all were skipped.
@@ -87,7 +87,7 @@ pub struct Args {
     /// Exit with 31 if a service with an HTTP check got only its health checks, and no `--request` or `--check`.
     #[arg(long, value_parser = clap::builder::FalseyValueParser::new())]
     require_requests: bool,
-    /// Folder for the reports.
+    /// Directory for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
@@ -170,7 +170,7 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
     }
     if args.which.is_all() && watched.is_some() {
         output::message(
-            "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse job test FOLDER",
+            "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse job test DIR",
         );
     } else if args.which.is_all() {
         output::message(&format!(

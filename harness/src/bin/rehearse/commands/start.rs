@@ -91,7 +91,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             }
             for agent in &silent {
                 output::line(&format!(
-                    "  {} is running but does not answer yet: rehearse logs {} {agent}",
+                    "  {} is running but does not respond yet: rehearse logs {} {agent}",
                     cluster.called(agent),
                     selected.cluster
                 ));

@@ -78,7 +78,7 @@ async fn companions(cluster: &DockerCluster) -> Result<Vec<CompanionRow>, Failur
             .await
             .map_err(Failure::environment)?;
         let state = match process {
-            AgentState::Running => state_of(&info).await.unwrap_or("no answer"),
+            AgentState::Running => state_of(&info).await.unwrap_or("no response"),
             _ => "",
         };
         Ok(CompanionRow {
@@ -247,12 +247,12 @@ impl Status {
             );
         }
         match &self.nomad {
-            None => parts.push("no server answers".to_owned()),
+            None => parts.push("no server responds".to_owned()),
             Some(nomad) => parts.extend(nomad.text(&self.agents)),
         }
         for (region, nomad) in &self.regions {
             match nomad {
-                None => parts.push(format!("no server of region `{region}` answers")),
+                None => parts.push(format!("no server of region `{region}` responds")),
                 Some(nomad) => parts.extend(nomad.text(&self.agents)),
             }
         }

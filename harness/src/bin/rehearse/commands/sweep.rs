@@ -10,7 +10,7 @@ use nomad_harness::target::docker::{StateRoot, sweep};
 use crate::context::Context;
 use crate::print::output::{self, Format};
 
-/// Remove what killed runs left behind: containers, networks, volumes, folders.
+/// Remove what killed runs left behind: containers, networks, volumes, directories.
 #[derive(clap::Args)]
 pub struct Args {
     /// Also remove images of agents that no container uses.

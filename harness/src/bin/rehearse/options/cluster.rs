@@ -25,7 +25,7 @@ pub struct ClusterArgs {
     /// Number of clients, in each region [default: 3, or what your files need].
     #[arg(long)]
     clients: Option<u16>,
-    /// Where the Nomad program comes from: auto, simulator, binary, release, image.
+    /// Where the Nomad binary comes from: auto, simulator, binary, release, image.
     #[arg(long, default_value_t = EngineKind::Auto)]
     engine: EngineKind,
     /// Nomad version: the release to download, the version that the binary must have, or the one that

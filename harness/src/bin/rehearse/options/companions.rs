@@ -14,32 +14,32 @@ pub struct CompanionArgs {
     /// Run real Consul beside Nomad: the one on PATH, or else the newest known release.
     #[arg(long, value_parser = FalseyValueParser::new())]
     consul: bool,
-    /// Imitate Consul, even if your jobs use it and the program is here.
+    /// Mock Consul, even if your jobs use it and the program is here.
     #[arg(long, value_parser = FalseyValueParser::new())]
     no_consul: bool,
-    /// Run this Consul program.
+    /// Run this Consul binary.
     #[arg(long, value_name = "PATH")]
     consul_binary: Option<PathBuf>,
     /// Run this version of Consul: the release to download, or the version that the binary must have.
     #[arg(long, value_name = "VERSION", value_parser = version)]
     consul_version: Option<Version>,
-    /// Set a key in Consul. May be repeated. Other keys that templates need are made up.
+    /// Set a key in Consul. May be repeated. Other keys that templates need get placeholders.
     #[arg(long, value_name = "KEY=VALUE")]
     consul_key: Vec<String>,
     /// Run real Vault beside Nomad: the one on PATH, or else the newest known release.
     #[arg(long, value_parser = FalseyValueParser::new())]
     vault: bool,
-    /// Imitate Vault, even if your jobs use it and the program is here.
+    /// Mock Vault, even if your jobs use it and the program is here.
     #[arg(long, value_parser = FalseyValueParser::new())]
     no_vault: bool,
-    /// Run this Vault program.
+    /// Run this Vault binary.
     #[arg(long, value_name = "PATH")]
     vault_binary: Option<PathBuf>,
     /// Run this version of Vault: the release to download, or the version that the binary must have.
     #[arg(long, value_name = "VERSION", value_parser = version)]
     vault_version: Option<Version>,
     /// Set a key of a secret in Vault, e.g. `kv/data/shop:password=test`. May be repeated. Other secrets that
-    /// templates need are made up.
+    /// templates need get placeholders.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     vault_secret: Vec<String>,
 }

@@ -64,15 +64,15 @@ pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failu
 #[derive(clap::Args)]
 pub struct ProductionArgs {
     /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
-    /// Other keys that templates need are made up.
+    /// Other keys that templates need get placeholders.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
     nomad_var: Vec<String>,
     /// The clients that have a host volume of the jobs, e.g. `data=client-1,client-2` or `data=all`. May be
     /// repeated [default: one client for a single instance, otherwise all].
     #[arg(long, value_name = "NAME=CLIENTS")]
     host_volume: Vec<String>,
-    /// Copy a file or folder of yours to a path or a host volume of the clients, e.g. `/srv/docs=test/docs` or
-    /// `data=test/data`. The original never changes. May be repeated [default: an empty folder].
+    /// Copy a file or directory of yours to a path or a host volume of the clients, e.g. `/srv/docs=test/docs` or
+    /// `data=test/data`. The original never changes. May be repeated [default: an empty directory].
     #[arg(long, value_name = "TARGET=PATH")]
     client_files: Vec<String>,
     /// Attach the ACL policy in this file to a job. May be repeated.
@@ -82,7 +82,7 @@ pub struct ProductionArgs {
     /// repeated.
     #[arg(long, value_name = "FACT")]
     fact: Vec<String>,
-    /// Refuse jobs that would need a stand-in.
+    /// Reject jobs that would need a stand-in.
     #[arg(long)]
     real_only: bool,
 }

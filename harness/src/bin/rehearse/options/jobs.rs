@@ -18,9 +18,9 @@ use crate::print::output;
 /// Options that name the user's own job files.
 #[derive(clap::Args)]
 struct FileArgs {
-    /// Run this job file, or those in this folder. May be repeated. It can also be a pattern such as
-    /// `jobs/*.nomad.hcl`, `-` for standard input, a Terraform folder with `nomad_job` resources, or the
-    /// folder of a Nomad Pack. What must be assumed about production is printed.
+    /// Run this job file, or those in this directory. May be repeated. It can also be a pattern such as
+    /// `jobs/*.nomad.hcl`, `-` for standard input, a Terraform directory with `nomad_job` resources, or the
+    /// directory of a Nomad Pack. What must be assumed about production is printed.
     #[arg(long = "job", value_name = "PATTERN")]
     job_files: Vec<String>,
     /// Set a variable of the job files. May be repeated.
@@ -91,7 +91,7 @@ pub struct WatchArgs {
     /// A header of these requests, e.g. `Host: shop.test`. May be repeated.
     #[arg(long, requires = "request", value_name = "NAME: VALUE")]
     request_header: Vec<String>,
-    /// A text that each answer to these requests must contain.
+    /// A text that each response to these requests must contain.
     #[arg(long, requires = "request", value_name = "TEXT")]
     request_expect: Option<String>,
     /// Run your own test before the fault and after the healing. It gets `NOMAD_*`, `REHEARSE_SERVICE_NAME` with the

@@ -15,7 +15,7 @@ use crate::print::output;
 /// Options that select scenarios and set their variables.
 #[derive(Default, clap::Args)]
 pub struct Which {
-    /// Names, patterns such as `'leader-*'`, files or folders, `app` to test your jobs, `outages` for real outages,
+    /// Names, patterns such as `'leader-*'`, files or directories, `app` to test your jobs, `outages` for real outages,
     /// or `bugs` for Nomad's known bugs [default: all but the bugs].
     #[arg(value_name = "PATTERN", value_parser = pattern)]
     patterns: Vec<String>,

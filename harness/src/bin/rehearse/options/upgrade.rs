@@ -17,7 +17,7 @@ pub struct UpgradeArgs {
     /// Give the state in this file of `nomad operator snapshot save` to scenarios without clients, e.g. `cluster-upgrade`.
     #[arg(long, value_name = "FILE", conflicts_with = "on")]
     pub snapshot: Option<PathBuf>,
-    /// For `cluster-upgrade`: the file or folder that one of your agents gets as `-config`. May be repeated.
+    /// For `cluster-upgrade`: the file or directory that one of your agents gets as `-config`. May be repeated.
     #[arg(long, value_name = "PATH")]
     agent_config: Vec<PathBuf>,
 }

@@ -14,7 +14,7 @@ use crate::print::terminal::Terminal;
 /// A configuration and its values.
 #[derive(clap::Args)]
 pub struct SourceArgs {
-    /// Folder of the configuration, or a file with the output of `terraform show -json` or
+    /// Directory of the configuration, or a file with the output of `terraform show -json` or
     /// `terraform test -json -verbose`; `-` reads standard input.
     #[arg(default_value = ".", value_name = "DIR")]
     pub dir: PathBuf,
@@ -30,7 +30,7 @@ pub struct ValueArgs {
     /// A value that only AWS knows, e.g. `data.aws_ami.ubuntu.id=ami-1`. May be repeated.
     #[arg(long = "assume", value_name = "ADDRESS=VALUE")]
     assumptions: Vec<String>,
-    /// While user data runs, answer downloads of this address with this file. The end of the
+    /// While user data runs, serve downloads of this address from this file. The end of the
     /// address is enough. May be repeated.
     #[arg(long = "download", value_name = "ADDRESS=FILE")]
     downloads: Vec<String>,

@@ -22,7 +22,7 @@ use crate::print::output::{self, Format};
 /// compared.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Folders of runs, or files `result.json` or `results.json`. With `--with`: the name of a
+    /// Directories of runs, or files `result.json` or `results.json`. With `--with`: the name of a
     /// running cluster.
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
     sides: Vec<PathBuf>,

@@ -23,15 +23,15 @@ use crate::print::output::{self, Format};
 
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
-/// Names the oldest Nomad version that accepts each file. Exit code 2 if Nomad would refuse any of
+/// Names the oldest Nomad version that accepts each file. Exit code 2 if Nomad would reject any of
 /// them.
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
   rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
 pub struct Args {
-    /// Job files or their folders: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform folder with
-    /// `nomad_job` resources, or the folder of a Nomad Pack.
+    /// Job files or their directories: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform directory with
+    /// `nomad_job` resources, or the directory of a Nomad Pack.
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The Nomad version that you will use.

@@ -31,7 +31,7 @@ use crate::print::output;
   rehearse job run jobs/whoami.nomad.hcl
   rehearse job run jobs/canary.nomad.hcl -var version=2 --cluster demo")]
 pub struct Args {
-    /// The job file, or a folder with several; `-` for standard input.
+    /// The job file, or a directory with several; `-` for standard input.
     file: PathBuf,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]

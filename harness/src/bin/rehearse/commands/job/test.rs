@@ -54,7 +54,7 @@ pub struct Args {
     /// With `--since`, which jobs count for the exit code.
     #[arg(long, value_enum, default_value_t = FailOn::Worse)]
     fail_on: FailOn,
-    /// Folder for the reports.
+    /// Directory for the reports.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
@@ -75,8 +75,8 @@ enum FailOn {
 
 /// Turns the option `--job` into the arguments of this command.
 fn as_paths(option: Arg) -> Arg {
-    let help = "Job files or their folders. Also a pattern such as `jobs/*.nomad.hcl`, `-` for standard input, a \
-                Terraform folder with `nomad_job` resources, or the folder of a Nomad Pack";
+    let help = "Job files or their directories. Also a pattern such as `jobs/*.nomad.hcl`, `-` for standard input, a \
+                Terraform directory with `nomad_job` resources, or the directory of a Nomad Pack";
     option
         .long(None)
         .required(true)

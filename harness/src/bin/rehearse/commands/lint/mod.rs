@@ -26,7 +26,7 @@ use crate::print::terminal::Terminal;
 pub struct Args {
     #[command(flatten)]
     source: SourceArgs,
-    /// Also check these job files, or those in this folder. May be repeated. Job files in DIR and
+    /// Also check these job files, or those in this directory. May be repeated. Job files in DIR and
     /// below (`*.nomad.hcl`, `*.nomad`, and jobs in `*.json`) are always checked.
     #[arg(long, alias = "jobs", value_name = "PATH")]
     job: Vec<PathBuf>,

@@ -37,7 +37,7 @@ pub async fn run(
                 output::line(line);
             }
             output::line(&format!(
-                "{} run in `{}`, without network: downloads and secrets are made up",
+                "{} run in `{}`, without network: downloads and secrets are placeholders",
                 outcome.booted.len(),
                 outcome.image
             ));

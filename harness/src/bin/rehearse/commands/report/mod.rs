@@ -27,13 +27,13 @@ pub struct Args {
 enum Command {
     /// Open a report in the browser, or print its path if there is no browser.
     Open {
-        /// The folder of a run, or of all runs.
+        /// The directory of a run, or of all runs.
         #[arg(value_name = "DIR", default_value = FOLDER)]
         dir: PathBuf,
     },
     /// Serve the reports to browsers on this machine, until you press Ctrl-C.
     Serve {
-        /// The folder of a run, or of all runs.
+        /// The directory of a run, or of all runs.
         #[arg(value_name = "DIR", default_value = FOLDER)]
         dir: PathBuf,
         /// Port; 0 chooses a free one.

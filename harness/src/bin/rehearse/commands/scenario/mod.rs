@@ -53,13 +53,13 @@ enum Command {
     New {
         /// Its name: lower-case letters, digits and dashes.
         name: String,
-        /// Folder for the file.
+        /// Directory for the file.
         #[arg(long, value_name = "DIR", default_value = SCENARIO_FOLDER)]
         folder: PathBuf,
     },
     /// Format scenario files.
     Fmt {
-        /// Files, folders, or names of scenarios in `./scenarios` [default: all of those].
+        /// Files, directories, or names of scenarios in `./scenarios` [default: all of those].
         #[arg(value_name = "FILE")]
         files: Vec<PathBuf>,
         /// Change nothing, and fail if a file is not formatted.

@@ -56,7 +56,7 @@ pub struct Args {
     #[arg(long)]
     print: bool,
     /// Shorten a failed soak: remove steps as long as it still fails, and save the rest as a scenario.
-    /// Takes the folder of the run, whose Nomad and settings it uses, or the file of a scenario.
+    /// Takes the directory of the run, whose Nomad and settings it uses, or the file of a scenario.
     #[arg(long, value_name = "RESULT")]
     shrink: Option<PathBuf>,
     /// Run on this cluster, and keep it [default: a new cluster, removed afterwards].
@@ -65,7 +65,7 @@ pub struct Args {
     /// Keep the cluster if the soak does not pass.
     #[arg(long)]
     keep_failed: bool,
-    /// Folder for the report.
+    /// Directory for the report.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
     #[command(flatten)]
