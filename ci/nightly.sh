@@ -20,6 +20,7 @@
 #                        With REHEARSE_TEST_UPDATE=1, it replaces the files
 #   scenarios-VERSION    all scenarios on real Nomad
 #   conformance-VERSION  the conformance suite on real Nomad
+#   scheduler-VERSION    scheduler soaks, which must find the bugs that docs/scheduler-soak.md lists for this version
 #   upgrade-OLD-NEW      the scenarios that upgrade a cluster
 #   versions             the tests that compare versions of Nomad: known bugs, and upgrades of snapshots
 #   vault-VERSION        the scenarios for Vault, on this version
@@ -57,6 +58,7 @@ parts=(
   tests ignored-tests nomad-tests recordings
   scenarios-{1.7.7,1.9.7,1.11.3}
   conformance-{1.7.7,1.9.7,1.11.3}
+  scheduler-{1.6.3,1.7.7,1.9.7,1.11.2}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
   vault-2.0.1 packages recipes versions live library testcontainers shop terraform macos vm vm-live units
 )
@@ -162,6 +164,20 @@ run_upgrades() {
   all_passed_except "$reports" "${may_fail[@]}"
 }
 
+# $1: a version of Nomad.
+run_scheduler_soaks() {
+  local pulls pull code=0
+  pulls=$(grep -F "| $1 |" docs/scheduler-soak.md | grep -o 'pull/[0-9]*')
+  rehearse_on "$1" soak --scheduler --for 2m --seed 1 --seeds 6 --target process --report "$reports" || [ $? = 30 ]
+  for pull in $pulls; do
+    if ! grep -qF "$pull" "$reports/results.json"; then
+      echo "error: no soak on Nomad $1 has found the bug of $pull" >&2
+      code=1
+    fi
+  done
+  return "$code"
+}
+
 run_shop() {
   local image code=0
   image=$(ci/shop.sh)
@@ -202,6 +218,7 @@ run_part() {
       ci/checks/outside.sh "$scratch" --nomad
       ci/checks/outside.sh "$scratch" --repeat
       ;;
+    scheduler) run_scheduler_soaks "$old" ;;
     shop) run_shop ;;
     packages) ci/checks/packages.sh ;;
     recipes)

@@ -23,6 +23,10 @@ jobs:
           - conformance-1.7.7
           - conformance-1.9.7
           - conformance-1.11.3
+          - scheduler-1.6.3
+          - scheduler-1.7.7
+          - scheduler-1.9.7
+          - scheduler-1.11.2
           - upgrade-1.7.7-1.9.7
           - upgrade-1.9.7-1.11.3
           - vault-2.0.1

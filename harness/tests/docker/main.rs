@@ -186,6 +186,9 @@ impl Sandbox {
             .env("XDG_STATE_HOME", self.folder.path())
             // Each test decides which agents it uses.
             .env_remove("REHEARSE_NOMAD_BINARY")
+            // These forbid some fallbacks.
+            .env_remove("CI")
+            .env_remove("GITHUB_ACTIONS")
             // Otherwise, other tests would turn an expected failure into an inconclusive run.
             .env("REHEARSE_TEST_LOAD", "calm")
             // Tests must not pull images.

@@ -36,11 +36,23 @@ fn a_typing_mistake_gets_a_suggestion() {
         ("run node-drain,job-rollout", "with blanks"),
         ("job validate a", "'check'"),
         ("rnu", "'run'"),
+        ("up --name demo", "'rehearse up NAME'"),
+        ("exec client-1 ls -l", "put '--' before"),
+        ("server members", "'rehearse proxy -- nomad server ...'"),
         ("job check jobs/wbe.nomad.hcl", "mean `jobs/web.nomad.hcl`"),
         ("run app --job jbos/web.nomad.hcl", "mean `jobs`"),
     ] {
         expect("", &format!("rehearse {line}"), 2, tip);
     }
+    expect(
+        "",
+        r#"echo 'job "a" {}' >a.nomad.hcl; rehearse run a.nomad.hcl"#,
+        2,
+        "rehearse job test FILE",
+    );
+    expect("", "rehearse version", 0, env!("CARGO_PKG_VERSION"));
+    expect("", "rehearse scenario list -json", 0, "\"name\":");
+    expect("", "rehearse level 2>&1 | grep -c lever", 1, "0");
 }
 
 fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {

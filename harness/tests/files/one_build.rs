@@ -33,6 +33,8 @@ fn cargo_build_and_the_tests_use_the_same_features() {
         differ.is_empty(),
         "the tests build these with other features: {differ:#?}"
     );
+    let of_users = dependencies(&["--edges=normal", "--package=nomad-harness"]);
+    assert!(of_users.iter().all(|line| !line.contains("test-util")));
 }
 
 fn only_the_crates_that_start_it_compile_the_simulator() {

@@ -6,7 +6,8 @@ use crate::{PROGRAM, shop};
 #[tokio::test]
 #[ignore = "it takes minutes"]
 async fn the_shop_keeps_what_its_file_promises() -> TestResult {
-    let app = Rehearsal::new("app").job(shop());
+    let builder = Cluster::builder().nomad_version("1.11.3");
+    let app = Rehearsal::new("app").cluster(builder).job(shop());
     let outcome = app.request("http://shop/orders").verify().await?;
     assert_eq!(outcome.reports[1].measure("shop_requests_lost")?, 0.0);
     Ok(())

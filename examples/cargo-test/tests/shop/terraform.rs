@@ -2,7 +2,8 @@ use nomad_harness::prelude::*;
 
 #[tokio::test]
 async fn the_machines_form_a_cluster() -> TestResult {
-    let cluster = Terraform::folder("infra").boot().await?;
+    let builder = Cluster::builder().nomad_version("1.11.3");
+    let cluster = Terraform::folder("infra").boot_with(builder).await?;
     assert_eq!(cluster.api().await?.nodes().await?.len(), 1);
     Ok(())
 }

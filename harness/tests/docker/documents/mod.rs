@@ -58,6 +58,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/upgrades.md",
         "docs/writing-scenarios.md",
         "docs/running-scenarios.md",
+        "docs/scheduler-soak.md",
         "docs/fleet.md",
         "docs/in-ci.md",
         "docs/reports.md",

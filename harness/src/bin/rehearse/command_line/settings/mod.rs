@@ -131,6 +131,7 @@ const OTHERS: &[&str] = &[
     agent::version::ANNOUNCED,
     agent::version::FOLLOWED,
     nomad_harness::cluster::KEEP_CLUSTER,
+    "REHEARSE_NO_FALLBACK",
     "REHEARSE_PLANT",
     "REHEARSE_RELEASE_KEY_ADDRESS",
     "REHEARSE_REQUIRE",
