@@ -27,7 +27,7 @@ use crate::runs::nomad_variables;
 use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
 
-/// A request is kept in memory, so that it can be sent to another server.
+/// A request is read into memory before it is forwarded.
 const BODY_MAX: usize = 64 << 20;
 const HEALTH_CHECK_WITHIN: Duration = Duration::from_secs(2);
 
