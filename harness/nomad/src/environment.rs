@@ -35,6 +35,13 @@ pub struct Environment {
     pub aws: AwsEnvironment,
 }
 
+/// Returns whether `$CI` says that this is a CI build. The released [`Environment`] cannot get a field for it.
+#[doc(hidden)]
+#[must_use]
+pub fn is_ci() -> bool {
+    std::env::var_os("CI").is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no))
+}
+
 /// The environment variables that AWS's own tools use.
 #[derive(Clone, Default)]
 pub struct AwsEnvironment {

@@ -122,6 +122,13 @@ pub fn workflow(line: &str) -> String {
     safe
 }
 
+/// Escapes the message of an annotation in GitHub Actions.
+#[doc(hidden)]
+#[must_use]
+pub fn annotation(text: &str) -> String {
+    line(text).replace('%', "%25")
+}
+
 /// Escapes JSON for a terminal or the log of a build, without changing its meaning.
 #[must_use]
 pub fn json(json: &str) -> String {

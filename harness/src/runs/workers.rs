@@ -285,9 +285,9 @@ async fn run_one(
     with_jobs.request.keeps_jobs = shares_jobs;
     let request = complete(with_jobs.request, options, cluster, history, &size, &run).await?;
     if options.clusters.is_new() {
-        for secrets in [&request.secrets, &run.scenario.secrets()] {
-            crate::cluster::store_secrets(cluster, secrets).map_err(Failure::environment)?;
-        }
+        let mut secrets = run.scenario.secrets();
+        secrets.add_all(&request.secrets);
+        crate::cluster::store_secrets(cluster, &secrets).map_err(Failure::environment)?;
     }
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;

@@ -86,7 +86,7 @@ async fn best_release(
         return Err(error);
     }
     if context.environment.github_actions {
-        let text = crate::escape::line(&reason).replace('%', "%25");
+        let text = crate::escape::annotation(&reason);
         *ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner) = Some(format!(
             "::warning title=SIMULATED::Nothing here runs on Nomad itself: {text}"
         ));

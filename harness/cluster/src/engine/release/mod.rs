@@ -222,9 +222,10 @@ impl ReleaseError {
             Self::NoSuchVersion { .. } => true,
             _ => false,
         };
-        let is_ci = std::env::var_os("CI")
-            .is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no));
-        was_reached && (!environment.is_program || environment.github_actions || is_ci)
+        was_reached
+            && (!environment.is_program
+                || environment.github_actions
+                || crate::environment::is_ci())
     }
 
     /// Returns the command that fixes it, if there is one.

@@ -65,7 +65,7 @@ pub fn document(text: &str) -> bool {
 /// Returns whether standard output is a terminal or, in a CI build, the pipe to its log.
 fn is_shown_to_people() -> bool {
     let out = std::io::stdout();
-    out.is_terminal() || (std::env::var_os("CI").is_some() && !is_file(&out))
+    out.is_terminal() || (nomad_harness::environment::is_ci() && !is_file(&out))
 }
 
 fn is_file(out: &std::io::Stdout) -> bool {
@@ -188,8 +188,7 @@ pub fn annotate(level: &str, file: &str, line: Option<usize>, message: &str) {
         && let Ok(path) = std::fs::canonicalize(file)
         && let Ok(path) = path.strip_prefix(root)
     {
-        let [file, message] =
-            [&path.to_string_lossy(), message].map(|text| escape::line(text).replace('%', "%25"));
+        let [file, message] = [&path.to_string_lossy(), message].map(escape::annotation);
         let (file, line) = (
             file.replace(':', "%3A").replace(',', "%2C"),
             line.unwrap_or(1),
