@@ -133,8 +133,11 @@ async fn a_node_has_its_resources(fixture: &Fixture) -> Law {
 
 async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> Law {
     let node = read_first_node(fixture).await?;
-    let address = fixture.first(Role::Client)?.info.address;
-    node["HTTPAddr"].must_be(format!("{address}:4646"))?;
+    let client = &fixture.first(Role::Client)?.info;
+    node["HTTPAddr"].must_be(match client.api_addr.split_once("://") {
+        Some((_, direct)) if client.address.is_loopback() => direct.to_owned(),
+        _ => format!("{}:4646", client.address),
+    })?;
     node["TLSEnabled"].must_be(true)?;
     let class = node["ComputedClass"].as_str().unwrap_or_default();
     ensure!(class.starts_with("v1:"), "its class is `{class}`")?;

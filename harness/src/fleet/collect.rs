@@ -146,6 +146,20 @@ async fn stderr_tail(api: &Api, worker: &AllocStub) -> String {
     lines[lines.len().saturating_sub(3)..].join("; ")
 }
 
+/// Says why runs have no report, before the job is purged with its logs.
+async fn report_last_failure(api: &Api, workers: &[AllocStub], reporter: &Reporter) {
+    let failed = workers
+        .iter()
+        .filter(|worker| worker.client_status == "failed");
+    if let Some(worker) = failed.max_by_key(|worker| worker.create_index) {
+        let stderr = stderr_tail(api, worker).await;
+        reporter.message(&format!(
+            "worker `{}` failed on `{}`: {stderr}",
+            worker.name, worker.node_name
+        ));
+    }
+}
+
 struct Collector<'c> {
     api: &'c Api,
     spread: &'c Spread<'c>,
@@ -208,6 +222,9 @@ impl Collector<'_> {
             let is_over = state.status == "dead";
             if is_over && state.stop {
                 return Ok(End::Stopped);
+            }
+            if is_over && !self.left.is_empty() {
+                report_last_failure(api, &allocations, reporter).await;
             }
             if is_over || self.left.is_empty() {
                 return Ok(End::Done);

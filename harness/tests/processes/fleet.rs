@@ -8,6 +8,7 @@ use super::{COMMAND_MAX, Sandbox, TICK};
 crate::tests! {
     runs_whose_reports_were_lost_with_a_node_are_repeated: [Nightly],
     a_soak_that_failed_on_a_fleet_can_be_made_small: [Agents],
+    a_worker_runs_beside_a_nomad_client_that_listens_on_all_addresses: [Agents, Namespaces],
 }
 
 /// A seed whose first fault stops the leader.
@@ -123,4 +124,32 @@ async fn a_soak_that_failed_on_a_fleet_can_be_made_small() {
     sandbox.run_ok(&["scenario", "check", &schedule]).await;
     sandbox.run_ok(&["down", "fleet"]).await;
     sandbox.assert_nothing_left().await;
+}
+
+async fn a_worker_runs_beside_a_nomad_client_that_listens_on_all_addresses() {
+    const BESIDE: &str = "import socket, subprocess, sys
+subprocess.check_call(['ip', 'link', 'set', 'lo', 'up'])
+with socket.create_server(('0.0.0.0', 4646)):
+    sys.exit(subprocess.call(sys.argv[1:]))";
+    let sandbox = Sandbox::new();
+    let worker = sandbox.rehearse(&["run", "mutual-tls-refusals"]);
+    let worker = worker.as_std();
+    let mut beside = tokio::process::Command::new("unshare");
+    beside
+        .args(["--net", "python3", "-c", BESIDE])
+        .arg(worker.get_program())
+        .args(worker.get_args())
+        .envs(
+            worker
+                .get_envs()
+                .filter_map(|(name, value)| Some((name, value?))),
+        )
+        .env_remove("REHEARSE_NOMAD_BINARY")
+        .current_dir(worker.get_current_dir().unwrap());
+    let output = sandbox.output(beside).await;
+    assert!(output.status.success(), "{output:?}");
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains("1 passed"),
+        "{output:?}"
+    );
 }

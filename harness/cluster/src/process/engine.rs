@@ -19,7 +19,7 @@ use super::freeze::freeze;
 use super::limits::Groups;
 use super::store::{self, NETWORK, Network, StoredProcess};
 use super::{ID, Processes, io_error, namespaces, run};
-use crate::agent_config::CONFIG_FILE;
+use crate::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use crate::docker::probe::EngineReport;
 use crate::docker::{
     ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
@@ -27,7 +27,7 @@ use crate::docker::{
     NetworkPlan, Output, Running, VolumeFacts, labels,
 };
 use crate::owner::Owner;
-use crate::spec::{RPC_PORT, Subnet};
+use crate::spec::{HTTP_PORT, RPC_PORT, Subnet};
 
 /// The error for images, limits and other things that only containers have.
 fn containers_only<T>(action: &'static str, object: &str) -> Result<T, DockerError> {
@@ -48,9 +48,19 @@ fn facts(folder: &Path, plan: StoredProcess) -> ContainerFacts {
 
 /// Returns whether another process listens at the first server's address. It may be another user's
 /// cluster, which is not known here.
-fn is_taken(subnet: Subnet) -> bool {
+pub(crate) fn is_taken(subnet: Subnet, port: u16) -> bool {
     subnet.gateway().is_loopback()
-        && TcpListener::bind((subnet.host(crate::spec::SERVER_HOST_FIRST), RPC_PORT)).is_err()
+        && TcpListener::bind((subnet.host(crate::spec::SERVER_HOST_FIRST), port)).is_err()
+}
+
+/// Makes an agent's HTTP API listen where Docker would publish it. Nomad merges this file after the main one.
+fn publish_api(place: &AgentFolders, port: u16) -> std::io::Result<()> {
+    let directory = place.file(CONFIG_DIR).ok_or(std::io::ErrorKind::NotFound)?;
+    store::private_folder(&directory)?;
+    let settings = format!(
+        "ports {{\n  http = {port}\n}}\naddresses {{\n  http = \"127.0.0.1\"\n}}\nadvertise {{\n  http = \"127.0.0.1:{port}\"\n}}\n"
+    );
+    std::fs::write(directory.join("published.hcl"), settings)
 }
 
 /// Unpacks a tar archive into an agent's folders. Paths in the configuration are translated from those
@@ -202,7 +212,7 @@ impl DockerEngine for Processes {
         const ACTION: &str = "create the network of";
         let known = self.networks().await?;
         let mut known = known.iter().flat_map(|network| &network.subnets);
-        if known.any(|subnet| subnet.overlaps(plan.subnet)) || is_taken(plan.subnet) {
+        if known.any(|subnet| subnet.overlaps(plan.subnet)) || is_taken(plan.subnet, RPC_PORT) {
             let reason = format!("another cluster uses {}", plan.subnet);
             return Err(DockerErrorKind::SubnetTaken.error(ACTION, &plan.name, reason));
         }
@@ -311,6 +321,14 @@ impl DockerEngine for Processes {
         }
         let folder = self.add_agent(&kept)?;
         self.install_programs(&folder, &kept)?;
+        if let Some(api) = plan
+            .ports
+            .iter()
+            .find(|port| port.container == HTTP_PORT && port.host != 0)
+        {
+            publish_api(&AgentFolders::new(&folder, &kept), api.host)
+                .map_err(io_error("write files of", &kept.name))?;
+        }
         Ok(plan.name.clone())
     }
 

@@ -25,6 +25,7 @@ use crate::environment::Environment;
 use crate::spec::{Arch, ClusterSpec};
 use crate::target::Capability;
 
+pub(crate) use self::engine::is_taken;
 pub(crate) use self::store::{private_folder, remove as remove_folder};
 pub use crate::docker::processes::Processes;
 

@@ -94,7 +94,7 @@ impl Processes {
         plan: &StoredProcess,
     ) -> Result<(), DockerError> {
         self.install_built_in(folder)?;
-        if plan.command.iter().any(|word| word == NOMAD) {
+        if runs_nomad(plan) {
             install_program(Path::new(&plan.image), &folder.join("bin/nomad"))?;
         }
         Ok(())
@@ -138,7 +138,7 @@ impl Processes {
         }
         command.arg(folder).arg("--");
         // Nomad does not end with its supervisor. The built-in program does that for it.
-        if plan.command.iter().any(|word| word == NOMAD) {
+        if runs_nomad(plan) {
             command.args([place.word(BUILT_IN).as_str(), "after", "--"]);
             command.args(wrapper_for_nomad(plan).await);
         }
@@ -149,6 +149,9 @@ impl Processes {
         let killed = Groups(groups(folder)).killed().to_string();
         fs::write(folder.join(KILLED), killed).map_err(io_error(ACTION, &plan.name))?;
         set_environment(&mut command, folder, plan);
+        if runs_nomad(plan) {
+            command.env("TMPDIR", fit_for_sockets(temporary(folder)));
+        }
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command.stderr(Stdio::null());
         let mut supervisor = command.spawn().map_err(io_error(ACTION, &plan.name))?;
@@ -268,6 +271,10 @@ pub(super) fn killed_before(folder: &Path) -> u64 {
     text.parse().unwrap_or(0)
 }
 
+fn runs_nomad(plan: &StoredProcess) -> bool {
+    plan.command.iter().any(|word| word == NOMAD)
+}
+
 /// Returns the command through which root starts Nomad.
 async fn wrapper_for_nomad(plan: &StoredProcess) -> &'static [&'static str] {
     // As root, Nomad mounts a file system for the secrets of each task. This way, the mounts disappear when it ends.
@@ -304,10 +311,20 @@ async fn wrapper_for_nomad(plan: &StoredProcess) -> &'static [&'static str] {
     }
 }
 
-/// Returns the folder for temporary files. All agents of a run share it: Nomad creates sockets there,
-/// and the path of a socket has at most 107 characters.
+/// Returns the folder for temporary files. All agents of a run share it, which keeps its path short.
 pub(super) fn temporary(folder: &Path) -> PathBuf {
     folder.with_file_name("tmp")
+}
+
+/// Returns a directory in which Nomad can create its executors' sockets. If `wanted` is too deep for that, as in the task
+/// directory of a fleet's worker, it is a short name of each process's working directory.
+fn fit_for_sockets(wanted: PathBuf) -> PathBuf {
+    const SOCKET_PATH_MAX: usize = 107;
+    if wanted.join(format!("plugin{}", u32::MAX)).as_os_str().len() <= SOCKET_PATH_MAX {
+        wanted
+    } else {
+        "/proc/self/cwd".into()
+    }
 }
 
 /// Sets an agent's environment, without anything from the user's.
@@ -400,7 +417,7 @@ fn last(text: &[u8], lines: Option<usize>) -> &[u8] {
 
 #[cfg(test)]
 mod tests {
-    use super::last;
+    use super::*;
 
     #[test]
     fn only_whole_lines_are_returned() {
@@ -411,5 +428,19 @@ mod tests {
         assert_eq!(last(b"one\ntwo", Some(1)), b"two");
         assert_eq!(last(text, Some(0)), b"");
         assert_eq!(last(b"", Some(1)), b"");
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn an_executors_socket_fits_below_any_state_directory() {
+        for length in 1..200 {
+            let wanted = PathBuf::from("d".repeat(length));
+            let socket = |directory: &Path| {
+                std::os::unix::net::SocketAddr::from_pathname(directory.join("plugin4294967295"))
+            };
+            let chosen = fit_for_sockets(wanted.clone());
+            assert!(socket(&chosen).is_ok(), "{length}");
+            assert_eq!(chosen == wanted, socket(&wanted).is_ok(), "{length}");
+        }
     }
 }

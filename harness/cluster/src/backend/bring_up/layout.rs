@@ -18,7 +18,7 @@ use crate::docker::{
 };
 use crate::engine::{License, Next, Program};
 use crate::owner::{Owner, now_secs};
-use crate::spec::{Adopted, AgentName, Arch, CloudJoin, ClusterSpec, Role, Subnet};
+use crate::spec::{Adopted, AgentName, Arch, CloudJoin, ClusterSpec, HTTP_PORT, Role, Subnet};
 use crate::tls::Authority;
 
 /// A planned cluster, with its names, addresses and keys.
@@ -184,10 +184,10 @@ impl Attempt<'_> {
         subnet: Subnet,
     ) -> Record {
         let plan = self.spec.plan(subnet);
-        // Processes are reached at their own addresses.
+        // Processes are reached at their own addresses, unless this machine's Nomad client listens on all of them.
         let ports = match self.docker.processes() {
-            Some(_) => vec![0; plan.len()],
-            None => plan::free_ports(plan.len()),
+            Some(_) if !crate::process::is_taken(subnet, HTTP_PORT) => vec![0; plan.len()],
+            _ => plan::free_ports(plan.len()),
         };
         let native: Option<Arch> = facts.arch.parse().ok();
         let agents: Vec<AgentRecord> = plan
