@@ -36,6 +36,10 @@ struct ScriptStep {
     job: Option<String>,
     /// Whether it describes the cluster. On another one, nothing could be compared.
     is_cluster: bool,
+    /// Whether it describes its job completely.
+    defines_job: bool,
+    /// Whether it is `expect "settled"`.
+    settles: bool,
 }
 
 impl Steps {
@@ -71,6 +75,7 @@ impl Steps {
                 Structure::Attribute(_) => ("", None),
             };
             if FORMS.iter().any(|form| form.name == name) {
+                let settles = name == "expect" && label.as_deref() == Some("settled");
                 let (begins, ends) = match name {
                     "inject" => (label, None),
                     "drain" => (Some(name.to_owned()), None),
@@ -86,6 +91,8 @@ impl Steps {
                 self.all.push(ScriptStep {
                     job: job.and_then(|job| job.value.as_str()).map(str::to_owned),
                     is_cluster: name == "cluster",
+                    defines_job: name == "sample_job",
+                    settles,
                     span: (before.unwrap_or(span.start), span.end),
                     is_fault: disturbs_cluster(name),
                     is_pause: name == "hold",
@@ -146,37 +153,75 @@ impl Steps {
         })
     }
 
-    /// Returns ever larger selections that may break a rule again: what happened to the job alone; to all jobs that a
-    /// step has named during its life; and everything.
+    /// Returns selections that may break a rule again, the cheapest first: the last round and the job's whole life, each
+    /// with that job alone and with all jobs.
     #[must_use]
     pub fn guesses_for(&self, broken: &BrokenRule) -> Vec<Vec<usize>> {
-        let steps = &self.all[..self.count().min(broken.step + 1)];
+        let whole = Vec::from_iter(0..self.count().min(broken.step + 1));
         let first_of = |job: &str| {
-            steps
+            self.all
                 .iter()
                 .position(|step| step.job.as_deref() == Some(job))
         };
         let birth = first_of(&broken.job).unwrap_or(0);
-        let alone = (birth..steps.len()).filter(|number| {
-            steps[*number]
-                .job
-                .as_ref()
-                .is_none_or(|job| *job == broken.job)
-        });
-        let oldest = steps[birth..]
+        let contemporaries = whole
             .iter()
-            .filter_map(|step| first_of(step.job.as_ref()?))
-            .min()
-            .unwrap_or(0);
-        let guesses: [Vec<usize>; 3] = [
-            alone.collect(),
-            (oldest..steps.len()).collect(),
-            (0..steps.len()).collect(),
-        ];
-        let mut guesses =
-            Vec::from_iter(guesses.iter().filter_map(|guess| self.valid_steps(guess)));
-        guesses.dedup();
+            .skip(birth)
+            .filter_map(|number| first_of(self.all[*number].job.as_ref()?));
+        // The jobs that were submitted along with those take resources, even if no later step names them.
+        let before = self.all[..contemporaries.min().unwrap_or(0)]
+            .iter()
+            .rposition(|step| !step.defines_job);
+        let life = &whole[before.map_or(0, |last| last + 1)..];
+        let round = self.last_round(life);
+        let mut guesses = Vec::new();
+        for guess in [
+            &self.with_jobs(&round, &[birth]),
+            &self.with_jobs(life, &[birth]),
+            &round,
+            life,
+        ] {
+            guesses.extend(
+                self.valid_steps(guess)
+                    .filter(|guess| !guesses.contains(guess)),
+            );
+        }
         guesses
+    }
+
+    /// Returns the steps since the cluster last settled without a fault, after the latest definition of each job.
+    fn last_round(&self, kept: &[usize]) -> Vec<usize> {
+        let start = kept[..kept.len().saturating_sub(1)]
+            .iter()
+            .rposition(|number| {
+                self.all[*number].settles && self.active_faults(kept, *number).is_empty()
+            });
+        let (before, round) = kept.split_at(start.unwrap_or(0));
+        let mut definitions = before.to_vec();
+        definitions.retain(|number| self.all[*number].defines_job);
+        [&self.last_of_each_job(&definitions), round].concat()
+    }
+
+    /// Returns one of these steps for each job that they name.
+    #[must_use]
+    pub fn last_of_each_job(&self, kept: &[usize]) -> Vec<usize> {
+        let named = kept
+            .iter()
+            .filter_map(|number| Some((self.all[*number].job.as_ref()?, *number)));
+        let mut last = Vec::from_iter(std::collections::BTreeMap::from_iter(named).into_values());
+        last.sort_unstable();
+        last
+    }
+
+    /// Returns the steps of `kept` that name no job, or the same one as a step of `jobs`.
+    #[must_use]
+    pub fn with_jobs(&self, kept: &[usize], jobs: &[usize]) -> Vec<usize> {
+        let mut kept = kept.to_vec();
+        kept.retain(|number| {
+            let job = &self.all[*number].job;
+            job.is_none() || jobs.iter().any(|other| self.all[*other].job == *job)
+        });
+        kept
     }
 
     /// Returns these steps without those that heal or stop something that is not active. Returns `None` if a
@@ -226,6 +271,7 @@ impl Steps {
 }
 
 /// The failure of `expect "settled"` that a shorter scenario must still have.
+#[derive(Clone)]
 pub struct BrokenRule {
     pub job: String,
     /// The index of the step that found it.
@@ -373,6 +419,36 @@ mod tests {
         let read = scenario::read("more", &more, None, &std::collections::BTreeMap::new());
         read.unwrap_or_else(|error| panic!("{error}\n{more}"));
         assert!(more.contains("start \"writer\""), "{more}");
+    }
+
+    #[test]
+    fn the_first_guess_for_a_broken_rule_is_the_last_round_of_its_job() {
+        let [idle, web, db] =
+            ["idle", "web", "db"].map(|id| format!("sample_job {{ job = {id:?} }}"));
+        let (settle, drain, heal) = (
+            "expect \"settled\" {}",
+            "drain { on = \"client-1\" }",
+            "heal \"drain\" {}",
+        );
+        let body = [
+            &idle, &db, &web, settle, &web, settle, drain, settle, heal, &db, settle, &web,
+        ]
+        .join("\n");
+        let steps = Steps::of("a", &format!("scenario \"a\" {{\n{body}\n}}\n")).unwrap();
+        let broken = BrokenRule {
+            job: "web".into(),
+            step: 10,
+            signature: String::new(),
+        };
+        assert_eq!(
+            steps.guesses_for(&broken),
+            [
+                vec![4, 5, 6, 7, 8, 10],
+                vec![2, 3, 4, 5, 6, 7, 8, 10],
+                vec![0, 1, 4, 5, 6, 7, 8, 9, 10],
+                Vec::from_iter(0..=10)
+            ]
+        );
     }
 
     #[test]

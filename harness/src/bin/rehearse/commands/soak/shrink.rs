@@ -317,54 +317,61 @@ struct Trials<'t> {
 impl Trials<'_> {
     /// Finds a first part that fails, and how reliably. Returns its failure.
     async fn reproduce(&mut self) -> Result<Option<String>, Failure> {
-        let mut parts = vec![self.smallest.clone()];
-        if let Some(rule) = &self.rule {
-            output::message(&format!(
-                "shrinking the failure of `{}`: {}",
-                rule.job, rule.signature
-            ));
-            parts = self.steps.guesses_for(rule);
+        if let Some(rule) = self.rule.clone() {
+            return self.reproduce_rule(rule).await;
         }
-        for part in parts {
-            output::message(&format!(
-                "running `{}` {FIRST_RUNS} times",
-                self.source.file.display()
-            ));
-            let (mut failed, mut first) = (0, None);
-            for _ in 0..FIRST_RUNS {
-                if let Some(failure) = self.run(&part).await?
-                    && self
-                        .rule
-                        .as_ref()
-                        .is_none_or(|rule| rule.signature == failure)
-                {
-                    failed += 1;
-                    first.get_or_insert((failure, self.steps_run));
+        output::message(&format!(
+            "running `{}` {FIRST_RUNS} times",
+            self.source.file.display()
+        ));
+        let (whole, mut failed, mut first) = (self.smallest.clone(), 0, None);
+        for _ in 0..FIRST_RUNS {
+            let failure = self.run(&whole).await?;
+            // Without a report, only a run shows that a rule is broken.
+            if let Some(rule) = self.rule.clone() {
+                return Ok(self.reproduce_rule(rule).await?.or(failure));
+            }
+            if let Some(failure) = failure {
+                failed += 1;
+                first.get_or_insert((failure, self.steps_run));
+            }
+        }
+        let Some((expected, steps_run)) = first else {
+            return Ok(None);
+        };
+        output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
+        if failed < FIRST_RUNS {
+            self.tries = RARE_RUNS;
+        }
+        self.failing = steps_run.saturating_sub(1);
+        for guess in self.steps.first_guesses(self.failing) {
+            if self.fails(&guess, &expected).await {
+                break;
+            }
+        }
+        Ok(Some(expected))
+    }
+
+    /// Finds a first part that breaks a rule again, and removes the jobs that it does not need.
+    async fn reproduce_rule(&mut self, rule: BrokenRule) -> Result<Option<String>, Failure> {
+        let (steps, expected) = (self.steps, &rule.signature);
+        output::message(&format!(
+            "shrinking the failure of `{}`: {expected}",
+            rule.job
+        ));
+        self.failing = rule.step;
+        for tries in 1..=FIRST_RUNS {
+            self.tries = tries;
+            for part in steps.guesses_for(&rule) {
+                if self.run(&part).await?.as_ref() == Some(expected) {
+                    self.smallest.clone_from(&part);
+                    let fails = async |jobs: &[usize]| {
+                        self.fails(&steps.with_jobs(&part, jobs), expected).await
+                    };
+                    shrink::minimize(steps.last_of_each_job(&part), fails).await;
+                    return Ok(Some(rule.signature));
                 }
             }
-            let Some((expected, steps_run)) = first else {
-                self.have_passed.insert(part);
-                continue;
-            };
-            output::message(&format!("failed in {failed} of {FIRST_RUNS} runs"));
-            if failed < FIRST_RUNS {
-                self.tries = RARE_RUNS;
-            }
-            self.smallest = part;
-            self.failing = self
-                .rule
-                .as_ref()
-                .map_or(steps_run.saturating_sub(1), |rule| rule.step);
-            let guesses = match &self.rule {
-                Some(rule) => self.steps.guesses_for(rule),
-                None => self.steps.first_guesses(self.failing).into(),
-            };
-            for guess in guesses {
-                if self.fails(&guess, &expected).await {
-                    break;
-                }
-            }
-            return Ok(Some(expected));
         }
         Ok(None)
     }
@@ -390,8 +397,8 @@ impl Trials<'_> {
         for _ in 0..self.tries {
             match self.run(&kept).await {
                 Ok(Some(failure)) if failure == expected => {
-                    let passes = (self.rule.is_some() || self.passes(without).await)
-                        && self.fails_again(&kept, expected).await;
+                    let passes = self.rule.is_some()
+                        || self.passes(without).await && self.fails_again(&kept, expected).await;
                     if passes {
                         self.smallest = kept;
                     }
@@ -485,6 +492,14 @@ impl Trials<'_> {
             _ => shrink::failure_signature(report),
         });
         let outcome = match (&failure, report) {
+            (Some(failure), _)
+                if self
+                    .rule
+                    .as_ref()
+                    .is_some_and(|rule| rule.signature != *failure) =>
+            {
+                "another failure".to_owned()
+            }
             (Some(_), _) => "failed".to_owned(),
             (None, Some(report)) => report.verdict.to_string(),
             (None, None) => "not run".to_owned(),
