@@ -293,7 +293,11 @@ impl Session<'_> {
             let word = capability.word();
             match self.target().lacks(*capability).await {
                 Some(why) => first = first.or(Some(format!("it needs `{word}`: {why}"))),
-                None => return Some(format!("it needs `{word}`, which only local clusters have")),
+                None if self.request.has_names => {
+                    return Some(format!("it needs `{word}`, which only local clusters have"));
+                }
+                // One reason, so that the plan has one line for all of them.
+                None => return Some("it needs a local cluster".to_owned()),
             }
         }
         first

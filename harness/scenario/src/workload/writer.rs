@@ -17,7 +17,7 @@ use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
 use crate::measure::{Measure, longest_pause};
-use crate::nomad::ApiError;
+use crate::nomad::{ApiError, SERVER_HOLD};
 use crate::plural::counted;
 use crate::poll::{self, Look};
 use crate::timeline::{Kind, Recorder, Sample, Series, millis};
@@ -100,10 +100,12 @@ pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<
         .collect();
     let read = stream::iter(read).buffer_unordered(READS_AT_ONCE);
     let broken = with_one_timeout(read.concat().await);
+    let observations = observations.take();
+    poll::rest(purge_delay(&context.run, &observations).saturating_sub(ended.elapsed())).await;
     purge_jobs(&context.agents(), &all_writes).await;
     summarize(
         &context,
-        observations.take(),
+        observations,
         broken,
         (began, ended),
         all_writes.len(),
@@ -167,6 +169,16 @@ fn with_one_timeout(failures: Vec<Breach>) -> Vec<Breach> {
         all.push(FailureKind::NoAnswer.breach(what));
     }
     all
+}
+
+/// A write that has timed out is not cancelled: a server that was paused holds it until it finds the leader. On a live
+/// cluster, whose runs have a name, it must not register its job again after the purge. No API shows such a request.
+fn purge_delay(run: &str, observations: &Observations) -> Duration {
+    if run.is_empty() || observations.waited_in_vain.is_empty() {
+        Duration::ZERO
+    } else {
+        SERVER_HOLD
+    }
 }
 
 async fn purge_jobs(agents: &Directory, all_writes: &[JobWrites]) {
