@@ -168,7 +168,7 @@ run_upgrades() {
 run_scheduler_soaks() {
   local pulls pull code=0
   pulls=$(grep -F "| $1 |" docs/scheduler-soak.md | grep -o 'pull/[0-9]*')
-  rehearse_on "$1" soak --scheduler --for 2m --seed 1 --seeds 6 --target process --report "$reports" || [ $? = 30 ]
+  rehearse_on "$1" soak --scheduler --for 100s --seed 1 --seeds 8 --target process --report "$reports" || [ $? = 30 ]
   for pull in $pulls; do
     if ! grep -qF "$pull" "$reports/results.json"; then
       echo "error: no soak on Nomad $1 has found the bug of $pull" >&2

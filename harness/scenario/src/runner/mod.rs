@@ -401,7 +401,7 @@ async fn run_and_heal(
         .after_own_failure(own_failure);
     if matches!(result, StepsResult::Failed { .. }) && !scene.target.has_snapshot() {
         report.evaluations = post_mortem::evaluations(scene).await;
-        if let Some(obstacle) = post_mortem::missing_cgroups(scene).await {
+        if let Some(obstacle) = post_mortem::obstacle(scenario, scene).await {
             report.scheduler.violations.clear();
             result = result.despite(Some(obstacle));
         }

@@ -6,6 +6,7 @@ use semver::Version;
 
 use crate::nomad::types::{AllocStub, Evaluation};
 use crate::nomad::{Api, ApiError, Query};
+use crate::scenario::Scenario;
 use crate::step::Scene;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
@@ -43,7 +44,18 @@ pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
 }
 
 /// Returns why tasks cannot start, if that is because of how this cluster's clients run.
-pub(super) async fn missing_cgroups(scene: &Scene<'_>) -> Option<String> {
+pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<String> {
+    let has_samples = scenario
+        .steps
+        .iter()
+        .any(|step| step.sample_job().is_some());
+    match missing_cgroups(scene).await {
+        None if has_samples => driver_failure(scene).await,
+        found => found,
+    }
+}
+
+async fn missing_cgroups(scene: &Scene<'_>) -> Option<String> {
     let engine = scene.target.engine();
     let version = engine.version.parse().ok()?;
     if engine.simulated || scene.target.is_live() || !NEED_CGROUPS.contains(&version) {
@@ -57,6 +69,29 @@ pub(super) async fn missing_cgroups(scene: &Scene<'_>) -> Option<String> {
     Some(format!(
         "`{client}` has no cgroups as a process here, and Nomad {version} cannot start a `raw_exec` task without them \
          (hint: use `--target docker`)"
+    ))
+}
+
+/// Returns why not one task has started. For jobs that only sleep, that says nothing about the scheduler.
+async fn driver_failure(scene: &Scene<'_>) -> Option<String> {
+    let read = |api: Api| async move {
+        api.stale()
+            .timeout(RESPONSE_WITHIN)
+            .get_pages::<AllocStub>("allocations", &Query::default())
+            .await
+    };
+    let allocations = scene.agents.ask(read).await.ok()?;
+    let tasks = allocations
+        .iter()
+        .flat_map(|alloc| alloc.task_states.values());
+    let mut events = tasks.flat_map(|task| &task.events);
+    if events.clone().any(|event| event.event_type == "Started") {
+        return None;
+    }
+    let failure = events.find(|event| event.event_type == "Driver Failure")?;
+    Some(format!(
+        "the clients cannot start any task: {}",
+        crate::escape::words(&failure.display_message)
     ))
 }
 

@@ -9,6 +9,7 @@ use crate::diagnosis::Lookout;
 use crate::report::{FullReport, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::soak::coverage::{self, Coverage};
+use crate::soak::purge;
 use crate::step::{Scene, Step, StepPosition};
 use crate::timeline::millis;
 
@@ -53,6 +54,10 @@ pub(super) async fn run(
         had_fault: false,
         last_stop: steps.iter().rposition(|step| matches!(step, Step::StopAll)),
     };
+    let is_scheduler_soak = steps.iter().any(Step::keeps_going);
+    let known_crash =
+        purge::known_crash(&scene.target.engine().version).filter(|_| is_scheduler_soak);
+    report.add_notes(known_crash.clone());
     let (mut outcome, mut coverage) = (None, Coverage::default());
     for (index, step) in steps.iter().enumerate() {
         if limit.skips(scene, steps, index) {
@@ -63,6 +68,9 @@ pub(super) async fn run(
         // The measurements of a job that has dropped out are missing.
         if outcome.is_some() && matches!(step, Step::Measure { .. }) {
             break;
+        }
+        if let (Some(_), Step::StopJob { job, purge: true }) = (&known_crash, step.plain()) {
+            purge::wait_for_evaluations(scene, job).await;
         }
         let (entry, result) = play(&step, (index + 1, steps.len()), scene, lookout).await;
         let has_failed = entry.verdict == Verdict::Failed;
@@ -91,7 +99,7 @@ pub(super) async fn run(
         .scheduler
         .violations
         .clone_from(&scene.violations().confirmed);
-    if steps.iter().any(Step::keeps_going) {
+    if is_scheduler_soak {
         report.measures = coverage::measures(&coverage.reached, scene.recorder.elapsed());
         report.scheduler.reached = coverage.reached;
     }

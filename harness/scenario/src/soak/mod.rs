@@ -8,6 +8,7 @@
 //! are replaced, too.
 
 pub(crate) mod coverage;
+pub(crate) mod purge;
 pub mod scheduler;
 
 use std::collections::BTreeSet;

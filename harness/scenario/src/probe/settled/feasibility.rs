@@ -30,7 +30,7 @@ const MEMORY: Dimension = Dimension {
 pub(super) const DIMENSIONS: [Dimension; 2] = [CPU, MEMORY];
 
 impl Dimension {
-    pub fn reserved(&self, node: &Node) -> i64 {
+    fn reserved(&self, node: &Node) -> i64 {
         amount(&node.reserved_resources, self.in_node_or_allocation)
     }
 
@@ -52,7 +52,7 @@ impl Dimension {
         }))
     }
 
-    pub fn asked_by(&self, group: &Group) -> i64 {
+    fn asked_by(&self, group: &Group) -> i64 {
         peak(group.tasks.iter().map(|task| {
             (
                 task.lifecycle.as_ref(),

@@ -2,9 +2,9 @@
 
 use semver::Version;
 
-use super::feasibility::{CPU, booked_on, has_room};
+use super::feasibility::{CPU, booked_on};
 use super::rules::Rule;
-use super::view::{Alloc, Job, Scheduler, View};
+use super::view::{Alloc, Job, Registration, Scheduler, View};
 
 pub(super) struct KnownBug {
     title: &'static str,
@@ -17,6 +17,7 @@ pub(super) struct KnownBug {
 }
 
 const ALWAYS: Version = Version::new(0, 0, 0);
+const SYSTEM_DEPLOYMENTS: Version = Version::new(1, 11, 0);
 
 /// The first match counts. Those without a fix come first, so that none of them is taken for one that an upgrade fixes.
 pub(super) static KNOWN_BUGS: &[KnownBug] = &[
@@ -26,10 +27,8 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         fix: None,
         rules: &[Rule::Deployment],
         shows_in: |view, job| {
-            job.version > 0
-                && view
-                    .allocations_of(job)
-                    .any(|alloc| alloc.is_wrongly_unhealthy() && alloc.has_event("Alloc Unhealthy"))
+            view.allocations_of(job)
+                .any(|alloc| alloc.is_wrongly_unhealthy() && is_updated_in_place(view, job, alloc))
                 && job
                     .task_groups
                     .iter()
@@ -48,6 +47,38 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
                     && alloc.followup_eval_id.is_empty()
                     && alloc.desired_transition["Reschedule"] != true
             }) && view.deployment_of(job).is_some()
+        },
+    },
+    KnownBug {
+        title: "an allocation that is updated in place as it fails is not replaced",
+        since: ALWAYS,
+        fix: None,
+        rules: &[Rule::Deployment],
+        shows_in: |view, job| {
+            failed(view, job)
+                .any(|alloc| alloc.health().is_none() && is_updated_in_place(view, job, alloc))
+        },
+    },
+    KnownBug {
+        title: "a deployment waits for canaries that are never placed, once the old allocations are gone",
+        since: ALWAYS,
+        fix: None,
+        rules: &[Rule::Deployment],
+        shows_in: lacks_canaries_and_old_allocations,
+    },
+    KnownBug {
+        title: "the services of a purged job stay registered on a disconnected node",
+        since: ALWAYS,
+        fix: None,
+        rules: &[Rule::Services],
+        shows_in: |view, job| {
+            registered(view, job).any(|(service, status)| {
+                let node = view
+                    .nodes
+                    .iter()
+                    .find(|node| node.info.id == service.node_id);
+                status.is_none() && node.is_some_and(|node| node.info.status == "disconnected")
+            })
         },
     },
     KnownBug {
@@ -104,22 +135,27 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         },
     },
     KnownBug {
-        title: "reserved CPU is subtracted twice",
-        since: Version::new(1, 7, 0),
-        fix: Some((Version::new(1, 8, 2), 23386)),
-        rules: &[Rule::Blocked],
+        title: "a system job with constraints reports a placement failure although it runs",
+        since: ALWAYS,
+        fix: Some((Version::new(1, 10, 2), 25850)),
+        rules: &[Rule::Placement],
+        shows_in: |_, job| job.scheduler == Scheduler::System,
+    },
+    KnownBug {
+        title: "a plan overwrites the health count of a system job's deployment",
+        since: SYSTEM_DEPLOYMENTS,
+        fix: Some((Version::new(1, 11, 3), 27497)),
+        rules: &[Rule::Deployment],
         shows_in: |view, job| {
-            job.task_groups.iter().any(|group| {
-                let with_room = view
-                    .nodes
-                    .iter()
-                    .filter(|node| has_room(view, job, group, node));
-                let most = with_room
-                    .map(|node| CPU.free(view, node) - CPU.reserved(node))
-                    .max();
-                most.is_some_and(|free| free < CPU.asked_by(group))
-            })
+            job.scheduler == Scheduler::System && counts_too_few_healthy(view, job)
         },
+    },
+    KnownBug {
+        title: "service registrations follow the node's status, so those of a lost allocation can stay",
+        since: ALWAYS,
+        fix: Some((Version::new(1, 10, 4), 26424)),
+        rules: &[Rule::Services],
+        shows_in: |view, job| registered(view, job).any(|(_, status)| status == Some("lost")),
     },
     KnownBug {
         title: "service registrations outlive their allocation",
@@ -127,21 +163,64 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         fix: Some((Version::new(1, 8, 0), 20590)),
         rules: &[Rule::Services],
         shows_in: |view, job| {
-            let mut own = view
-                .registrations
-                .iter()
-                .filter(|registration| registration.job_id == job.id);
-            own.any(|registration| {
-                let alloc = view
-                    .allocations_of(job)
-                    .find(|alloc| alloc.id == registration.alloc_id);
-                alloc.is_none_or(|alloc| {
-                    matches!(alloc.client_status.as_str(), "complete" | "failed")
-                })
-            })
+            registered(view, job)
+                .any(|(_, status)| matches!(status, None | Some("complete" | "failed")))
         },
     },
 ];
+
+/// Returns a job's service registrations, each with the client status of its allocation, if that still exists.
+fn registered<'v>(
+    view: &'v View,
+    job: &'v Job,
+) -> impl Iterator<Item = (&'v Registration, Option<&'v str>)> {
+    let own = view
+        .registrations
+        .iter()
+        .filter(|service| service.job_id == job.id);
+    own.map(|service| {
+        let alloc = view
+            .allocations
+            .iter()
+            .find(|alloc| alloc.id == service.alloc_id);
+        (service, alloc.map(|alloc| alloc.client_status.as_str()))
+    })
+}
+
+fn is_updated_in_place(view: &View, job: &Job, alloc: &Alloc) -> bool {
+    alloc.job_version == job.version
+        && view
+            .deployment_of(job)
+            .is_some_and(|deployment| alloc.create_index < deployment.create_index)
+}
+
+fn counts_too_few_healthy(view: &View, job: &Job) -> bool {
+    let healthy = view.allocations_of(job).filter(|alloc| {
+        alloc.is_running() && alloc.job_version == job.version && alloc.health() == Some(true)
+    });
+    view.deployment_of(job).is_some_and(|deployment| {
+        let groups = deployment.task_groups.values();
+        groups
+            .map(|group| group.healthy_allocs as usize)
+            .sum::<usize>()
+            < healthy.count()
+    })
+}
+
+fn lacks_canaries_and_old_allocations(view: &View, job: &Job) -> bool {
+    let mut groups = view
+        .deployment_of(job)
+        .into_iter()
+        .flat_map(|deployment| &deployment.task_groups);
+    groups.any(|(name, state)| {
+        let mut running = view
+            .allocations_of(job)
+            .filter(|alloc| alloc.is_running() && alloc.task_group == *name);
+        !state.promoted
+            && state.placed_canaries.len() < state.desired_canaries as usize
+            && running.all(|alloc| alloc.job_version == job.version)
+    })
+}
 
 /// Returns the failed allocations of a job's current version that have no replacement.
 fn failed<'v>(view: &'v View, job: &'v Job) -> impl Iterator<Item = &'v Alloc> {

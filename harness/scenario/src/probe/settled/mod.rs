@@ -48,7 +48,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
             "keep_going",
             Type::Flag,
             "`true`: after a failure, the run continues, and later checks leave out the jobs that broke a rule. The \
-             step also fails before `within` is over, if no client or drain is at work and nothing changes for 9 s",
+             step also fails before `within` is over, if no client, drain or evaluation is at work and nothing changes for 9 s",
         ),
     ],
     takes: &[],

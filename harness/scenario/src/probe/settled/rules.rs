@@ -28,6 +28,7 @@ pub(crate) enum Rule {
     Services,
     Status,
     Timers,
+    Placement,
 }
 
 impl std::fmt::Display for Rule {
@@ -40,7 +41,7 @@ impl std::fmt::Display for Rule {
 type Check = fn(&View, &Job) -> Option<String>;
 
 /// Causes come before their effects, because only the first broken rule of a job is reported.
-pub(super) const RULES: [(Rule, Check); 13] = [
+pub(super) const RULES: [(Rule, Check); 14] = [
     (Rule::Clients, clients),
     (Rule::Drain, drain),
     (Rule::Evaluations, evaluations),
@@ -54,6 +55,7 @@ pub(super) const RULES: [(Rule, Check); 13] = [
     (Rule::Services, services),
     (Rule::Status, status),
     (Rule::Timers, timers),
+    (Rule::Placement, placement),
 ];
 
 pub(super) fn first_broken(view: &View, job: &Job) -> Option<(Rule, String)> {
@@ -73,7 +75,9 @@ pub(super) fn is_in_progress(view: &View, job: &Job) -> bool {
                 && alloc.job_version == job.version
                 && alloc.health().is_none()
         });
-    awaits_health || clients(view, job).is_some() || drain(view, job).is_some()
+    // The broker delays the retry of an evaluation by 20 s and more.
+    let checks: [Check; 3] = [clients, drain, evaluations];
+    awaits_health || checks.iter().any(|check| check(view, job).is_some())
 }
 
 /// Returns why a job rightly has fewer allocations of its current version than it asks for.
@@ -446,5 +450,23 @@ fn timers(view: &View, job: &Job) -> Option<String> {
     Some(format!(
         "`{}` runs, but its follow-up evaluation is still pending",
         alloc.name
+    ))
+}
+
+/// A placement failure makes `nomad job run` exit with 2, so it needs a true reason, as a blocked evaluation does.
+fn placement(view: &View, job: &Job) -> Option<String> {
+    let eval = &view.evaluations_of(job).last()?.info;
+    if eval.triggered_by != "job-register" || waits_for(view, job).is_some() {
+        return None;
+    }
+    let (group, _) = current(view, job).find(|(group, alloc)| {
+        eval.failed_tg_allocs.contains_key(&group.name)
+            && view
+                .node_of(alloc)
+                .is_some_and(|node| is_feasible(view, job, group, node))
+    })?;
+    Some(format!(
+        "its evaluation reports a placement failure, but the group `{}` lacks no allocation",
+        group.name
     ))
 }

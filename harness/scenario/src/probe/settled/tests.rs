@@ -84,6 +84,12 @@ const CANARY: Change = |view| {
         parsed(json!({ "a": { "DesiredCanaries": 1, "HealthyAllocs": 1 } }));
 };
 
+const UNPLACED: Change = |view| {
+    let eval = &mut view.evaluations[0].info;
+    eval.triggered_by = "job-register".into();
+    eval.failed_tg_allocs = parsed(json!({ "a": {} }));
+};
+
 const PLANTED: &[(Rule, &[Change])] = &[
     (Rule::Clients, &[FAULT]),
     (Rule::Clients, &[UNKNOWN]),
@@ -124,6 +130,7 @@ const PLANTED: &[(Rule, &[Change])] = &[
     (Rule::Count, &[|view| view.jobs[0].task_groups[0].count = 1]),
     (Rule::Count, &[|view| view.jobs[0].stop = true]),
     (Rule::Version, &[OLD]),
+    (Rule::Placement, &[UNPLACED]),
     (
         Rule::Constraints,
         &[|view| view.jobs[0].datacenters = vec!["dc2".into()]],
@@ -167,7 +174,7 @@ fn each_rule_finds_its_planted_violations() {
         );
         assert_eq!(
             is_in_progress(&view, &view.jobs[0]),
-            matches!(rule, Rule::Clients | Rule::Drain),
+            matches!(rule, Rule::Clients | Rule::Drain | Rule::Evaluations),
             "case {case}"
         );
     }
@@ -190,7 +197,7 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
                 view.evaluations[0].wait_until = "2030-01-01T00:00:00Z".into()
             }],
         ),
-        (no_node, &[FAIL, BLOCK, INELIGIBLE]),
+        (no_node, &[FAIL, BLOCK, INELIGIBLE, UNPLACED]),
         (
             no_node,
             &[BLOCK, |view| view.jobs[0].task_groups[0].count = 3],
@@ -235,7 +242,7 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
         )
     };
     // The pull request, an affected version, a violation, and what shows that this bug is its cause.
-    let cases: [(u32, &str, &[Change], Change); 6] = [
+    let cases: [(u32, &str, &[Change], Change); 8] = [
         (27499, "1.11.2", &[SYSTEM, COMPLETE], |view| {
             view.allocations[1].stub.desired_status = "stop".into()
         }),
@@ -255,13 +262,22 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
             &[|view| view.nodes[0].reserved_resources["Cpu"]["CpuShares"] = json!(1000)],
             |view| add_task(view, "poststart"),
         ),
+        (25850, "1.9.7", &[UNPLACED], SYSTEM),
         (
-            23386,
-            "1.7.7",
-            &[FAIL, BLOCK, |view| {
-                view.nodes[1].reserved_resources = json!({})
+            27497,
+            "1.11.2",
+            &[SYSTEM, DEPLOYING, |view| {
+                view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 2 } }))
             }],
-            |view| view.nodes = healthy().nodes,
+            |view| view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 1 } })),
+        ),
+        (
+            26424,
+            "1.9.7",
+            &[INELIGIBLE, |view| {
+                view.allocations[1].stub.client_status = "failed".into()
+            }],
+            |view| view.allocations[1].stub.client_status = "lost".into(),
         ),
         (
             20590,
@@ -279,6 +295,61 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
                 named("1.11.3", &both)
             ],
             [Some(pull), None, None]
+        );
+    }
+}
+
+#[test]
+fn a_bug_without_a_fix_is_named_only_with_its_evidence() {
+    let named = |changes: &[Change]| {
+        let view = changed(changes);
+        let (rule, _) = first_broken(&view, &view.jobs[0]).expect("a violation");
+        super::known::identify(&semver::Version::new(1, 11, 3), rule, &view, &view.jobs[0])
+            .map(ToString::to_string)
+    };
+    let cases: [(&str, &[Change], Change); 5] = [
+        (
+            "as it fails",
+            &[DEPLOYING, FAIL, |view| {
+                view.allocations[1].stub.deployment_status = None
+            }],
+            |view| view.deployments[0].create_index = 1,
+        ),
+        (
+            "as it starts",
+            &[DEPLOYING, |view| {
+                view.allocations[0].stub.deployment_status = parsed(json!({ "Healthy": false }))
+            }],
+            |view| view.deployments[0].create_index = 1,
+        ),
+        ("is not replaced", &[COMPLETE], |view| {
+            view.allocations[1].stub.client_status = "failed".into()
+        }),
+        (
+            "never placed",
+            &[DEPLOYING, OLD, |view| {
+                view.deployments[0].task_groups = parsed(json!({ "a": { "DesiredCanaries": 1 } }))
+            }],
+            |view| view.allocations = healthy().allocations,
+        ),
+        (
+            "purged job",
+            &[|view| {
+                view.registrations[0] =
+                    parsed(json!({ "JobID": "web", "AllocID": "gone", "NodeID": "n2" }))
+            }],
+            |view| {
+                view.nodes
+                    .push(parsed(json!({ "ID": "n2", "Status": "disconnected" })))
+            },
+        ),
+    ];
+    for (title, violation, evidence) in cases {
+        assert_eq!(named(violation), None, "{title}");
+        let bug = named(&[violation, &[evidence]].concat());
+        assert!(
+            bug.as_ref().is_some_and(|bug| bug.contains(title)),
+            "{title}: {bug:?}"
         );
     }
 }

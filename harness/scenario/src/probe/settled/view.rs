@@ -141,6 +141,8 @@ pub(super) struct Registration {
     pub job_id: String,
     #[serde(rename = "AllocID")]
     pub alloc_id: String,
+    #[serde(rename = "NodeID")]
+    pub node_id: String,
 }
 
 impl std::ops::Deref for Alloc {
@@ -268,8 +270,9 @@ impl View {
             if let Some(stub) = listed.iter().find(|stub| stub["ID"] == node.info.id) {
                 text(stub, "Name").clone_into(&mut node.info.name);
             }
-            // Each heartbeat changes it.
-            node.info.status_updated_at = 0;
+            // Heartbeats change these, and so does the timer of a disconnected node.
+            (node.info.status_updated_at, node.info.modify_index) = (0, 0);
+            node.info.events.clear();
         }
         let with_resources = Query::default().param("resources", "true");
         let mut allocations: Vec<Alloc> = api

@@ -1,0 +1,49 @@
+//! Steers a scheduler soak around the one known bug that would end it. Restarting the server does not help: each new leader
+//! crashes on the same evaluation.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use semver::Version;
+
+use crate::poll::{self, Look};
+use crate::step::Scene;
+
+const AFFECTED: Range<Version> = Version::new(1, 11, 2)..Version::new(2, 0, 0);
+const INTERVAL: Duration = Duration::from_millis(50);
+const WITHIN: Duration = Duration::from_secs(3);
+
+/// Returns a note about the bug, if this version has it.
+pub(crate) fn known_crash(version: &str) -> Option<String> {
+    AFFECTED.contains(&version.parse().ok()?).then(|| {
+        format!(
+            "purging a job while it is being scheduled can crash all servers of Nomad {version} (fixed in 2.0.0: \
+             https://github.com/hashicorp/nomad/pull/27739), so each purge first waits for the job's evaluations"
+        )
+    })
+}
+
+pub(crate) async fn wait_for_evaluations(scene: &Scene<'_>, job: &str) {
+    let agents = scene.untouched();
+    let look = || async {
+        match agents
+            .ask(|api| async move { api.job_evaluations(job).await })
+            .await
+        {
+            Ok(all) if all.iter().all(|eval| eval.status != "pending") => Look::Done(()),
+            _ => Look::NotYet("one may be pending".to_owned()),
+        }
+    };
+    // A delayed evaluation stays pending, but has no plan in flight.
+    drop(poll::eventually(WITHIN, INTERVAL, "evaluations", look).await);
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn only_the_affected_versions_are_spared() {
+        let spared = ["1.11.1", "1.11.2", "1.11.3", "2.0.0"]
+            .map(|version| super::known_crash(version).is_some());
+        assert_eq!(spared, [false, true, true, false]);
+    }
+}
