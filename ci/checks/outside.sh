@@ -6,6 +6,7 @@
 #   ci/checks/outside.sh FOLDER --no-run  only builds it there
 #   ci/checks/outside.sh FOLDER --nomad   runs it on Nomad 1.11.3
 #   ci/checks/outside.sh FOLDER --repeat  runs the tests that share a cluster 20 times under each runner
+#   ci/checks/outside.sh FOLDER --bench   times a start of Nomad 1.11.3 after a one-line change to a test, and without
 #
 # With `--in-workspace` in place of FOLDER, it uses the build of ci/example, as the gate does. That has the library's
 # default features, and no tests with a database. It also leaves out tests of a kind that another one has.
@@ -93,6 +94,20 @@ check_failures() {
   ! grep -qFf <(echo "$token") output || fail "the log of requests has the token"
 }
 
+# Prints how many milliseconds a start takes, in a test that contains the number $1.
+time_start() {
+  cat >tests/start.rs <<RUST
+#[tokio::test]
+async fn start() {
+    let began = std::time::Instant::now();
+    let _cluster = nomad_harness::Cluster::builder().servers(1).clients(1).start().await.unwrap();
+    println!("edit $1 took {}", began.elapsed().as_millis());
+}
+RUST
+  passes cargo test --test start -- --nocapture >/dev/null
+  sed -n 's/.*edit [0-9]* took //p' output
+}
+
 # A shared cluster is removed after its runner has ended.
 check_nothing_is_left() {
   local limit=$((SECONDS + 60)) left
@@ -139,6 +154,16 @@ case ${2:-} in
     PATH=$(dirname "$("$project/ci/consul.sh")"):$PATH passes ./shop-test --ignored consul::
     passes ./scenarios-test
     ;;
+  --bench)
+    REHEARSE_NOMAD_BINARY=$("$project/ci/nomad.sh")
+    export REHEARSE_NOMAD_BINARY
+    time_start 0 >/dev/null # builds the image
+    for edit in {1..5}; do
+      changed=$(time_start "$edit")
+      unchanged=$(time_start "$edit")
+      echo "after a change: $changed ms, unchanged: $unchanged ms"
+    done
+    ;;
   --repeat)
     export REHEARSE_ENGINE=simulator
     for _ in {1..20}; do
@@ -165,6 +190,6 @@ esac
 check_nothing_is_left
 docker images --format '{{.Repository}}:{{.Tag}}' --filter label=rehearse.origin --filter dangling=false | while read -r tag; do
   origin=$(docker image inspect --format '{{index .Config.Labels "rehearse.origin"}}' "$tag")
-  [[ ! $origin =~ " $target/debug/"(shop$|deps/(shop|scenarios|shop_scenarios)-) ]] || docker image rm "$tag" >/dev/null
+  [[ ! $origin =~ " $target/debug/"(shop$|deps/(shop|scenarios|shop_scenarios|start)-) ]] || docker image rm "$tag" >/dev/null
 done
 docker image rm "$image" >/dev/null
