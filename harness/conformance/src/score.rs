@@ -148,7 +148,7 @@ impl Score {
     pub fn sentence(&self) -> String {
         let counts = self.counts();
         format!(
-            "{}: keeps {} of {} laws of Nomad {}; {} broken, {} not simulated ({} do not apply)",
+            "{}: passes {} of {} conformance checks for Nomad {}; {} broken, {} not simulated ({} do not apply)",
             self.engine.label(),
             counts.kept,
             counts.binding(),

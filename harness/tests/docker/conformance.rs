@@ -16,7 +16,7 @@ crate::tests! {
 const DOCUMENT: &str = include_str!("../../../docs/simulator.md");
 
 /// The section of the document that lists the laws that the simulator breaks.
-const HEADING: &str = "## Laws that the simulator does not keep";
+const HEADING: &str = "## Conformance checks that the simulator does not pass";
 
 /// Returns the laws that the document lists as broken.
 fn documented() -> Vec<&'static str> {

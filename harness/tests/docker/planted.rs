@@ -209,7 +209,7 @@ fn every_defect_has_a_check_and_is_documented() {
         let finder = match finder {
             Law(name) | PatientLaw(name) => {
                 law(name);
-                format!("law `{name}`")
+                format!("check `{name}`")
             }
             Scenario(name, _) => {
                 let known = library.iter().any(|scenario| scenario.name == *name);

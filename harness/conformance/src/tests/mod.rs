@@ -98,5 +98,7 @@ fn the_text_of_a_score_names_the_program_and_the_broken_laws() {
     let seen = "expected 1, got 2".to_owned();
     let text = score(vec![Kept::Yes, Kept::No { seen }]).text();
     assert!(text.contains("broken: a_law (Jobs)\n  expected 1, got 2"));
-    assert!(text.contains("SIMULATED agent (follows Nomad 1.8.3): keeps 1 of 2 laws"));
+    assert!(
+        text.contains("SIMULATED agent (follows Nomad 1.8.3): passes 1 of 2 conformance checks")
+    );
 }

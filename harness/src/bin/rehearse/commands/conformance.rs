@@ -188,7 +188,7 @@ impl Inconclusive {
     fn text(&self) -> String {
         let counts = self.checked.counts();
         let mut text = format!(
-            "inconclusive: {}\n{}{}: {} laws not checked; before that, {} kept, {} broken, {} not simulated",
+            "inconclusive: {}\n{}{}: {} checks not run; before that, {} kept, {} broken, {} not simulated",
             self.inconclusive,
             self.checked.problems(),
             self.checked.engine.label(),
@@ -244,7 +244,7 @@ fn list(cases: &[Case], filter: &[String], format: Format) {
     for law in listed {
         rows.push(vec![law.section.into(), law.name.into(), law.versions]);
     }
-    output::text(&output::table(&["Facts", "Law", "Versions"], &rows));
+    output::text(&output::table(&["Facts", "Check", "Versions"], &rows));
 }
 
 fn versions(case: &Case) -> String {
