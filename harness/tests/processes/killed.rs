@@ -31,13 +31,19 @@ impl Sandbox {
         let found = eventually(SOON, TICK, "agents", look).await;
         found.expect("they start");
         child.kill().await.expect("it runs");
+        let status = child.wait().await.unwrap();
+        assert_eq!(status.code(), None, "{args:?} exited before the kill");
     }
 }
 
 async fn a_killed_up_leaves_nothing() {
     let sandbox = Sandbox::new();
+    // The servers never find each other, so `up` cannot finish before the kill, and rightly keep its cluster.
+    let no_peers = r#"server.server_join.retry_join=["127.0.0.1:0"]"#;
     for agents in [1, 3, 5] {
-        sandbox.kill_once(&["up", "killed"], agents).await;
+        sandbox
+            .kill_once(&["up", "killed", "--set", no_peers], agents)
+            .await;
         sandbox.assert_nothing_left().await;
     }
 }
@@ -46,7 +52,9 @@ async fn a_killed_run_leaves_nothing() {
     let sandbox = Sandbox::new();
     // For the second scenario, agents have separate networks if the system allows it.
     for scenario in ["leader-failover", "leader-isolated"] {
-        sandbox.kill_once(&["run", scenario], 6).await;
+        sandbox
+            .kill_once(&["run", scenario, "--repeat=100", "--jobs=1"], 6)
+            .await;
         sandbox.assert_nothing_left().await;
     }
 }
