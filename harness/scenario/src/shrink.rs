@@ -154,7 +154,7 @@ impl Steps {
     }
 
     /// Returns selections that may break a rule again, the cheapest first: the last round and the job's whole life, each
-    /// with that job alone and with all jobs.
+    /// with that job alone and with all jobs; and everything, because a step such as `submit` names no job.
     #[must_use]
     pub fn guesses_for(&self, broken: &BrokenRule) -> Vec<Vec<usize>> {
         let whole = Vec::from_iter(0..self.count().min(broken.step + 1));
@@ -180,6 +180,7 @@ impl Steps {
             &self.with_jobs(life, &[birth]),
             &round,
             life,
+            &whole,
         ] {
             guesses.extend(
                 self.valid_steps(guess)
@@ -449,6 +450,22 @@ mod tests {
                 Vec::from_iter(0..=10)
             ]
         );
+    }
+
+    #[test]
+    fn the_last_guess_for_a_broken_rule_keeps_the_submission_of_its_job() {
+        let text = r#"scenario "a" {
+          submit { job = file("web.nomad.hcl") }
+          stop_job { job = "web" }
+          expect "settled" {}
+        }"#;
+        let broken = BrokenRule {
+            job: "web".into(),
+            step: 2,
+            signature: String::new(),
+        };
+        let guesses = Steps::of("a", text).unwrap().guesses_for(&broken);
+        assert_eq!(guesses, [vec![1, 2], vec![0, 1, 2]]);
     }
 
     #[test]
