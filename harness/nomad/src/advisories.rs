@@ -68,6 +68,16 @@ const fn cve(
     }
 }
 
+/// Seen on 1.11.3. The changelog does not mention it: the fix is in `nomad/plan_apply.go`. No source says that
+/// an Enterprise build of 1.11 has it.
+#[doc(hidden)]
+pub const CRASH_ON_PURGE: Advisory = fault(
+    Kind::Broken,
+    (1, 11, 2),
+    (2, 0, 0),
+    "purging a job while it is being scheduled can crash the leader",
+);
+
 /// All known problems. Vulnerabilities are ordered by severity, the worst first.
 const ADVISORIES: &[Advisory] = &[
     fault(
@@ -112,14 +122,7 @@ const ADVISORIES: &[Advisory] = &[
         (1, 11, 2),
         "deploying a system job can crash the leader",
     ),
-    // Seen on 1.11.3. The changelog does not mention it: the fix is in `nomad/plan_apply.go`. No source says that
-    // an Enterprise build of 1.11 has it.
-    fault(
-        Kind::Broken,
-        (1, 11, 2),
-        (2, 0, 0),
-        "purging a job while it is being scheduled can crash the leader",
-    ),
+    CRASH_ON_PURGE,
     fault(
         Kind::Faulty,
         (2, 0, 1),
@@ -232,7 +235,9 @@ impl Advisory {
 
     /// Returns the first release after `version` without the problem; `None` if `version` does not have
     /// it.
-    fn fixed_after(&self, version: &Version) -> Option<Version> {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn fixed_after(&self, version: &Version) -> Option<Version> {
         let this = (version.major, version.minor, version.patch);
         if this < self.first || this >= self.fixed {
             return None;

@@ -49,38 +49,35 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
         .steps
         .iter()
         .any(|step| step.sample_job().is_some());
-    match missing_cgroups(scene).await {
-        None if has_samples => driver_failure(scene).await,
-        found => found,
-    }
-}
-
-async fn missing_cgroups(scene: &Scene<'_>) -> Option<String> {
     let engine = scene.target.engine();
-    let version = engine.version.parse().ok()?;
-    if engine.simulated || scene.target.is_live() || !NEED_CGROUPS.contains(&version) {
+    let needs_cgroups = !engine.simulated
+        && !scene.target.is_live()
+        && engine
+            .version
+            .parse()
+            .is_ok_and(|version: Version| NEED_CGROUPS.contains(&version));
+    if !has_samples && !needs_cgroups {
         return None;
     }
-    let client = scene
-        .agents
-        .ask(|api| failing_without_cgroups(api.stale().timeout(RESPONSE_WITHIN)))
-        .await
-        .ok()??;
-    Some(format!(
-        "`{client}` has no cgroups as a process here, and Nomad {version} cannot start a `raw_exec` task without them \
-         (hint: use `--target docker`)"
-    ))
+    let read = |api: Api| async move {
+        let api = api.stale().timeout(RESPONSE_WITHIN);
+        let allocations = api
+            .get_pages::<AllocStub>("allocations", &Query::default())
+            .await?;
+        if needs_cgroups && let Some(client) = failing_without_cgroups(&api, &allocations).await? {
+            return Ok(Some(format!(
+                "`{client}` has no cgroups as a process here, and Nomad {} cannot start a `raw_exec` task without them \
+                 (hint: use `--target docker`)",
+                engine.version
+            )));
+        }
+        Ok(driver_failure(&allocations).filter(|_| has_samples))
+    };
+    scene.agents.ask(read).await.ok()?
 }
 
 /// Returns why not one task has started. For jobs that only sleep, that says nothing about the scheduler.
-async fn driver_failure(scene: &Scene<'_>) -> Option<String> {
-    let read = |api: Api| async move {
-        api.stale()
-            .timeout(RESPONSE_WITHIN)
-            .get_pages::<AllocStub>("allocations", &Query::default())
-            .await
-    };
-    let allocations = scene.agents.ask(read).await.ok()?;
+fn driver_failure(allocations: &[AllocStub]) -> Option<String> {
     let tasks = allocations
         .iter()
         .flat_map(|alloc| alloc.task_states.values());
@@ -95,11 +92,11 @@ async fn driver_failure(scene: &Scene<'_>) -> Option<String> {
     ))
 }
 
-async fn failing_without_cgroups(api: Api) -> Result<Option<String>, ApiError> {
-    for alloc in api
-        .get_pages::<AllocStub>("allocations", &Query::default())
-        .await?
-    {
+async fn failing_without_cgroups(
+    api: &Api,
+    allocations: &[AllocStub],
+) -> Result<Option<String>, ApiError> {
+    for alloc in allocations {
         let mut events = alloc.task_states.values().flat_map(|task| &task.events);
         if events.any(|event| event.event_type == "Driver Failure") {
             let node = api.node(&alloc.node_id).await?;
@@ -107,4 +104,30 @@ async fn failing_without_cgroups(api: Api) -> Result<Option<String>, ApiError> {
         }
     }
     Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_driver_failure_is_an_excuse_only_if_no_task_has_started() {
+        let with_event = |event: &str| -> AllocStub {
+            let events = json!([{ "Type": event, "DisplayMessage": "no sleep" }]);
+            serde_json::from_value(json!({ "TaskStates": { "main": { "Events": events } } }))
+                .unwrap()
+        };
+        for (events, excuse) in [
+            (
+                ["Received", "Driver Failure"],
+                Some("the clients cannot start any task: no sleep"),
+            ),
+            (["Started", "Driver Failure"], None),
+            (["Received", "Received"], None),
+        ] {
+            assert_eq!(driver_failure(&events.map(with_event)).as_deref(), excuse);
+        }
+    }
 }

@@ -1,28 +1,26 @@
 //! Steers a scheduler soak around the one known bug that would end it. Restarting the server does not help: each new leader
 //! crashes on the same evaluation.
 
-use std::ops::Range;
 use std::time::Duration;
 
-use semver::Version;
+use rehearse_nomad::advisories::CRASH_ON_PURGE;
 
 use crate::poll::{self, Look};
 use crate::step::Scene;
 
-const AFFECTED: Range<Version> = Version::new(1, 11, 2)..Version::new(2, 0, 0);
 const INTERVAL: Duration = Duration::from_millis(50);
 const WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns a note about the bug, if this version has it.
 pub(crate) fn known_crash(version: &str) -> Option<String> {
-    AFFECTED.contains(&version.parse().ok()?).then(|| {
-        format!(
-            "purging a job while it is being scheduled can crash all servers of Nomad {version} (fixed in 2.0.0: \
-             https://github.com/hashicorp/nomad/pull/27739), so each purge first waits for the job's evaluations"
-        )
-    })
+    let fixed = CRASH_ON_PURGE.fixed_after(&version.parse().ok()?)?;
+    Some(format!(
+        "purging a job while it is being scheduled can crash all servers of Nomad {version} (fixed in {fixed}: \
+         https://github.com/hashicorp/nomad/pull/27739), so each purge first waits for the job's evaluations"
+    ))
 }
 
+/// `Api::purge_job` is safer, but stops the job first. The soak must also purge jobs that run.
 pub(crate) async fn wait_for_evaluations(scene: &Scene<'_>, job: &str) {
     let agents = scene.untouched();
     let look = || async {

@@ -174,11 +174,7 @@ fn registered<'v>(
     view: &'v View,
     job: &'v Job,
 ) -> impl Iterator<Item = (&'v Registration, Option<&'v str>)> {
-    let own = view
-        .registrations
-        .iter()
-        .filter(|service| service.job_id == job.id);
-    own.map(|service| {
+    view.registrations_of(job).map(|service| {
         let alloc = view
             .allocations
             .iter()

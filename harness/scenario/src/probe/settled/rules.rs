@@ -383,10 +383,7 @@ fn capacity(view: &View, job: &Job) -> Option<String> {
 }
 
 fn services(view: &View, job: &Job) -> Option<String> {
-    let own = view
-        .registrations
-        .iter()
-        .filter(|registration| registration.job_id == job.id);
+    let own = view.registrations_of(job);
     let registered = tally(own.map(|registration| &registration.alloc_id));
     for id in registered.keys() {
         if !view

@@ -315,6 +315,12 @@ impl View {
             .filter(|eval| eval.info.job_id == job.id)
     }
 
+    pub fn registrations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Registration> {
+        self.registrations
+            .iter()
+            .filter(|service| service.job_id == job.id)
+    }
+
     /// Returns the latest deployment of a job's current version.
     pub fn deployment_of(&self, job: &Job) -> Option<&Deployment> {
         let own = self.deployments.iter().filter(|deployment| {
