@@ -164,18 +164,28 @@ run_upgrades() {
   all_passed_except "$reports" "${may_fail[@]}"
 }
 
-# $1: a version of Nomad.
+# Runs the seeds of the manual's table until each bug is found, for at most 15 minutes. Several bugs are races in Nomad,
+# which their seed does not hit every time. $1: a version of Nomad.
 run_scheduler_soaks() {
-  local pulls pull code=0
-  pulls=$(grep -F "| $1 |" docs/scheduler-soak.md | grep -o 'pull/[0-9]*')
-  rehearse_on "$1" soak --scheduler --for 100s --seed 1 --seeds 8 --target process --report "$reports" || [ $? = 30 ]
-  for pull in $pulls; do
-    if ! grep -qF "$pull" "$reports/results.json"; then
-      echo "error: no soak on Nomad $1 has found the bug of $pull" >&2
-      code=1
+  local missing bug pull seed runs=0 began
+  mapfile -t missing < <(sed -n "s/.*\(pull.[0-9]*\)) | $1 | \([0-9]*\) |.*/\1 \2/p" docs/scheduler-soak.md)
+  [ ${#missing[@]} != 0 ]
+  rehearse_on "$1" soak --scheduler --for 100s --print >/dev/null # the build does not count
+  began=$SECONDS
+  while [ ${#missing[@]} != 0 ] && ((SECONDS - began < 15 * 60)); do
+    bug=${missing[0]}
+    missing=("${missing[@]:1}")
+    read -r pull seed <<<"$bug"
+    if ! grep -qsF "$pull" "$reports"/*/results.json; then
+      runs=$((runs + 1))
+      rehearse_on "$1" soak --scheduler --for 100s --seed "$seed" --target process --report "$reports/$runs" || [ $? = 30 ]
+      grep -qF "$pull" "$reports/$runs/results.json" || missing+=("$bug")
     fi
   done
-  return "$code"
+  for bug in "${missing[@]}"; do
+    echo "error: no soak on Nomad $1 has found the bug of ${bug% *}" >&2
+  done
+  [ ${#missing[@]} = 0 ]
 }
 
 run_shop() {
