@@ -101,7 +101,7 @@ rehearse_on() {
   local nomad
   nomad=$(path_of_nomad "$1")
   shift
-  cargo run --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --package nomad-harness -- "$@" \
+  cargo run --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --bin rehearse -- "$@" \
     --engine binary --nomad-binary "$nomad" --pull never
 }
 
@@ -217,7 +217,7 @@ run_part() {
     # In the programs that are left out, `ignored` means that a need is missing.
     ignored) nextest --run-ignored only -E 'not (package(nomad-harness) and kind(test))' ;;
     testcontainers)
-      cargo build --quiet --locked --package nomad-harness
+      cargo build --quiet --locked --bin rehearse
       REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=long,docker \
         cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
       ;;
@@ -250,7 +250,7 @@ run_part() {
       ;;
     macos) ci/macos.sh ;;
     vm)
-      cargo build --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --package nomad-harness
+      cargo build --quiet --locked --profile "$REHEARSE_TEST_PROFILE" --bin rehearse
       [ "$(id -u)" = 0 ] || as_root=sudo
       ${as_root:-} env PATH="$PATH" "ci/$1.sh" "$target/${REHEARSE_TEST_PROFILE/#dev/debug}/rehearse" "$reports"
       ;;
