@@ -80,6 +80,26 @@ fn only_a_passed_run_exits_with_zero() {
 }
 
 #[test]
+fn after_a_broken_rule_the_failed_step_is_that_of_the_reason() {
+    let mut run = FullReport::from(report(Verdict::Failed));
+    let failures = [(2, "a rule is broken"), (4, "a server has crashed")];
+    let steps = failures.map(|(number, seen)| StepReport {
+        number,
+        verdict: Verdict::Failed,
+        seen: seen.into(),
+        ..run.steps[0].clone()
+    });
+    run.steps = steps.into();
+    let violation =
+        r#"{ "rule": "count", "job": "web", "text": "", "step": 2, "allocations": [] }"#;
+    run.scheduler.violations = vec![serde_json::from_str(violation).unwrap()];
+    for (number, reason) in failures {
+        run.reason = Some(reason.into());
+        assert_eq!(text::failed_step(&run), format!(", step {number} of 5"));
+    }
+}
+
+#[test]
 fn the_summary_shows_the_failed_step_and_the_evidence() {
     let text = summary(&[report(Verdict::Failed)]);
     insta::assert_snapshot!(text, @r"

@@ -230,13 +230,16 @@ pub(crate) fn format_number(value: f64) -> String {
 
 /// Returns the step at which a run ended, if it did not pass.
 pub(super) fn failed_step(report: &FullReport) -> String {
-    // A run continues after a broken rule, and the first one is its reason.
+    let last = report
+        .steps
+        .last()
+        .filter(|step| step.verdict != Verdict::Passed);
+    // A run continues after a broken rule. The first one is its reason, unless a later crash has replaced that.
     let failed = match report.scheduler.violations.first() {
-        Some(first) => report.steps.iter().find(|step| step.number == first.step),
-        None => report
-            .steps
-            .last()
-            .filter(|step| step.verdict != Verdict::Passed),
+        Some(first) if last.map(|step| &step.seen) != report.reason.as_ref() => {
+            report.steps.iter().find(|step| step.number == first.step)
+        }
+        _ => last,
     };
     failed.map_or_else(String::new, |step| {
         format!(", step {} of {}", step.number, report.steps_total)
