@@ -43,6 +43,8 @@ struct Reader {
     /// How long before the start of the recorder the run began.
     head_start: Duration,
     past: Arc<Past>,
+    /// Whether to ask the leader first. A follower may not have applied the failure that has ended the run yet.
+    prefers_leader: bool,
 }
 
 /// What earlier runs with the same jobs have seen, and judged.
@@ -72,6 +74,7 @@ impl History {
             seen: Arc::default(),
             head_start,
             past: Arc::default(),
+            prefers_leader: false,
         };
         if let Some(application) = &scene.inputs.application
             && application.at_start == JobsAtStart::Running
@@ -106,7 +109,11 @@ impl History {
     pub(crate) async fn finish(mut self, scene: &Scene<'_>) -> Vec<Allocation> {
         self.tasks.shutdown().await;
         let reader = self.reader;
-        reader.read_own_jobs().await;
+        let consistent = Reader {
+            prefers_leader: true,
+            ..reader.clone()
+        };
+        consistent.read_own_jobs().await;
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
         let jobs = scene.jobs();
         let others = jobs
@@ -175,9 +182,15 @@ impl Reader {
 
     /// Reads the allocations of `id`, and records them for `job`. If no server answers, the next attempt will do it.
     async fn read_job(&self, id: &str, job: &str) {
-        let listed = self
-            .agents
-            .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).job_allocations(id).await });
+        let listed = self.agents.ask(|api| async move {
+            let api = api.timeout(ANSWER_WITHIN);
+            if self.prefers_leader
+                && let Ok(listed) = api.job_allocations(id).await
+            {
+                return Ok(listed);
+            }
+            api.stale().job_allocations(id).await
+        });
         let listed = listed.await.unwrap_or_default();
         let failed: Vec<_> = listed
             .iter()

@@ -4,6 +4,7 @@ use serde_json::json;
 
 use super::*;
 use crate::finding::{Finding, Kind as FindingKind, Subject};
+use crate::job::{Application, OwnJob};
 use crate::report::schema::schema_errors;
 use crate::report::{terminal_summary, to_json};
 
@@ -76,4 +77,29 @@ async fn a_report_without_findings_is_read_from_its_notes() {
         terminal_summary(&[old], true),
         terminal_summary(&[new], true)
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_diagnosis_sees_the_allocations_that_a_follower_lacks() {
+    let defects = Defects {
+        first_server_is_behind: true,
+        ..Defects::default()
+    };
+    let target = fake(defects).await;
+    let mut scene = Scene::without_run(&target);
+    let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "web", "Count": 3 }] });
+    let server = scene.agents.servers().next().unwrap();
+    server.api.register(&job).await.unwrap();
+    let application = Application {
+        jobs: vec![OwnJob::new(job, None, &[], 3)],
+        ..Application::default()
+    };
+    let request = RunRequest {
+        application: Some(application),
+        ..RunRequest::default()
+    };
+    scene.inputs = request.step_inputs();
+    let lookout = Lookout::start(&scene, Duration::ZERO).await;
+    let seen = crate::diagnosis::observe(&scene, lookout, None).await;
+    assert_eq!(seen.allocations.len(), 3);
 }
