@@ -39,6 +39,8 @@ pub mod measure;
 pub mod owner;
 pub mod poll;
 #[doc(hidden)]
+pub mod readable;
+#[doc(hidden)]
 pub mod relay;
 #[doc(hidden)]
 pub mod secrets;

@@ -16,13 +16,13 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_live::attach::{AttachError, Folder, Live};
+use rehearse_live::attach::{AttachError, Folder, Live, ReadableCluster};
 pub use rehearse_live::attach::{Attached, Description, MachineSearch, Operator, Survey};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::guard::{
     Census, Changes, ClusterHealth, Guard, JobName, LEASE, Lease, LeaseError, Purpose,
 };
-use rehearse_scenario::inventory::{self, Inventory};
+use rehearse_scenario::inventory::Inventory;
 
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
 pub use self::lever::Health;
@@ -167,11 +167,12 @@ impl<'a> Session<'a> {
         if cluster.machines().is_some() {
             settings = risk::read_settings(target).await;
         }
+        let readable = Box::pin(ReadableCluster::of_run(&survey, cluster.nomad())).await?;
         let mut session = Self {
             has_variables: Lease::is_possible(&survey.api)
                 .await
                 .map_err(AttachError::from)?,
-            inventory: Box::pin(Inventory::take(target)).await,
+            inventory: Box::pin(Inventory::read(&readable)).await,
             census: Census::default(),
             problems: health.problems(&old_nodes),
             old_nodes,
@@ -216,16 +217,8 @@ impl<'a> Session<'a> {
         reports: &Path,
         secrets: RunSecrets,
     ) -> Result<PathBuf, Failure> {
-        let request = runner::RunRequest {
-            inventory: Some(self.inventory.clone()),
-            secrets,
-            ..runner::RunRequest::default()
-        };
-        let report = runner::report_without_run(self.target(), request).await;
-        let file = reports.join(inventory::FILE);
-        runner::write_whole(&file, &crate::report::to_json(&report))
-            .map_err(Failure::environment)?;
-        Ok(file)
+        let stored = runner::store_inventory(self.inventory.clone(), reports, secrets).await;
+        Ok(stored.map_err(Failure::environment)?.file.into())
     }
 
     /// Returns what the user should know about the cluster.

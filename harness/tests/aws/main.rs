@@ -3,6 +3,8 @@
 
 mod discovery;
 mod fake_aws;
+mod fake_nomad;
+mod inventory;
 mod moto;
 #[path = "../needs/mod.rs"]
 mod needs;
@@ -44,7 +46,7 @@ const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(50);
 
 fn main() {
-    needs::run([tests(), discovery::tests()])
+    needs::run([tests(), discovery::tests(), inventory::tests()])
 }
 
 async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {

@@ -3,6 +3,7 @@
 mod command;
 mod faults;
 mod fleet;
+mod inventory;
 mod killed;
 #[path = "../needs/mod.rs"]
 mod needs;
@@ -34,6 +35,7 @@ fn main() {
             command::tests(),
             faults::tests(),
             fleet::tests(),
+            inventory::tests(),
             killed::tests(),
             options::tests(),
             released::tests(),

@@ -89,7 +89,7 @@ impl Keys {
 
     /// From now on, speaks to the agents as the configuration of one of them says.
     pub(super) fn follow(&mut self, agent: &serde_json::Value) {
-        self.is_behind_balancer = self.uses_tls() && agent["TLSConfig"]["EnableHTTP"] == false;
+        self.is_behind_balancer |= self.uses_tls() && agent["TLSConfig"]["EnableHTTP"] == false;
     }
 
     /// Returns whether a request would take the token over the internet as plain text, although the user chose TLS.
@@ -242,7 +242,10 @@ mod tests {
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
         for has_tls in [true, false] {
             let mut keys = Keys::read(&Access::default(), &variables.clone().into()).unwrap();
-            keys.follow(&serde_json::json!({ "TLSConfig": { "EnableHTTP": has_tls } }));
+            // A run asks again for its inventory.
+            for _ in 0..2 {
+                keys.follow(&serde_json::json!({ "TLSConfig": { "EnableHTTP": has_tls } }));
+            }
             assert_eq!(keys.uses_tls(), has_tls);
             assert_eq!(keys.would_expose_token([203, 0, 113, 1].into()), !has_tls);
             assert!(!keys.would_expose_token([10, 0, 0, 1].into()));

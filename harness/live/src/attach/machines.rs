@@ -4,22 +4,17 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use futures::future::join_all;
 use serde_json::Value;
 
+use super::entrance::enter;
 use super::nomad_cluster::running_machine;
-use super::roster::{Agent, NODES_MAX, Roster, production, refuse_production};
-use super::route::Route;
+use super::roster::Roster;
 use super::state::Managed;
-use super::{
-    AttachError, Folder, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask, by_address,
-};
-use crate::aws::{Aws, GROUP_TAG, Instance, InstanceState};
+use super::{AttachError, Folder, Intent, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask};
+use crate::aws::{Aws, GROUP_TAG, Instance};
 use crate::cluster::attachment::{access, outputs_in, parse};
-use crate::cluster::discovery::production_tag;
 use crate::cluster::{
-    AccessError, AttachedAgent, Attachment, Discovery, Journal, LiveCluster, Machines, Shell,
-    Waits, discover,
+    AttachedAgent, Attachment, Discovery, Journal, LiveCluster, Machines, Shell, Waits, discover,
 };
 use crate::spec::{AgentName, Role};
 
@@ -29,6 +24,29 @@ pub struct MachineSearch {
     pub tag: Option<(String, String)>,
     /// Whether to keep the machines on which Nomad lists no agent, under their IDs. A fault may be the reason.
     pub is_for_healing: bool,
+}
+
+pub(super) enum Described {
+    /// They name each agent and its machine, as those of `terraform/` do.
+    Outputs(Box<Attachment>),
+    /// Null if there is only a tag.
+    State(Value),
+}
+
+impl MachineSearch {
+    pub(super) fn described(&self) -> Result<Described, AttachError> {
+        let Some(Description { text, file, .. }) = &self.description else {
+            return Ok(Described::State(Value::Null));
+        };
+        let text = rehearse_jobspec::without_mark(text);
+        let document = parse(text, file)?;
+        if self.tag.is_none()
+            && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
+        {
+            return Ok(Described::Outputs(Box::new(Attachment::read(text, file)?)));
+        }
+        Ok(Described::State(document))
+    }
 }
 
 /// A state or outputs of Terraform.
@@ -60,24 +78,14 @@ pub struct Attached {
 impl Attached {
     /// Finds the machines, and which of them may be changed.
     pub async fn find(source: &MachineSearch, operator: &Operator) -> Result<Self, AttachError> {
-        let mut document = Value::Null;
-        if let Some(Description { text, file, .. }) = &source.description {
-            let text = rehearse_jobspec::without_mark(text);
-            document = parse(text, file)?;
-            if source.tag.is_none()
-                && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
-            {
-                return Self::declared(Attachment::read(text, file)?, operator).await;
-            }
+        match source.described()? {
+            Described::Outputs(attachment) => Self::declared(*attachment, operator).await,
+            Described::State(state) => Self::searched(source, &state, operator).await,
         }
-        Self::searched(source, &document, operator).await
     }
 
     async fn declared(attachment: Attachment, operator: &Operator) -> Result<Self, AttachError> {
-        let mut operator = operator.clone();
-        // These outputs say where the cluster is. The variables may be left over from another one.
-        operator.variables.remove("NOMAD_ADDR");
-        operator.variables.remove("NOMAD_REGION");
+        let operator = operator.without_address();
         let aws = operator.aws(&attachment.aws_region)?;
         let discovery = discover(&attachment, &aws).await?;
         let own = folder_named(&attachment.name, &discovery.account, &aws, &operator);
@@ -112,22 +120,14 @@ impl Attached {
         document: &Value,
         operator: &Operator,
     ) -> Result<Self, AttachError> {
-        let managed = Managed::of(document);
-        let mut attachment = without_agents(source, document, &managed, operator)?;
-        let aws = operator.aws(&attachment.aws_region)?;
-        let account = aws.caller().await?.account;
-        let machines = candidates(&managed, source.tag.as_ref(), &aws).await?;
+        let Found {
+            mut attachment,
+            aws,
+            account,
+            machines,
+        } = search(source, document, operator, Intent::Change).await?;
         let ids: BTreeSet<String> = machines.iter().map(|machine| machine.id.clone()).collect();
-        let Some(first) = ids.first() else {
-            let problem = format!(
-                "the account {account} has none of these machines in {}",
-                aws.region()
-            );
-            return Err(AttachError::input(
-                problem,
-                "aws ec2 describe-instances    # check AWS_PROFILE and AWS_REGION",
-            ));
-        };
+        let first = ids.first().map_or("", String::as_str);
         let folder = Folder::of_machines(&ids, folder_named(first, &account, &aws, operator).0);
         let ssh = operator.ssh(&folder)?;
         // Nomad may not answer until the changes are undone.
@@ -295,12 +295,51 @@ fn folder_named(name: &str, account: &str, aws: &Aws, operator: &Operator) -> Fo
     Folder(path)
 }
 
+/// The machines of a state or a tag. There is at least one.
+pub(super) struct Found {
+    /// It has no agents yet.
+    pub(super) attachment: Attachment,
+    aws: Aws,
+    account: String,
+    pub(super) machines: Vec<Instance>,
+}
+
+pub(super) async fn search(
+    source: &MachineSearch,
+    state: &Value,
+    operator: &Operator,
+    intent: Intent,
+) -> Result<Found, AttachError> {
+    let managed = Managed::of(state);
+    let attachment = without_agents(source, state, &managed, operator, intent)?;
+    let aws = operator.aws(&attachment.aws_region)?;
+    let account = aws.caller().await?.account;
+    let machines = candidates(&managed, source.tag.as_ref(), &aws, intent).await?;
+    if machines.is_empty() {
+        let problem = format!(
+            "the account {account} has none of these machines in {}",
+            aws.region()
+        );
+        return Err(AttachError::input(
+            problem,
+            "aws ec2 describe-instances    # check AWS_PROFILE and AWS_REGION",
+        ));
+    }
+    Ok(Found {
+        attachment,
+        aws,
+        account,
+        machines,
+    })
+}
+
 /// Returns what is known about a cluster before AWS and Nomad are asked.
 fn without_agents(
     source: &MachineSearch,
     document: &Value,
     managed: &Managed,
     operator: &Operator,
+    intent: Intent,
 ) -> Result<Attachment, AttachError> {
     const HINT: &str = "give the state (`terraform show -json | rehearse ... --attach -`), or `--attach-tag KEY=VALUE`";
     let name = match (&source.description, &source.tag) {
@@ -320,7 +359,7 @@ fn without_agents(
             ));
         }
     };
-    refuse_production("cluster", &name)?;
+    intent.check_name("cluster", &name)?;
     let region = match managed.regions.len() {
         1 => managed.regions.first().cloned(),
         _ => crate::aws::region(&operator.environment.aws),
@@ -346,6 +385,7 @@ async fn candidates(
     managed: &Managed,
     tag: Option<&(String, String)>,
     aws: &Aws,
+    intent: Intent,
 ) -> Result<Vec<Instance>, AttachError> {
     let ids: Vec<&str> = managed.instances.iter().map(String::as_str).collect();
     let mut machines = aws.existing_instances(&ids).await?;
@@ -361,11 +401,11 @@ async fn candidates(
         machines.retain(|machine| machine.tags.get(key) == Some(value));
     }
     machines.retain(|machine| !machine.state.is_gone());
-    if machines.len() > 2 * NODES_MAX {
+    if machines.len() > intent.machines_max() {
         let problem = format!(
             "{} machines were found, and the limit is {}",
             machines.len(),
-            2 * NODES_MAX
+            intent.machines_max()
         );
         return Err(AttachError::input(
             problem,
@@ -418,81 +458,17 @@ async fn survey(
     operator: &Operator,
 ) -> Result<Survey, AttachError> {
     let mut keys = Keys::read(&attachment.access, &operator.variables)?;
-    let (api, entrance) = if keys.url()?.is_some() {
-        (by_address(&keys)?.0, None)
-    } else {
-        let route = entrance(machines, &keys, ssh).await?;
-        (route.api.clone(), Some(route))
-    };
-    let mut roster = ask(&api, &mut keys).await?;
+    let (api, entrance) = enter(machines, &keys, Some(ssh), Intent::Change).await?;
+    let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
     roster.match_with(machines)?;
     Ok(Survey {
         name: attachment.name.clone(),
         api,
         folder: folder.clone(),
-        kind: "aws",
+        machines: Some(machines.to_vec()),
         roster,
         keys,
         ssh: ssh.clone(),
         _entrance: entrance,
     })
-}
-
-/// Finds a machine on which Nomad's API answers.
-async fn entrance(machines: &[Instance], keys: &Keys, ssh: &Ssh) -> Result<Route, AttachError> {
-    const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TLS, also set NOMAD_CACERT, \
-                        NOMAD_CLIENT_CERT and NOMAD_CLIENT_KEY";
-    let mut routes = Vec::new();
-    let mut error = AttachError::environment(
-        "none of the machines is running",
-        "aws ec2 describe-instances",
-    );
-    for machine in machines
-        .iter()
-        .filter(|machine| machine.state == InstanceState::Running)
-    {
-        if let Some((key, value)) = production_tag(&machine.tags) {
-            error = production(&format!(
-                "the machine `{}`, with the tag `{key}={value}`,",
-                machine.id
-            ));
-        } else if let Some(address) = machine.private_ip {
-            let mut agent = Agent::new(&machine.id, Role::Server, address);
-            agent.runs_on(machine);
-            let region = keys.variable("NOMAD_REGION").unwrap_or("global");
-            routes.push(Route::assumed(&agent, region, keys).map_err(AccessError::from)?);
-        }
-    }
-    join_all(
-        routes
-            .iter_mut()
-            .map(|route| route.try_directly(keys, None)),
-    )
-    .await;
-    if routes.iter().all(|route| route.problem.is_some()) {
-        join_all(
-            routes
-                .iter_mut()
-                .map(|route| route.try_through(ssh, keys, None)),
-        )
-        .await;
-    }
-    if let Some(why) = routes.iter().find_map(|route| route.problem.as_ref()) {
-        error = AttachError::environment(
-            format!("Nomad's API responds on none of the machines ({why})"),
-            HINT,
-        );
-    }
-    routes.retain(|route| !route.peers.is_empty());
-    let route = routes.pop().ok_or(error)?;
-    if routes
-        .iter()
-        .any(|other| other.peers.is_disjoint(&route.peers))
-    {
-        return Err(AttachError::input(
-            "these machines run more than one Nomad cluster",
-            "set NOMAD_ADDR to choose one",
-        ));
-    }
-    Ok(route)
 }

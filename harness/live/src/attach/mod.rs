@@ -1,13 +1,18 @@
 //! Attaches to anybody's cluster. Nothing here changes it.
 //!
 //! [`Attached`] finds the machines on AWS, if there are any. A [`Survey`] asks Nomad for its agents, and matches them
-//! with the machines. A [`Live`] cluster has a way to each agent, and runs scenarios.
+//! with the machines. A [`Live`] cluster has a way to each agent, and runs scenarios. A [`ReadableCluster`] is found by
+//! the same steps, for an inventory.
 
+mod entrance;
 mod error;
 mod folder;
+mod intent;
 mod keys;
+mod listing;
 mod machines;
 mod nomad_cluster;
+mod readable;
 mod roster;
 mod route;
 mod sample;
@@ -23,17 +28,19 @@ use reqwest::Url;
 
 pub use self::error::AttachError;
 pub use self::folder::Folder;
+use self::intent::Intent;
 pub use self::keys::Keys;
 pub use self::machines::{Attached, Description, MachineSearch};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
-use self::roster::{Roster, refuse_production};
+pub use self::readable::ReadableCluster;
+use self::roster::Roster;
 use self::route::Route;
 pub(crate) use self::ssh::{Host, Ssh};
-use crate::aws::{Aws, AwsError, Patience};
+use crate::aws::{Aws, AwsError, Instance, Patience};
 pub use crate::cluster::abilities::{Abilities, Group};
 use crate::cluster::{Access, Journal, LiveCluster, Machines};
 use crate::environment::Environment;
-use crate::nomad::Api;
+use crate::nomad::{Api, ReadOnlyApi};
 use crate::target::{EngineInfo, Target};
 
 /// What the user's machine has for reaching a cluster.
@@ -51,7 +58,27 @@ impl Operator {
         Aws::new(&self.environment.aws, region, Patience::default())
     }
 
+    /// For outputs that say where the cluster is. The variables may be left over from another one.
+    fn without_address(&self) -> Self {
+        let mut operator = self.clone();
+        operator.variables.remove("NOMAD_ADDR");
+        operator.variables.remove("NOMAD_REGION");
+        operator
+    }
+
     fn ssh(&self, folder: &Folder) -> Result<Arc<Ssh>, AttachError> {
+        self.check_ssh_config()?;
+        folder.create()?;
+        Ok(Arc::new(Ssh::new(self, Some(folder))))
+    }
+
+    /// A login is more than reading, so the user must ask for it.
+    fn ssh_for_reading(&self) -> Result<Option<Ssh>, AttachError> {
+        self.check_ssh_config()?;
+        Ok(self.ssh_config.as_ref().map(|_| Ssh::new(self, None)))
+    }
+
+    fn check_ssh_config(&self) -> Result<(), AttachError> {
         if let Some(file) = &self.ssh_config
             && let Err(error) = std::fs::File::open(file)
         {
@@ -60,8 +87,7 @@ impl Operator {
                 "--ssh-config FILE",
             ));
         }
-        folder.create()?;
-        Ok(Arc::new(Ssh::new(self, folder)))
+        Ok(())
     }
 }
 
@@ -70,8 +96,8 @@ pub struct Survey {
     pub name: String,
     pub api: Api,
     pub folder: Folder,
-    /// The value of `--target`.
-    kind: &'static str,
+    /// `None` if only Nomad was asked.
+    machines: Option<Vec<Instance>>,
     roster: Roster,
     keys: Keys,
     ssh: Arc<Ssh>,
@@ -83,8 +109,8 @@ impl Survey {
     /// Asks the cluster at `NOMAD_ADDR`. While it has changes to undo, its agents keep the names in the journal.
     pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
         let mut keys = Keys::read(&Access::default(), &operator.variables)?;
-        let (api, name) = by_address(&keys)?;
-        let mut roster = ask(&api, &mut keys).await?;
+        let (api, name) = by_address(&keys, Intent::Change)?;
+        let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
         let ids = roster.machine_ids();
         let first = ids
             .first()
@@ -103,7 +129,7 @@ impl Survey {
             api,
             ssh: operator.ssh(&folder)?,
             folder,
-            kind: "nomad",
+            machines: None,
             roster,
             keys,
             _entrance: None,
@@ -112,7 +138,11 @@ impl Survey {
 
     /// Returns the program that the agents run.
     pub fn engine(&self) -> EngineInfo {
-        self.roster.engine(self.kind)
+        self.roster.engine(self.kind())
+    }
+
+    fn kind(&self) -> &'static str {
+        kind(self.machines.as_deref())
     }
 
     /// Returns the region of Nomad.
@@ -162,7 +192,7 @@ impl Survey {
 
     /// Stores what `heal` must know. The cluster must be locked.
     pub fn save(&self, namespace: &str, is_dry_run: bool) -> Result<(), AttachError> {
-        refuse_production("namespace", namespace)?;
+        Intent::Change.check_name("namespace", namespace)?;
         self.folder.save(&self.roster, namespace, is_dry_run)
     }
 
@@ -172,8 +202,13 @@ impl Survey {
     }
 }
 
+/// Returns the value of `--target`.
+fn kind(machines: Option<&[Instance]>) -> &'static str {
+    if machines.is_some() { "aws" } else { "nomad" }
+}
+
 /// Returns a client for `NOMAD_ADDR`, and its host.
-fn by_address(keys: &Keys) -> Result<(Api, String), AttachError> {
+fn by_address(keys: &Keys, intent: Intent) -> Result<(Api, String), AttachError> {
     let url = keys.url()?;
     if url.as_ref().and_then(Url::password).is_some() {
         let problem = "`NOMAD_ADDR` contains a password, which would appear in reports";
@@ -183,13 +218,18 @@ fn by_address(keys: &Keys) -> Result<(Api, String), AttachError> {
         ));
     }
     let host = url.as_ref().and_then(Url::host_str).unwrap_or_default();
-    refuse_production("address", host)?;
+    intent.check_name("address", host)?;
     Ok((keys.api()?, host.to_owned()))
 }
 
-async fn ask(api: &Api, keys: &mut Keys) -> Result<Roster, AttachError> {
-    let roster = Roster::ask(api).await?;
-    keys.follow(&api.agent_self_whole().await?["config"]);
+async fn ask(api: &ReadOnlyApi, keys: &mut Keys, intent: Intent) -> Result<Roster, AttachError> {
+    let mut roster = Roster::ask(api, intent).await?;
+    let agent: serde_json::Value = api
+        .get("agent/self")
+        .await
+        .map_err(|error| intent.explain(error))?;
+    roster.is_simulated = agent["stats"]["runtime"]["simulated"].is_string();
+    keys.follow(&agent["config"]);
     if let Some(wanted) = keys.variable("NOMAD_REGION")
         && wanted != roster.region
     {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
-use rehearse_nomad::finding::{Finding, Kind, Subject, to_notes};
+use rehearse_nomad::finding::{Finding, Kind, to_notes};
 use serde_json::Value;
 
 use super::roster::{Agent, Roster};
@@ -17,7 +17,7 @@ use crate::aws::{Instance, InstanceState};
 use crate::cluster::{AccessError, Attachment, Discovery, Waits, failed};
 use crate::nomad::{Api, LiveAgent};
 use crate::poll::{self, PollError};
-use crate::spec::{AgentName, Arch, Role};
+use crate::spec::{AgentName, Role};
 use crate::target::{
     AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target, Unsupported,
 };
@@ -40,7 +40,7 @@ pub struct NomadCluster {
     engine: EngineInfo,
     roster: Roster,
     agents: Vec<AgentInfo>,
-    routes: BTreeMap<AgentName, Route>,
+    pub(super) routes: BTreeMap<AgentName, Route>,
     /// The agents' names by the IDs of their nodes; `None` if Nomad was not asked.
     node_names: Option<Arc<BTreeMap<String, AgentName>>>,
     namespace: String,
@@ -111,7 +111,7 @@ impl NomadCluster {
         let Survey {
             roster, keys, ssh, ..
         } = survey;
-        let mut cluster = Self::new(&survey.name, survey.kind, roster.clone(), keys.clone())?;
+        let mut cluster = Self::new(&survey.name, survey.kind(), roster.clone(), keys.clone())?;
         let tries = cluster.routes.values_mut().map(async |route| {
             route.try_directly(keys, Some(roster)).await;
             route.try_through(ssh, keys, Some(roster)).await;
@@ -332,13 +332,13 @@ fn first_clients<'r>(
 }
 
 fn agent_infos(roster: &Roster, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
-    let usual_arch = roster.agents.iter().find_map(|agent| agent.arch);
+    let usual_arch = roster.usual_arch();
     let infos = roster.agents.iter().map(|agent| AgentInfo {
         name: agent.name.clone(),
         role: agent.role,
         region: None,
         address: agent.address,
-        arch: agent.arch.or(usual_arch).unwrap_or(Arch::Amd64),
+        arch: agent.arch.unwrap_or(usual_arch),
         emulated: false,
         api_addr: routes[&agent.name].api.address_variables().remove(0).1,
     });
@@ -414,19 +414,7 @@ impl Target for NomadCluster {
             ));
         }
         let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
-        for agent in &self.roster.agents {
-            let (name, nomad_name) = (agent.name.as_str(), &agent.nomad_name);
-            let finding = Kind::Machine
-                .with(format!("{name} is `{nomad_name}`"))
-                .about(Subject::Machine(name.to_owned()))
-                .about(Subject::Machine(nomad_name.clone()));
-            if let Some(id) = &agent.instance_id {
-                let finding = finding.followed_by(format_args!(" on {id}"));
-                findings.push(finding.about(Subject::Machine(id.clone())));
-            } else if nomad_name != name {
-                findings.push(finding);
-            }
-        }
+        findings.extend(self.roster.agents.iter().filter_map(Agent::finding));
         findings
     }
 

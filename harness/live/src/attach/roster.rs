@@ -1,26 +1,18 @@
 //! The agents of a live cluster, as Nomad lists them, and the machines on which they run.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::Ipv4Addr;
 
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_nomad::finding::{Finding, Kind, Subject};
 use serde::{Deserialize, Serialize};
 
 use super::{AttachError, Host};
 use crate::aws::Instance;
-use crate::cluster::discovery::production_tag;
-use crate::cluster::{Attachment, names_production};
-use crate::nomad::types::{Member, Node, NodeStub};
-use crate::nomad::{Api, Query, segment};
+use crate::cluster::Attachment;
 use crate::spec::{AgentName, Arch, Role};
 use crate::target::EngineInfo;
 
-/// A run keeps connections to every agent, and may start `ssh` for each.
-pub(super) const NODES_MAX: usize = 100;
-/// How many nodes are read at the same time. By default, Nomad accepts 100 connections from one address.
-const READS_AT_ONCE: usize = 16;
-
-/// The agents that a run may touch.
+/// The agents that a run may touch, or all of them for an inventory.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Roster {
     /// The region of Nomad.
@@ -57,7 +49,10 @@ pub(super) struct Agent {
     pub(super) arch: Option<Arch>,
     /// Whether gossip lists this server as failed.
     #[serde(skip)]
-    has_failed: bool,
+    pub(super) has_failed: bool,
+    /// Why no request may go to it. A run lists no such agent.
+    #[serde(skip)]
+    pub(super) why_not_called: Option<String>,
     /// A server has one if it is also a client.
     pub(super) node: Option<NodeFacts>,
 }
@@ -76,100 +71,13 @@ pub(super) struct NodeFacts {
     pub(super) takes_work: bool,
 }
 
-#[derive(Deserialize)]
-struct WholeNode {
-    #[serde(flatten)]
-    node: Node,
-    #[serde(rename = "NodeResources", default)]
-    ports: DynamicPorts,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-struct DynamicPorts {
-    min_dynamic_port: u16,
-    max_dynamic_port: u16,
-}
-
-/// Refuses a name that looks like production.
-pub(super) fn refuse_production(what: &str, name: &str) -> Result<(), AttachError> {
-    if names_production(name) {
-        return Err(production(&format!("the {what} `{name}`")));
-    }
-    Ok(())
-}
-
-pub(super) fn production(what: &str) -> AttachError {
-    let problem = format!("{what} looks like production, where rehearse changes nothing");
-    AttachError::input(
-        problem,
-        "use a cluster for tests, or `rehearse run --from DIR` for a local copy",
-    )
-}
-
 impl Roster {
-    /// Asks Nomad for its servers and nodes, and refuses production. The agents have no names yet.
-    pub(super) async fn ask(api: &Api) -> Result<Self, AttachError> {
-        let members = api.members().await?;
-        refuse_production("region", &members.server_region)?;
-        let mut roster = Self {
-            region: members.server_region.clone(),
-            is_simulated: api
-                .agent_self()
-                .await?
-                .stat("runtime", "simulated")
-                .is_some(),
-            ..Self::default()
-        };
-        // A server that has just come back is a peer before gossip knows that it is alive.
-        let peers = api.raft_configuration().await?.servers;
-        for member in members.own() {
-            if member.status == "alive" || peers.iter().any(|peer| peer.node == member.name) {
-                roster
-                    .agents
-                    .push(Agent::of_member(member, &roster.region)?);
-            } else {
-                roster
-                    .down
-                    .extend(Agent::of_member(member, &roster.region).ok());
-                roster
-                    .left_out
-                    .push(format!("the server `{}` is down or has left", member.name));
-            }
-        }
-        if roster.agents.is_empty() {
-            return Err(AttachError::environment(
-                "Nomad lists no server that is alive",
-                "nomad server members",
-            ));
-        }
-        let mut stubs = api.nodes().await?;
-        let down = stubs.extract_if(.., |node| node.status == "down");
-        roster.down.extend(down.map(Agent::of_down_node));
-        if stubs.len() > NODES_MAX {
-            let problem = format!(
-                "the cluster has {} nodes, and the limit is {NODES_MAX}",
-                stubs.len()
-            );
-            return Err(AttachError::input(
-                problem,
-                "use a smaller cluster for tests",
-            ));
-        }
-        let nodes = stream::iter(stubs).map(|stub| async move {
-            let path = format!("node/{}", segment(&stub.id));
-            api.get::<WholeNode>(&path, &Query::default()).await
-        });
-        let nodes: Vec<_> = nodes.buffered(READS_AT_ONCE).try_collect().await?;
-        for node in nodes {
-            roster.add_client(Agent::of_node(node.value)?);
-        }
-        Ok(roster)
-    }
-
-    fn add_client(&mut self, client: Agent) {
-        let mut servers = self.agents.iter_mut().filter(|agent| agent.node.is_none());
-        match servers.find(|server| server.address == client.address) {
+    pub(super) fn add_client(&mut self, client: Agent) {
+        let mut servers = self
+            .agents
+            .iter_mut()
+            .take_while(|agent| agent.role == Role::Server);
+        match servers.find(|server| server.node.is_none() && server.address == client.address) {
             Some(server) => {
                 *server = Agent {
                     role: Role::Server,
@@ -181,14 +89,15 @@ impl Roster {
         }
     }
 
-    /// Finds the machine of each agent. A client without one is left out, and a server without one is an error.
-    pub(super) fn match_with(&mut self, machines: &[Instance]) -> Result<(), AttachError> {
+    /// Finds the machine of each agent. A client without one is left out and returned, and a server without one is an error.
+    pub(super) fn match_with(&mut self, machines: &[Instance]) -> Result<Vec<Agent>, AttachError> {
         const HINT: &str =
             "nomad server members    # check NOMAD_ADDR; `--target nomad` needs no machines";
-        let mut taken = BTreeSet::new();
+        let machines = MachineIndex::of(machines);
+        let (mut taken, mut elsewhere) = (BTreeSet::new(), Vec::new());
         for mut agent in std::mem::take(&mut self.agents) {
             let (name, address) = (&agent.nomad_name, agent.address);
-            let problem = match agent.machines_among(machines)[..] {
+            let problem = match machines.candidates(&agent)[..] {
                 [machine] if agent.instance_id.iter().any(|id| *id != machine.id) => format!(
                     "the node `{name}` has the address of `{}`, but runs on another machine, so this is another cluster",
                     machine.id
@@ -205,6 +114,9 @@ impl Roster {
                 [] if agent.role == Role::Client || agent.has_failed => {
                     self.left_out
                         .push(format!("`{name}` runs on none of these machines"));
+                    agent.why_not_called =
+                        Some("it runs on none of the attached machines".to_owned());
+                    elsewhere.push(agent);
                     continue;
                 }
                 [] => format!("the server `{name}` ({address}) runs on none of these machines"),
@@ -213,14 +125,14 @@ impl Roster {
             return Err(AttachError::input(problem, HINT));
         }
         for mut agent in std::mem::take(&mut self.down) {
-            if let [machine] = agent.machines_among(machines)[..]
+            if let [machine] = machines.candidates(&agent)[..]
                 && taken.insert(&machine.id)
             {
                 agent.runs_on(machine);
                 self.down.push(agent);
             }
         }
-        Ok(())
+        Ok(elsewhere)
     }
 
     /// Gives the agents the names that scenarios use. A machine keeps its `known` name as long as it is among the
@@ -228,26 +140,33 @@ impl Roster {
     pub(super) fn number_agents(&mut self, mut known: Names, existing: &BTreeSet<String>) {
         known.retain(|id, _| existing.contains(id));
         let mut all = Vec::from_iter(self.agents.iter_mut().chain(&mut self.down));
-        all.sort_by_cached_key(|agent| {
-            let pool = agent
-                .node
-                .as_ref()
-                .map(|node| (node.pool != "default", node.pool.clone()));
-            (
-                agent.role,
-                pool,
-                agent.nomad_name.len(),
-                agent.nomad_name.clone(),
-                agent.address,
-            )
-        });
+        all.sort_by_cached_key(|agent| agent.rank());
+        let mut free = FreeNames::beside(&known);
         for agent in all {
-            agent.take_name(&mut known);
+            let (id, prefix) = (agent.host().id, format!("{}-", agent.role));
+            let name = known.remove(&id).filter(|name| name.0.starts_with(&prefix));
+            agent.name = name.unwrap_or_else(|| free.take(agent.role));
+            known.insert(id, agent.name.clone());
         }
         self.names = known;
+        self.sort_by_name();
+        self.leave_out_closed_nodes();
+    }
+
+    /// Names the agents for an inventory: none is left out, and no two share a name, even on one machine.
+    pub(super) fn name_every_agent(&mut self, mut known: Names) {
+        self.agents.sort_by_cached_key(Agent::rank);
+        let mut free = FreeNames::beside(&known);
+        for agent in &mut self.agents {
+            let name = known.remove(&agent.host().id);
+            agent.name = name.unwrap_or_else(|| free.take(agent.role));
+        }
+        self.sort_by_name();
+    }
+
+    fn sort_by_name(&mut self) {
         self.agents
             .sort_by_cached_key(|agent| (agent.role, agent.name.0.len(), agent.name.clone()));
-        self.leave_out_closed_nodes();
     }
 
     /// Like [`Self::number_agents`], if only Nomad can be asked. An entry that is down keeps its name, but gets no new
@@ -319,6 +238,12 @@ impl Roster {
         oldest.cloned().unwrap_or_default()
     }
 
+    /// Returns the architecture to assume for agents that report none.
+    pub(super) fn usual_arch(&self) -> Arch {
+        let reported = self.agents.iter().find_map(|agent| agent.arch);
+        reported.unwrap_or(Arch::Amd64)
+    }
+
     pub(super) fn engine(&self, kind: &str) -> EngineInfo {
         EngineInfo {
             kind: kind.to_owned(),
@@ -353,108 +278,34 @@ impl Agent {
             version: String::new(),
             arch: None,
             has_failed: false,
+            why_not_called: None,
             node: None,
         }
     }
 
-    fn of_member(member: &Member, region: &str) -> Result<Self, AttachError> {
-        let name = member
-            .name
-            .strip_suffix(&format!(".{region}"))
-            .unwrap_or(&member.name);
-        refuse_production("server", name)?;
-        refuse_production("datacenter", value(&member.tags, "dc"))?;
-        let address = member.addr.parse().map_err(|_| without_ipv4(name))?;
-        Ok(Self {
-            id: value(&member.tags, "id").to_owned(),
-            version: value(&member.tags, "build").to_owned(),
-            has_failed: member.status != "alive",
-            ..Self::new(name, Role::Server, address)
-        })
+    /// Returns its place in the order in which agents are numbered.
+    fn rank(&self) -> impl Ord + use<> {
+        let node = self.node.as_ref();
+        let pool = node.map(|node| (node.pool != "default", node.pool.clone()));
+        let name = self.nomad_name.clone();
+        (self.role, pool, name.len(), name, self.address)
     }
 
-    fn of_node(WholeNode { node, ports }: WholeNode) -> Result<Self, AttachError> {
-        refuse_production("node", &node.name)?;
-        refuse_production("datacenter", &node.datacenter)?;
-        refuse_production("node pool", &node.node_pool)?;
-        refuse_production("node class", &node.node_class)?;
-        if let Some((key, value)) = production_tag(&node.meta) {
-            return Err(production(&format!(
-                "the node `{}`, with `{key} = {value}`,",
-                node.name
-            )));
+    /// Says what Nomad and AWS call it, if that adds anything.
+    pub(super) fn finding(&self) -> Option<Finding> {
+        let (name, nomad_name) = (self.name.as_str(), &self.nomad_name);
+        let finding = Kind::Machine
+            .with(format!("{name} is `{nomad_name}`"))
+            .about(Subject::Machine(name.to_owned()))
+            .about(Subject::Machine(nomad_name.clone()));
+        match &self.instance_id {
+            Some(id) => {
+                let finding = finding.followed_by(format_args!(" on {id}"));
+                Some(finding.about(Subject::Machine(id.clone())))
+            }
+            None if nomad_name != name => Some(finding),
+            None => None,
         }
-        let attributes = &node.attributes;
-        let http: Option<SocketAddrV4> = node.http_addr.parse().ok();
-        let address = value(attributes, "unique.network.ip-address").parse().ok();
-        let address = address.or(http.map(|http| *http.ip()));
-        let address = address.ok_or_else(|| without_ipv4(&node.name))?;
-        let drivers = node
-            .drivers
-            .iter()
-            .filter(|(_, driver)| driver.detected && driver.healthy);
-        let facts = NodeFacts {
-            id: node.id.clone(),
-            datacenter: node.datacenter.clone(),
-            pool: node.node_pool.clone(),
-            drivers: drivers.map(|(name, _)| name.clone()).collect(),
-            http_port: http.map(|http| http.port()),
-            dynamic_ports: match (ports.min_dynamic_port, ports.max_dynamic_port) {
-                (0, _) | (_, 0) => (20_000, 32_000),
-                range => range,
-            },
-            takes_work: node.status == "ready" && node.scheduling_eligibility == "eligible",
-        };
-        Ok(Self {
-            id: node.id.clone(),
-            public_ip: value(attributes, "unique.platform.aws.public-ipv4")
-                .parse()
-                .ok(),
-            instance_id: attributes.get("unique.platform.aws.instance-id").cloned(),
-            version: value(attributes, "nomad.version").to_owned(),
-            arch: value(attributes, "cpu.arch").parse().ok(),
-            node: Some(facts),
-            ..Self::new(&node.name, Role::Client, address)
-        })
-    }
-
-    fn of_down_node(node: NodeStub) -> Self {
-        let address = node.address.parse().unwrap_or(Ipv4Addr::UNSPECIFIED);
-        let facts = NodeFacts {
-            pool: node.node_pool,
-            ..NodeFacts::default()
-        };
-        Self {
-            id: node.id,
-            node: Some(facts),
-            ..Self::new(&node.name, Role::Client, address)
-        }
-    }
-
-    /// Takes its machine's name, or else the first free one of its role.
-    fn take_name(&mut self, names: &mut Names) {
-        let (id, prefix) = (self.host().id, format!("{}-", self.role));
-        let known = names.remove(&id).filter(|name| name.0.starts_with(&prefix));
-        let mut free = (1..=u16::MAX)
-            .map(|number| AgentName::new(self.role, number))
-            .filter(|name| names.values().all(|taken| taken != name));
-        if let Some(name) = known.or_else(|| free.next()) {
-            self.name = name;
-        }
-        names.insert(id, self.name.clone());
-    }
-
-    /// Returns the machine that the agent names itself, or else those with its address.
-    fn machines_among<'m>(&self, machines: &'m [Instance]) -> Vec<&'m Instance> {
-        if let Some(machine) = machines
-            .iter()
-            .find(|machine| Some(&machine.id) == self.instance_id.as_ref())
-        {
-            return vec![machine];
-        }
-        let all = machines.iter();
-        all.filter(|machine| Host::of(machine).addresses.contains(&self.address))
-            .collect()
     }
 
     pub(super) fn runs_on(&mut self, machine: &Instance) {
@@ -471,19 +322,72 @@ impl Agent {
     }
 }
 
-fn value<'m>(map: &'m BTreeMap<String, String>, key: &str) -> &'m str {
-    map.get(key).map_or("", String::as_str)
+/// Machines by their IDs and addresses.
+#[derive(Default)]
+struct MachineIndex<'m> {
+    by_id: BTreeMap<&'m str, &'m Instance>,
+    by_address: BTreeMap<Ipv4Addr, Vec<&'m Instance>>,
 }
 
-fn without_ipv4(agent: &str) -> AttachError {
-    let problem = format!("`{agent}` advertises no IPv4 address, and IPv6 is not supported");
-    AttachError::input(problem, "nomad server members; nomad node status -verbose")
+impl<'m> MachineIndex<'m> {
+    fn of(machines: &'m [Instance]) -> Self {
+        let mut index = Self::default();
+        for machine in machines {
+            index.by_id.insert(&machine.id, machine);
+            for address in Host::of(machine).addresses {
+                index.by_address.entry(address).or_default().push(machine);
+            }
+        }
+        index
+    }
+
+    /// Returns the machine that the agent names itself, or else those with its address.
+    fn candidates(&self, agent: &Agent) -> &[&'m Instance] {
+        match agent
+            .instance_id
+            .as_deref()
+            .and_then(|id| self.by_id.get(id))
+        {
+            Some(machine) => std::slice::from_ref(machine),
+            None => self
+                .by_address
+                .get(&agent.address)
+                .map_or(&[], Vec::as_slice),
+        }
+    }
+}
+
+/// Hands out the names that no machine has, the lowest number first.
+struct FreeNames {
+    taken: BTreeSet<AgentName>,
+    last: BTreeMap<Role, usize>,
+}
+
+impl FreeNames {
+    fn beside(known: &Names) -> Self {
+        Self {
+            taken: known.values().cloned().collect(),
+            last: BTreeMap::new(),
+        }
+    }
+
+    fn take(&mut self, role: Role) -> AgentName {
+        let number = self.last.entry(role).or_default();
+        loop {
+            *number += 1;
+            let name = AgentName(format!("{role}-{number}"));
+            if !self.taken.contains(&name) {
+                return name;
+            }
+        }
+    }
 }
 
 #[cfg(test)]
 pub(super) mod tests {
     use super::*;
     use crate::aws::InstanceState;
+    use crate::nomad::types::NodeStub;
 
     /// Returns a roster with a server at 10.0.0.1, and clients at the next addresses.
     pub(in crate::attach) fn roster(clients: u8) -> Roster {
@@ -538,7 +442,7 @@ pub(super) mod tests {
 
     fn take_down(roster: &mut Roster, index: usize) {
         let agent = roster.agents.remove(index);
-        roster.down.push(Agent::of_down_node(NodeStub {
+        roster.down.push(Agent::of_stub(NodeStub {
             id: agent.id,
             name: agent.nomad_name,
             address: agent.address.to_string(),

@@ -10,11 +10,13 @@ use rehearse_nomad::causes::with_causes;
 use tokio::net::TcpStream;
 
 use super::Keys;
+use super::listing::peers;
 use super::roster::{Agent, Roster};
 use super::ssh::{Host, Ssh, SshError};
 use super::tunnel::Tunnel;
 use crate::aws::Instance;
-use crate::nomad::{Api, ApiError, SharedAddress};
+use crate::nomad::types::AgentSelf;
+use crate::nomad::{Api, ApiError, ReadOnlyApi, SharedAddress};
 use crate::poll::Look;
 use crate::spec::Role;
 
@@ -124,6 +126,14 @@ impl Route {
             .map_err(|error| error.clone())
     }
 
+    /// Returns a client for the agent's own API, after the ways to it were tried.
+    pub(super) fn reader(&self) -> Result<ReadOnlyApi, String> {
+        match &self.problem {
+            Some(why) => Err(format!("its own API cannot be reached from here ({why})")),
+            None => Ok(self.api.read_only()),
+        }
+    }
+
     pub(super) fn tunnel(&self) -> Option<&Tunnel> {
         self.tunnel.as_ref()?.as_ref().ok()
     }
@@ -142,7 +152,7 @@ impl Route {
             && !(roster
                 .servers()
                 .any(|server| peers.contains(&server.address))
-                && self.is_own(&api).await.map_err(why)?)
+                && self.is_own(&api.read_only()).await.map_err(why)?)
         {
             return Err("another agent responds there".to_owned());
         }
@@ -159,21 +169,17 @@ impl Route {
         let mut first_error = None;
         for name in &self.names {
             let api = keys.api_at(name, place.clone())?;
-            match api.without_token().stale().peers().await {
-                Ok(peers) => {
-                    let peers = peers
-                        .iter()
-                        .filter_map(|peer| peer.split(':').next()?.parse().ok());
-                    return Ok((api, peers.collect()));
-                }
+            let anonymous = api.without_token().stale().read_only();
+            match peers(&anonymous).await {
+                Ok(peers) => return Ok((api, peers)),
                 Err(error) => first_error = first_error.or(Some(error)),
             }
         }
         Err(first_error.unwrap_or(ApiError::NoServer))
     }
 
-    async fn is_own(&self, api: &Api) -> Result<bool, ApiError> {
-        let own = api.agent_self().await?;
+    async fn is_own(&self, api: &ReadOnlyApi) -> Result<bool, ApiError> {
+        let own: AgentSelf = api.get("agent/self").await?;
         let id = match self.agent.role {
             Role::Server => own.member.tags.get("id").map(String::as_str),
             Role::Client => own.stat("client", "node_id"),

@@ -93,16 +93,16 @@ pub(crate) struct Ssh {
     program: Option<PathBuf>,
     config: Option<PathBuf>,
     /// Keeps the address by which the user's files know each machine. A stop gives it another one, but the same key.
-    known_as_file: PathBuf,
+    known_as_file: Option<PathBuf>,
     logins: Mutex<BTreeMap<Host, Login>>,
 }
 
 impl Ssh {
-    pub(super) fn new(operator: &Operator, folder: &Folder) -> Self {
+    pub(super) fn new(operator: &Operator, folder: Option<&Folder>) -> Self {
         Self {
             program: operator.environment.find_program("ssh"),
             config: operator.ssh_config.clone(),
-            known_as_file: folder.0.join("ssh-hosts.json"),
+            known_as_file: folder.map(|folder| folder.0.join("ssh-hosts.json")),
             logins: Mutex::default(),
         }
     }
@@ -202,7 +202,10 @@ impl Ssh {
     }
 
     fn known_as(&self) -> BTreeMap<String, Ipv4Addr> {
-        let text = std::fs::read_to_string(&self.known_as_file).unwrap_or_default();
+        let Some(file) = &self.known_as_file else {
+            return BTreeMap::new();
+        };
+        let text = std::fs::read_to_string(file).unwrap_or_default();
         serde_json::from_str(&text).unwrap_or_default()
     }
 
@@ -211,12 +214,11 @@ impl Ssh {
         logins.insert(host.clone(), login);
         let mut all = self.known_as();
         if all.insert(host.id.clone(), known_as) != Some(known_as)
-            && let Err(error) = rehearse_nomad::files::replace(
-                &self.known_as_file,
-                &serde_json::json!(all).to_string(),
-            )
+            && let Some(file) = &self.known_as_file
+            && let Err(error) =
+                rehearse_nomad::files::replace(file, &serde_json::json!(all).to_string())
         {
-            tracing::warn!("cannot write `{}`: {error}", self.known_as_file.display());
+            tracing::warn!("cannot write `{}`: {error}", file.display());
         }
     }
 

@@ -115,7 +115,7 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
 }
 
 /// Returns the machines with the cluster's tag by their IDs, or those of its agents if it has no tag.
-pub(super) async fn instances(
+pub(crate) async fn instances(
     attachment: &Attachment,
     aws: &Aws,
 ) -> Result<BTreeMap<String, Instance>, AwsError> {
@@ -135,6 +135,21 @@ fn by_id(machines: Vec<Instance>) -> impl Iterator<Item = (String, Instance)> {
 
 /// Returns why a machine must not be changed; `None` if it may be.
 pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<String> {
+    if let Some(why) = mismatch(instance, attachment) {
+        return Some(why);
+    }
+    // The value of the cluster's own tag is the name of the cluster, so it is checked like a name.
+    let (key, value) = instance.tags.iter().find(|(key, value)| {
+        is_production(key, value) || (**key == attachment.tag.0 && names_production(value))
+    })?;
+    Some(format!(
+        "`{}` looks like production (`{key}={value}`)",
+        instance.id
+    ))
+}
+
+/// Returns why a machine is not one that the outputs describe; `None` if it is.
+pub(crate) fn mismatch(instance: &Instance, attachment: &Attachment) -> Option<String> {
     let (key, value) = &attachment.tag;
     let id = &instance.id;
     let Some(expected) = attachment
@@ -156,14 +171,6 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
             ));
         }
         None => return Some(format!("`{id}` does not have the tag `{key}={value}`")),
-    }
-    // The value of the cluster's own tag is the name of the cluster, so it is checked like a name.
-    if let Some((key, value)) = instance
-        .tags
-        .iter()
-        .find(|(of, value)| is_production(of, value) || (*of == key && names_production(value)))
-    {
-        return Some(format!("`{id}` looks like production (`{key}={value}`)"));
     }
     match instance.private_ip {
         Some(is) if is != expected.private_ip => Some(format!(

@@ -15,6 +15,7 @@ mod operator;
 mod outputs;
 mod purge;
 mod query;
+mod read_only;
 mod trust;
 pub mod types;
 
@@ -25,6 +26,8 @@ pub use calls::{SERVER_HOLD, segment};
 pub use exchange::{Answer, Exchange};
 pub use outputs::{AllocFile, Stream};
 pub use query::{Query, Reply};
+#[doc(hidden)]
+pub use read_only::ReadOnlyApi;
 pub use types::Token;
 
 /// The former name of [`SharedAddress`].

@@ -1,7 +1,7 @@
 //! The configuration that the agents of a run reported. Agents with the same role and configuration are
 //! combined.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -61,28 +61,29 @@ impl Configuration {
     #[must_use]
     pub fn of(answers: Vec<(AgentName, Role, Answer)>) -> Self {
         let mut all = Self::default();
+        let mut positions = HashMap::new();
         for (name, role, answer) in answers {
             match answer {
-                Ok((settings, inert)) => all.add(Configured {
-                    role,
-                    names: vec![name],
-                    settings,
-                    inert,
-                }),
+                Ok(content) => {
+                    let position = *positions.entry((role, content)).or_insert(all.agents.len());
+                    if position == all.agents.len() {
+                        all.agents.push(Configured {
+                            role,
+                            names: Vec::new(),
+                            settings: BTreeMap::new(),
+                            inert: Vec::new(),
+                        });
+                    }
+                    all.agents[position].names.push(name);
+                }
                 Err(why) => all.not_read.push(NotRead { agent: name, why }),
             }
         }
-        all
-    }
-
-    fn add(&mut self, new: Configured) {
-        let same = self.agents.iter_mut().find(|group| {
-            group.role == new.role && group.settings == new.settings && group.inert == new.inert
-        });
-        match same {
-            Some(known) => known.names.extend(new.names),
-            None => self.agents.push(new),
+        for ((_, (settings, inert)), position) in positions {
+            all.agents[position].settings = settings;
+            all.agents[position].inert = inert;
         }
+        all
     }
 }
 

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use crate::finding::{Finding, Subject};
-use crate::report::FullReport;
+use crate::report::{Configuration, FullReport};
 use crate::scenario::Scenario;
 use crate::secrets::RunSecrets;
 use crate::step::Step;
@@ -65,15 +65,26 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
         secrets.hide(&mut step.step);
         secrets.hide(&mut step.seen);
     }
-    for agent in report
-        .configuration
-        .iter_mut()
-        .chain(inventory.iter_mut().map(|details| &mut details.machines))
-        .flat_map(|all| &mut all.agents)
-    {
+    if let Some(configuration) = &mut report.configuration {
+        in_configuration(secrets, configuration);
+    }
+    if let Some(details) = inventory {
+        in_configuration(secrets, &mut details.machines);
+        for why in details.not_read.values_mut() {
+            secrets.hide(why);
+        }
+    }
+}
+
+fn in_configuration(secrets: &RunSecrets, configuration: &mut Configuration) {
+    for agent in &mut configuration.agents {
         for value in agent.settings.values_mut() {
             in_value(secrets, value);
         }
+    }
+    // The error page of a proxy may repeat the request's token.
+    for unread in &mut configuration.not_read {
+        secrets.hide(&mut unread.why);
     }
 }
 

@@ -30,6 +30,7 @@ mod undo;
 mod watch;
 
 use std::panic::AssertUnwindSafe;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,6 +44,7 @@ use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, FullReport, Report, Verdict};
 use crate::scenario::Scenario;
+use crate::secrets::RunSecrets;
 use crate::spent;
 use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, heal_all, last_check};
@@ -153,29 +155,35 @@ pub async fn skip(
     };
     let mut report = FullReport::from(report);
     if let Some(target) = target {
-        let of_cluster = [finding::Kind::Machine, finding::Kind::Original];
-        report.findings.extend(
-            target
-                .findings()
-                .into_iter()
-                .filter(|found| of_cluster.contains(&found.kind)),
-        );
         add_inventory(&mut report, request.inventory, target).await;
     }
     finish(report, (&recorder, &[]), request.folder, target).await
 }
 
-/// Returns the content of [`inventory::FILE`].
+/// Writes an inventory into a report directory, as a report without steps.
 #[doc(hidden)]
-pub async fn report_without_run(target: &dyn Target, request: RunRequest) -> FullReport {
-    let scenario = Scenario::new(inventory::WITHOUT_RUN, "the inventory of a dry run");
-    skip(
-        &scenario,
-        Some(target),
-        request,
-        "this was a dry run".to_owned(),
-    )
-    .await
+pub async fn store_inventory(
+    inventory: Inventory,
+    reports: &Path,
+    mut secrets: RunSecrets,
+) -> Result<inventory::Summary, FolderError> {
+    let outline = &inventory.outline;
+    secrets.add_all(&outline.secrets);
+    let recorder = Recorder::hiding(secrets, None);
+    let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
+    let mut report = FullReport::from(Report {
+        reason: Some("the cluster was only read".to_owned()),
+        cluster: outline.name.clone(),
+        engine: outline.engine.clone(),
+        engine_label: outline.engine.label(),
+        not_run: false,
+        ..Report::not_started(&scenario, 0, &recorder.started_at(), None)
+    });
+    inventory.add_to(&mut report);
+    let report = finish(report, (&recorder, &[]), None, None).await;
+    let file = reports.join(inventory::FILE);
+    write_whole(&file, &crate::report::to_json(&report))?;
+    Ok(inventory::Summary::of(&report, &file))
 }
 
 async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target: &dyn Target) {
@@ -183,8 +191,7 @@ async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target
         Some(inventory) => inventory,
         None => Box::pin(Inventory::take(target)).await,
     };
-    report.configuration = Some(inventory.configuration);
-    report.inventory = inventory.details;
+    inventory.add_to(report);
 }
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.

@@ -46,7 +46,7 @@ impl Where {
 
 /// The options that name a live cluster.
 #[derive(clap::Args)]
-pub struct AttachArgs {
+pub struct MachineArgs {
     /// The machines on AWS: a Terraform directory with its selected workspace, a state file, or the output of
     /// `terraform show -json`; `-` reads standard input.
     #[arg(long, value_name = "FILE")]
@@ -58,6 +58,13 @@ pub struct AttachArgs {
     /// ~/.ssh/config].
     #[arg(long, value_name = "FILE")]
     ssh_config: Option<PathBuf>,
+}
+
+/// The options of a command that changes a live cluster.
+#[derive(clap::Args)]
+pub struct AttachArgs {
+    #[command(flatten)]
+    machines: MachineArgs,
     /// Really do it. Otherwise, only show what would be done.
     #[arg(long)]
     pub yes: bool,
@@ -72,7 +79,15 @@ fn parse_tag(text: &str) -> Result<(String, String), &'static str> {
     }
 }
 
-impl AttachArgs {
+impl std::ops::Deref for AttachArgs {
+    type Target = MachineArgs;
+
+    fn deref(&self) -> &MachineArgs {
+        &self.machines
+    }
+}
+
+impl MachineArgs {
     pub fn operator(&self, context: &Context) -> Operator {
         Operator {
             environment: context.environment.clone(),
@@ -91,12 +106,16 @@ impl AttachArgs {
         self.find(context, true).await
     }
 
-    async fn find(&self, context: &Context, is_for_healing: bool) -> Result<Attached, Failure> {
-        let source = MachineSearch {
+    pub fn search(&self, is_for_healing: bool) -> Result<MachineSearch, Failure> {
+        Ok(MachineSearch {
             is_for_healing,
             description: self.attach.as_deref().map(read).transpose()?,
             tag: self.attach_tag.clone(),
-        };
+        })
+    }
+
+    async fn find(&self, context: &Context, is_for_healing: bool) -> Result<Attached, Failure> {
+        let source = self.search(is_for_healing)?;
         let attached = Attached::find(&source, &self.operator(context)).await?;
         let used = &attached.attachment.aws_region;
         if let Some(region) = &context.environment.aws.region

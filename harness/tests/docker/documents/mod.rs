@@ -63,6 +63,7 @@ const SESSIONS: &[&[&str]] = &[
         "docs/in-ci.md",
         "docs/reports.md",
         "docs/comparing.md",
+        "docs/inventory.md",
         "docs/conformance.md",
         "docs/s390x.md",
         "docs/platforms.md",

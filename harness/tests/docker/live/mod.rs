@@ -41,6 +41,7 @@ async fn offered(machines: &Machines, patterns: &str) -> Vec<String> {
 
 async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     let mut machines = Machines::of_our_terraform().await;
+    an_inventory_only_describes(&machines).await;
     let unasked = offered(&machines, "").await;
     for (name, is_offered) in [
         ("client-loss", false),
@@ -92,13 +93,7 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     lost::a_killed_run_is_healed(&machines, true).await;
     machines.remove().await;
 
-    let mut local = machines.command(&format!(
-        "{run} --from infra --report local --engine binary -var raw_exec=true -var nomad_version=1.11.3"
-    ));
-    local
-        .args(["-var", TASK_PORTS, "--nomad-binary"])
-        .arg(find::nomad().unwrap());
-    machines.expect_of(local, 0, &["2 passed"]).await;
+    the_local_copy_has_no_drift(&machines, run).await;
     // Only the test machines are limited to one driver, and have another team's namespace.
     let expected = [
         "verdicts agree; 3 differences",
@@ -111,8 +106,48 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
         .await;
 }
 
+async fn an_inventory_only_describes(machines: &Machines) {
+    let inventory = "rehearse inventory --attach infra --report live-inventory";
+    machines
+        .expect(inventory, 0, &["3 servers and 3 clients"])
+        .await;
+    for line in machines.read("calls.jsonl").lines() {
+        let call: Value = serde_json::from_str(line).unwrap();
+        let action = call["Action"].as_str().unwrap();
+        assert!(
+            ["DescribeInstances", "GetCallerIdentity"].contains(&action),
+            "{call}"
+        );
+    }
+}
+
+/// Runs the rest of the README's drift check, and `run` on the same cluster.
+async fn the_local_copy_has_no_drift(machines: &Machines, run: &str) {
+    let name = format!("drift-{}", rand::random::<u32>());
+    let mut up = machines.command(&format!(
+        "rehearse up {name} --from infra --engine binary -var raw_exec=true -var nomad_version=1.11.3"
+    ));
+    up.args(["-var", TASK_PORTS, "--nomad-binary"])
+        .arg(find::nomad().unwrap());
+    machines.expect_of(up, 0, &[]).await;
+    let inventory = format!("rehearse inventory {name} --report local-inventory");
+    machines
+        .expect(&inventory, 0, &["3 servers and 3 clients"])
+        .await;
+    let run = format!("{run} --on {name} --report local");
+    machines.expect(&run, 0, &["2 passed"]).await;
+    machines
+        .expect(&format!("rehearse down {name}"), 0, &[])
+        .await;
+    // These differences are real: see `tests/machines/guest/client.hcl`, and `team.rs`.
+    let compare = "rehearse compare local-inventory live-inventory --gate all --tolerance namespace.team*=free \
+                   --tolerance node.Drivers.docker*=free --tolerance client.options.driver.allowlist=free";
+    machines.expect(compare, 0, &[]).await;
+}
+
 async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
     let mut machines = Machines::private(&[]).await;
+    an_inventory_only_describes(&machines).await;
     machines.write(
         "careless",
         &format!(

@@ -17,6 +17,10 @@ pub const EXAMPLES: &[(&str, &str)] = &[
         "compare",
         "rehearse compare target/simulated target/nomad --tolerance 'leaderless_ms=1.5'",
     ),
+    (
+        "inventory",
+        "rehearse inventory --target nomad --report live",
+    ),
     ("report", "rehearse report open target/rehearsals"),
     ("report open", "rehearse report open target/rehearsals"),
     ("report serve", "rehearse report serve target/rehearsals"),

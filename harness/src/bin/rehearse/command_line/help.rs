@@ -20,7 +20,7 @@ const TASKS: &[(&str, &str)] = &[
         "up down ls status top ui env proxy logs exec stop start sweep",
     ),
     ("Jobs and Nomad", "job conformance"),
-    ("Terraform and AWS", "lint plan pki lever"),
+    ("Terraform and AWS", "lint plan inventory pki lever"),
     ("Settings and help", "config completions man"),
 ];
 

@@ -10,6 +10,7 @@ mod env;
 mod exec;
 mod heal;
 mod inject;
+mod inventory;
 mod job;
 mod lever;
 mod lint;
@@ -46,6 +47,7 @@ pub enum Command {
     Up(up::Args),
     Run(Box<run::Args>),
     Soak(soak::Args),
+    Inventory(inventory::Args),
     Compare(compare::Args),
     Report(report::Args),
     Scenario(scenario::Args),
@@ -83,6 +85,7 @@ pub async fn dispatch(command: Command, context: &Context) -> Result<ExitCode, F
         Command::Up(args) => up::run(args, context).await,
         Command::Run(args) => run::run(*args, context).await,
         Command::Soak(args) => soak::run(args, context).await,
+        Command::Inventory(args) => inventory::run(args, context).await,
         Command::Compare(args) => compare::run(&args, context).await,
         Command::Report(args) => report::run(args).await,
         Command::Scenario(args) => scenario::run(args, context),

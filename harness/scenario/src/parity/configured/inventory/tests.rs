@@ -62,6 +62,7 @@ fn side(kind: &str, changed: &Value, odd_one: u16) -> Side {
     (report.engine.kind, report.engine.simulated) = (kind.to_owned(), false);
     report.configuration = Some(configuration);
     let inventory = Some(Details {
+        down: Vec::new(),
         cluster: flatten(&cluster),
         machines,
         not_read: BTreeMap::new(),

@@ -200,6 +200,11 @@ impl Invocation {
         self.is("format", "json")
     }
 
+    /// Returns whether the command line itself names machines on AWS.
+    pub fn names_machines(&self) -> bool {
+        self.is_typed("attach") || self.is_typed("attach-tag")
+    }
+
     fn is_live(&self) -> bool {
         self.has("target") && !self.is("target", "docker process")
     }

@@ -79,6 +79,18 @@ pub(super) const REFUSED: &[Rule] = &[
         why: "on a local cluster: add `--target aws`",
     },
     Rule {
+        commands: &["inventory"],
+        when: |given| given.is_typed("target") && !given.is("target", "aws"),
+        options: These(&[ATTACH]),
+        why: "with this target: it is for `--target aws`",
+    },
+    Rule {
+        commands: &["inventory"],
+        when: |given| given.names_machines() || (given.is_typed("target") && given.is_live()),
+        options: These(&["name cluster"]),
+        why: "on a live cluster: it names a local one",
+    },
+    Rule {
         commands: &["up", "soak", "conformance", "tour", "job test"],
         when: Invocation::is_live,
         options: These(&["target"]),
@@ -175,6 +187,12 @@ pub(super) const IGNORED: &[Rule] = &[
         commands: &["run", "heal"],
         when: |given| !given.is_live(),
         options: These(&["ssh-config replace-job stop-machines"]),
+        why: "on a local cluster: it is for a live one, as with `--target aws`",
+    },
+    Rule {
+        commands: &["inventory"],
+        when: |given| !given.is_live() && !given.names_machines(),
+        options: These(&["ssh-config"]),
         why: "on a local cluster: it is for a live one, as with `--target aws`",
     },
     Rule {

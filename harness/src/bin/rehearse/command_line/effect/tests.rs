@@ -26,6 +26,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("soak", "shrink report timeout share"),
     ("conformance", "filter list on parallel patience timeout"),
     ("compare", "with html"),
+    ("inventory", "target report"),
     ("report serve", "port"),
     ("scenario check", "var"),
     ("scenario show", "source"),
@@ -207,6 +208,8 @@ fn an_option_that_would_mislead_is_refused() {
         ("up", "--as-written"),
         ("run", "--attach-tag=a=b"),
         ("run --target nomad", "--attach=a"),
+        ("inventory --target nomad", "--attach=a"),
+        ("inventory --attach a", "--cluster=b"),
         ("run --target aws --job a", "--nomad-var=a:b=c"),
     ] {
         parse("", line).check().expect(line);

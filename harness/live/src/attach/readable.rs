@@ -1,0 +1,205 @@
+//! A live cluster for an inventory: all its agents, whatever their names and states. It stores nothing on this machine.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::readable::{ListedAgent, NodeId, Outline, Readable};
+use rehearse_nomad::secrets::RunSecrets;
+use serde_json::Value;
+
+use super::entrance::enter;
+use super::machines::{Described, search};
+use super::roster::{Agent, Names, Roster};
+use super::route::Route;
+use super::{
+    AttachError, Intent, Keys, MachineSearch, NomadCluster, Operator, Ssh, Survey, ask, by_address,
+};
+use crate::aws::Instance;
+use crate::cluster::Access;
+use crate::cluster::discovery::{instances, mismatch};
+use crate::nomad::{ApiError, ReadOnlyApi};
+use crate::spec::{AgentName, Arch};
+
+/// For all addresses, ports and names of one agent together.
+const FOUND_WITHIN: Duration = Duration::from_secs(15);
+/// For how many agents `ssh` is tried.
+const LOGINS_MAX: usize = Intent::Change.nodes_max();
+
+pub struct ReadableCluster {
+    outline: Outline,
+    /// Its agents are in the order of the outline's.
+    roster: Roster,
+    api: ReadOnlyApi,
+    keys: Keys,
+    /// The ways that a run has already tried.
+    tried: BTreeMap<AgentName, Result<ReadOnlyApi, String>>,
+    ssh: Option<Ssh>,
+    logins: AtomicUsize,
+    /// Keeps the tunnel open, if `api` needs one.
+    _entrance: Option<Route>,
+}
+
+impl ReadableCluster {
+    /// Lists the cluster at `NOMAD_ADDR`.
+    pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
+        let ssh = operator.ssh_for_reading()?;
+        let keys = Keys::read(&Access::default(), &operator.variables)?;
+        let (api, name) = by_address(&keys, Intent::Read)?;
+        let cluster = Self::list(name, api.read_only(), keys, None, Names::new()).await?;
+        Ok(Self { ssh, ..cluster })
+    }
+
+    /// Lists the cluster on these machines.
+    pub async fn on_aws(source: &MachineSearch, operator: &Operator) -> Result<Self, AttachError> {
+        let ssh = operator.ssh_for_reading()?;
+        let (attachment, machines, operator) = match source.described()? {
+            Described::Outputs(attachment) => {
+                let aws = operator.aws(&attachment.aws_region)?;
+                let mut machines =
+                    Vec::from_iter(instances(&attachment, &aws).await?.into_values());
+                machines.retain(|machine| mismatch(machine, &attachment).is_none());
+                (*attachment, machines, operator.without_address())
+            }
+            Described::State(state) => {
+                let found = search(source, &state, operator, Intent::Read).await?;
+                (found.attachment, found.machines, operator.clone())
+            }
+        };
+        let keys = Keys::read(&attachment.access, &operator.variables)?;
+        let (api, entrance) = enter(&machines, &keys, ssh.as_ref(), Intent::Read).await?;
+        let agents = attachment.agents.into_iter();
+        let names = agents
+            .map(|agent| (agent.instance_id, agent.name))
+            .collect();
+        let cluster = Self::list(
+            attachment.name,
+            api.read_only(),
+            keys,
+            Some(&machines),
+            names,
+        )
+        .await?;
+        Ok(Self {
+            ssh,
+            _entrance: entrance,
+            ..cluster
+        })
+    }
+
+    /// Lists the cluster of a run, with the run's names. It does not log in to the machines that the run leaves alone.
+    pub async fn of_run(survey: &Survey, nomad: &NomadCluster) -> Result<Self, AttachError> {
+        let mut cluster = Self::list(
+            survey.name.clone(),
+            survey.api.read_only(),
+            survey.keys.clone(),
+            survey.machines.as_deref(),
+            survey.roster.names(),
+        )
+        .await?;
+        for (name, route) in &nomad.routes {
+            cluster.tried.insert(name.clone(), route.reader());
+        }
+        Ok(cluster)
+    }
+
+    async fn list(
+        name: String,
+        api: ReadOnlyApi,
+        mut keys: Keys,
+        machines: Option<&[Instance]>,
+        names: Names,
+    ) -> Result<Self, AttachError> {
+        let mut roster = ask(&api, &mut keys, Intent::Read).await?;
+        let down_nodes = roster.down.drain(..).filter(|agent| agent.node.is_some());
+        let mut down = Vec::from_iter(down_nodes.map(|agent| agent.nomad_name));
+        down.sort();
+        if let Some(machines) = machines {
+            let elsewhere = roster.match_with(machines)?;
+            roster.agents.extend(elsewhere);
+        }
+        roster.name_every_agent(names);
+        let mut secrets = RunSecrets::default();
+        secrets.add(keys.variable("NOMAD_TOKEN").unwrap_or_default());
+        let (agents, usual_arch) = (roster.agents.iter(), roster.usual_arch());
+        Ok(Self {
+            outline: Outline {
+                name,
+                engine: roster.engine(super::kind(machines)),
+                agents: agents.map(|agent| listed(agent, usual_arch)).collect(),
+                down,
+                findings: roster.agents.iter().filter_map(Agent::finding).collect(),
+                secrets,
+            },
+            roster,
+            api,
+            keys,
+            tried: BTreeMap::new(),
+            ssh: None,
+            logins: AtomicUsize::new(0),
+            _entrance: None,
+        })
+    }
+
+    async fn find_route(&self, agent: &Agent) -> Result<Route, String> {
+        if let Some(why) = &agent.why_not_called {
+            return Err(why.clone());
+        }
+        let Self { roster, keys, .. } = self;
+        let mut route =
+            Route::assumed(agent, &roster.region, keys).map_err(|error| with_causes(&error))?;
+        tokio::time::timeout(FOUND_WITHIN, route.try_directly(keys, Some(roster)))
+            .await
+            .map_err(|_| format!("its API did not respond within {FOUND_WITHIN:?}"))?;
+        if let Some(ssh) = &self.ssh
+            && route.problem.is_some()
+            && self.logins.fetch_add(1, Ordering::Relaxed) < LOGINS_MAX
+        {
+            route.try_through(ssh, keys, Some(roster)).await;
+        }
+        Ok(route)
+    }
+}
+
+fn listed(agent: &Agent, usual_arch: Arch) -> ListedAgent {
+    ListedAgent {
+        name: agent.name.clone(),
+        role: agent.role,
+        region: None,
+        arch: agent.arch.unwrap_or(usual_arch),
+        emulated: false,
+        node: match &agent.node {
+            Some(node) => NodeId::Known(node.id.clone()),
+            None => NodeId::Absent,
+        },
+    }
+}
+
+#[async_trait]
+impl Readable for ReadableCluster {
+    fn outline(&self) -> &Outline {
+        &self.outline
+    }
+
+    async fn get(&self, _: Option<&str>, path: &str) -> Result<Value, ApiError> {
+        self.api.get(path).await
+    }
+
+    async fn agent_self(&self, index: usize) -> Result<Value, String> {
+        let agent = &self.roster.agents[index];
+        // Its connection and its tunnel last until the end of this call.
+        let route;
+        let api = match self.tried.get(&agent.name) {
+            Some(tried) => tried.clone()?,
+            None => {
+                route = self.find_route(agent).await?;
+                route.reader()?
+            }
+        };
+        api.get("agent/self")
+            .await
+            .map_err(|error| with_causes(&error))
+    }
+}

@@ -1,0 +1,170 @@
+//! Reads an inventory. Each response is flattened at once, so only those in flight take memory.
+
+use futures::future::join_all;
+use futures::{StreamExt as _, stream};
+use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, Readable};
+use serde_json::{Value, json};
+use tokio::sync::Semaphore;
+
+use super::flatten::flatten;
+use super::target::ReadableTarget;
+use super::{Details, Inventory, Settings, of_machine};
+use crate::agent_config;
+use crate::causes::with_causes;
+use crate::nomad::{ReadOnlyApi, segment};
+use crate::report::{Answer, Configuration};
+use crate::target::Target;
+
+/// Something that is stored in Raft.
+struct Part {
+    name: &'static str,
+    path: &'static str,
+    /// Where it is in the response.
+    pointer: &'static str,
+    /// For a list from which Nomad silently drops what the token may not read: an item that only a policy for `*` covers.
+    unlikely_item: Option<&'static str>,
+}
+
+const PARTS: [Part; 4] = [
+    Part {
+        name: "scheduler",
+        path: "operator/scheduler/configuration",
+        pointer: "/SchedulerConfig",
+        unlikely_item: None,
+    },
+    Part {
+        name: "autopilot",
+        path: "operator/autopilot/configuration",
+        pointer: "",
+        unlikely_item: None,
+    },
+    Part {
+        name: "namespace",
+        path: "namespaces",
+        pointer: "",
+        unlikely_item: Some("namespace/0rehearse0"),
+    },
+    Part {
+        name: "node_pool",
+        path: "node/pools",
+        pointer: "",
+        unlikely_item: Some("node/pool/0rehearse0"),
+    },
+];
+
+impl Inventory {
+    pub async fn take(target: &dyn Target) -> Self {
+        Self::read(&ReadableTarget::list(target).await).await
+    }
+
+    /// What does not respond is recorded as not read.
+    pub async fn read(cluster: &dyn Readable) -> Self {
+        let outline = cluster.outline().clone();
+        let servers = &Semaphore::new(ReadOnlyApi::AT_ONCE);
+        let mut answers: Vec<_> = stream::iter(0..outline.agents.len())
+            .map(|index| async move { (index, read_agent(cluster, index, servers).await) })
+            .buffer_unordered(AGENTS_AT_ONCE)
+            .collect()
+            .await;
+        answers.sort_by_key(|(index, _)| *index);
+        let (known, rest) = answers.into_iter().map(|(_, answers)| answers).unzip();
+        let mut details = None;
+        if !outline.engine.simulated {
+            details = Some(Details {
+                machines: by_agent(&outline.agents, rest),
+                down: outline.down.clone(),
+                ..read_parts(cluster).await
+            });
+        }
+        Self {
+            configuration: by_agent(&outline.agents, known),
+            details,
+            outline,
+        }
+    }
+}
+
+fn by_agent(agents: &[ListedAgent], answers: Vec<Answer>) -> Configuration {
+    let named = agents
+        .iter()
+        .zip(answers)
+        .map(|(agent, answer)| (agent.name.clone(), agent.role, answer));
+    Configuration::of(named.collect())
+}
+
+/// Returns an agent's settings for [`Inventory::configuration`], and those for [`Details::machines`].
+async fn read_agent(cluster: &dyn Readable, index: usize, servers: &Semaphore) -> (Answer, Answer) {
+    let own = cluster.agent_self(index).await;
+    let known = known_keys(&own);
+    if cluster.outline().engine.simulated {
+        return (known, Ok(Default::default()));
+    }
+    let config = match own {
+        Ok(mut own) if known.is_ok() => own["config"].take(),
+        _ => Value::Null,
+    };
+    // The servers know a client's node even if its own API is out of reach.
+    let _turn = servers.acquire().await;
+    let node = read_node(cluster, &cluster.outline().agents[index]).await;
+    (
+        known,
+        node.map(|node| (of_machine(config, node), Vec::new())),
+    )
+}
+
+fn known_keys(response: &Result<Value, String>) -> Answer {
+    let parsed = agent_config::parse_agent_self(response.as_ref()?);
+    let parsed = parsed.ok_or("its response has no server or client configuration")?;
+    Ok((parsed.settings, parsed.inert))
+}
+
+async fn read_node(cluster: &dyn Readable, agent: &ListedAgent) -> Result<Value, String> {
+    let path = match &agent.node {
+        NodeId::Absent => return Ok(Value::Null),
+        NodeId::Unknown(why) => return Err(why.clone()),
+        NodeId::Known(id) => format!("node/{}", segment(id)),
+    };
+    match cluster.get(agent.region.as_deref(), &path).await {
+        Ok(node) if node.is_object() => Ok(node),
+        Ok(_) => Err("the response is not a node".to_owned()),
+        Err(error) => Err(with_causes(&error)),
+    }
+}
+
+async fn read_parts(cluster: &dyn Readable) -> Details {
+    let mut details = Details::default();
+    let responses = join_all(PARTS.map(|part| read_part(cluster, part))).await;
+    for (part, response) in PARTS.iter().zip(responses) {
+        match response {
+            Ok(settings) => details.cluster.extend(settings),
+            Err(why) => drop(details.not_read.insert(part.name.to_owned(), why)),
+        }
+    }
+    details
+}
+
+async fn read_part(cluster: &dyn Readable, part: Part) -> Result<Settings, String> {
+    let name = part.name;
+    let response = match cluster.get(None, part.path).await {
+        // Before 1.6, there are no node pools.
+        Err(error) if name == "node_pool" && error.status() == Some(404) => {
+            return Ok(Settings::new());
+        }
+        response => response.map_err(|error| with_causes(&error))?,
+    };
+    if let Some(path) = part.unlikely_item
+        && let Err(error) = cluster.get(None, path).await
+        && error.status() != Some(404)
+    {
+        return Err(match error.status() {
+            Some(403) => {
+                format!("the list may be incomplete: the token has no policy for `{name} \"*\"`")
+            }
+            _ => with_causes(&error),
+        });
+    }
+    match response.pointer(part.pointer) {
+        None | Some(Value::Null) => Err("the response is empty".to_owned()),
+        Some(content) => Ok(flatten(&json!({ name: content }))),
+    }
+}

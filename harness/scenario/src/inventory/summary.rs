@@ -1,0 +1,134 @@
+//! What `rehearse inventory` says about the file that it has written.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::Serialize;
+
+use crate::finding::{Kind, Subject};
+use crate::plural::counted;
+use crate::report::FullReport;
+use crate::spec::Role;
+use crate::target::EngineInfo;
+
+/// How many entries of a list the text shows.
+const SHOWN_MAX: usize = 10;
+
+#[derive(Serialize)]
+pub struct Summary {
+    cluster: String,
+    engine: EngineInfo,
+    servers: usize,
+    clients: usize,
+    not_read: Vec<Gap>,
+    down: Vec<String>,
+    pub file: String,
+}
+
+/// A part that was not read.
+#[derive(Serialize)]
+struct Gap {
+    /// `configuration` or `node` of an agent, or a part of the cluster.
+    part: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agent: Option<String>,
+    /// Nomad's name for the agent, if it has another one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    why: String,
+}
+
+impl Summary {
+    pub(crate) fn of(report: &FullReport, file: &Path) -> Self {
+        let down = report.inventory.iter().flat_map(|details| &details.down);
+        Self {
+            cluster: report.cluster.clone(),
+            engine: report.engine.clone(),
+            servers: report.agents_of(Role::Server).count(),
+            clients: report.agents_of(Role::Client).count(),
+            not_read: gaps(report),
+            down: down.cloned().collect(),
+            file: file.display().to_string(),
+        }
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.not_read.is_empty()
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let answer = match self.not_read.len() {
+            0 => "complete".to_owned(),
+            count => format!("incomplete, {} not read", counted(count, "part")),
+        };
+        let mut lines = vec![format!(
+            "{answer}: {} and {} of `{}`, {}",
+            counted(self.servers, "server"),
+            counted(self.clients, "client"),
+            self.cluster,
+            self.engine.label()
+        )];
+        lines.extend(shortened(
+            "not read",
+            self.not_read.iter().map(Gap::text).collect(),
+        ));
+        let down = self.down.iter().map(|name| format!("`{name}` is down"));
+        lines.extend(shortened("left out", down.collect()));
+        lines.push(format!("wrote {}", self.file));
+        lines
+    }
+}
+
+impl Gap {
+    fn text(&self) -> String {
+        let Self { part, why, .. } = self;
+        match (&self.agent, &self.name) {
+            (Some(agent), Some(name)) => format!("{part} of {agent} (`{name}`): {why}"),
+            (Some(agent), None) => format!("{part} of {agent}: {why}"),
+            (None, _) => format!("{part}: {why}"),
+        }
+    }
+}
+
+fn gaps(report: &FullReport) -> Vec<Gap> {
+    let mut names = BTreeMap::new();
+    for finding in report.all(Kind::Machine) {
+        if let [Subject::Machine(agent), Subject::Machine(name), ..] = &finding.subjects[..]
+            && agent != name
+        {
+            names.insert(agent.as_str(), name.clone());
+        }
+    }
+    let (mut gaps, details) = (Vec::new(), report.inventory.as_ref());
+    for (part, why) in details.iter().flat_map(|details| &details.not_read) {
+        gaps.push(Gap {
+            part: part.clone(),
+            agent: None,
+            name: None,
+            why: why.clone(),
+        });
+    }
+    for (part, agents) in [
+        ("configuration", report.configuration.as_ref()),
+        ("node", details.map(|details| &details.machines)),
+    ] {
+        for unread in agents.iter().flat_map(|agents| &agents.not_read) {
+            gaps.push(Gap {
+                part: part.to_owned(),
+                agent: Some(unread.agent.to_string()),
+                name: names.get(unread.agent.as_str()).cloned(),
+                why: unread.why.clone(),
+            });
+        }
+    }
+    gaps
+}
+
+fn shortened(label: &str, mut entries: Vec<String>) -> Vec<String> {
+    if entries.len() > SHOWN_MAX {
+        let more = entries.split_off(SHOWN_MAX).len();
+        entries.push(format!("{more} more, which the file lists"));
+    }
+    let lines = entries.iter().map(|entry| format!("  {label}: {entry}"));
+    lines.collect()
+}

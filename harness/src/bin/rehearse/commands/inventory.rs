@@ -1,0 +1,82 @@
+//! `rehearse inventory`.
+
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use nomad_harness::failure::Failure;
+use nomad_harness::runner;
+use rehearse_live::attach::ReadableCluster;
+use rehearse_nomad::exit::Exit;
+use rehearse_scenario::inventory::Inventory;
+
+use crate::context::{Context, variable};
+use crate::live::{MachineArgs, Where};
+use crate::options::names;
+use crate::print::output::{self, Format};
+
+/// Read how a cluster is set up, and store that for `compare`.
+///
+/// It sends only GET requests to Nomad, and only describes instances on AWS, so it also accepts production. The token
+/// must allow reading `agent`, `node`, `operator`, `namespace "*"` and `node_pool "*"`. If a part cannot be read, the
+/// file is still written, and the exit code is 31.
+#[derive(clap::Args)]
+#[command(mut_arg("ssh_config", |arg| arg.help("Use `ssh` with this configuration for agents whose port is closed")))]
+pub struct Args {
+    #[command(flatten)]
+    cluster: names::ClusterName,
+    /// Where the cluster runs [default: aws with `--attach` or `--attach-tag`, otherwise this machine].
+    #[arg(long, value_enum)]
+    target: Option<Where>,
+    #[command(flatten)]
+    machines: MachineArgs,
+    /// Directory for `inventory.json`.
+    #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
+    report: PathBuf,
+}
+
+/// Runs the command.
+pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+    let operator = args.machines.operator(context);
+    let inventory = match target(&args, context) {
+        Where::Aws => {
+            let search = args.machines.search(false)?;
+            Inventory::read(&ReadableCluster::on_aws(&search, &operator).await?).await
+        }
+        Where::Nomad => Inventory::read(&ReadableCluster::of_address(&operator).await?).await,
+        Where::Docker | Where::Process => read_local(&args, context).await?,
+    };
+    let summary = runner::store_inventory(inventory, &args.report, context.secrets())
+        .await
+        .map_err(Failure::environment)?;
+    match context.format {
+        Format::Json => output::json(&summary),
+        Format::Text => summary.lines().iter().for_each(|line| output::line(line)),
+    }
+    Ok(output::exit_if(!summary.is_complete(), Exit::Inconclusive))
+}
+
+/// A cluster that is named on the command line wins over a `target` from the environment or `rehearse.hcl`.
+fn target(args: &Args, context: &Context) -> Where {
+    let given = &context.invocation;
+    if given.names_machines() {
+        Where::Aws
+    } else if given.is_typed("name") || given.is_typed("cluster") {
+        Where::Docker
+    } else {
+        args.target.unwrap_or(Where::Docker)
+    }
+}
+
+async fn read_local(args: &Args, context: &Context) -> Result<Inventory, Failure> {
+    let name = context.or_only_cluster(context.cluster_name(&args.cluster)?);
+    match context.open(&name).await {
+        Ok(cluster) => Ok(Inventory::take(&cluster).await),
+        Err(failure)
+            if variable("NOMAD_ADDR").is_some() && !context.root().cluster(&name).exists() =>
+        {
+            Err(failure
+                .hint("rehearse inventory --target nomad    # reads the cluster at NOMAD_ADDR"))
+        }
+        Err(failure) => Err(failure),
+    }
+}
