@@ -38,7 +38,10 @@ impl Owner {
             machine: machine(),
             boot: boot(),
             pid,
-            started: start_of(pid).unwrap_or(0),
+            started: match state_of(pid) {
+                Some(State::RunningSince(started)) => started,
+                Some(State::Zombie) | None => 0,
+            },
         }
     }
 
@@ -57,12 +60,26 @@ impl Owner {
         if self.boot != boot() {
             return Some(false);
         }
-        if cfg!(target_os = "linux") {
-            return Some(start_of(self.pid).is_some_and(|started| started == self.started));
+        self.lives_here()
+    }
+
+    /// Like [`Self::lives`], for a caller that knows that the process was started on this machine, since its last boot.
+    /// The host name may have changed since.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn lives_here(&self) -> Option<bool> {
+        let pid = nix::unistd::Pid::from_raw(i32::try_from(self.pid).ok()?);
+        if nix::sys::signal::kill(pid, None) == Err(nix::errno::Errno::ESRCH) {
+            return Some(false);
         }
-        let pid = i32::try_from(self.pid).ok()?;
-        let answer = nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), None);
-        Some(answer != Err(nix::errno::Errno::ESRCH))
+        if !cfg!(target_os = "linux") {
+            return Some(true);
+        }
+        match state_of(self.pid)? {
+            State::Zombie => Some(false),
+            State::RunningSince(_) if self.started == 0 => None,
+            State::RunningSince(started) => Some(started == self.started),
+        }
     }
 
     /// Returns when incomplete objects that are created now can be removed, in seconds since 1970.
@@ -138,17 +155,22 @@ fn boot() -> String {
     if id.is_empty() { "-".to_owned() } else { id }
 }
 
-/// Returns the start time of a process: column 22 of `/proc/PID/stat`. Column 2 may contain anything,
-/// even parentheses. A zombie counts as ended.
-fn start_of(pid: u32) -> Option<u64> {
+enum State {
+    /// In kernel ticks since boot.
+    RunningSince(u64),
+    Zombie,
+}
+
+/// Reads columns 3 and 22 of `/proc/PID/stat`. Column 2 may contain anything, even parentheses.
+fn state_of(pid: u32) -> Option<State> {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let (_, after) = stat.rsplit_once(')')?;
     let mut columns = after.split_whitespace();
     let state = columns.next()?;
     if matches!(state, "Z" | "X") {
-        return None;
+        return Some(State::Zombie);
     }
-    columns.nth(18)?.parse().ok()
+    columns.nth(18)?.parse().ok().map(State::RunningSince)
 }
 
 #[cfg(test)]
@@ -179,9 +201,7 @@ mod tests {
     #[test]
     fn a_process_that_has_ended_is_not_running() {
         let mut child = std::process::Command::new("true").spawn().unwrap();
-        let mut owner = Owner::this();
-        owner.pid = child.id();
-        owner.started = start_of(child.id()).unwrap_or(1);
+        let owner = Owner::of_process(child.id());
         assert!(child.wait().unwrap().success());
         assert_eq!(owner.lives(), Some(false));
     }

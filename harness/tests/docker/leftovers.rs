@@ -6,7 +6,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use nomad_harness::docker::labels;
 use nomad_harness::poll::{Look, eventually};
-use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
+use tokio::process::{ChildStderr, Command};
 
 use super::Sandbox;
 
@@ -14,6 +15,7 @@ crate::tests! {
     an_interrupted_up_removes_everything: [Docker],
     sweep_removes_what_a_killed_up_left: [Docker],
     a_killed_run_leaves_only_its_logs: [Docker],
+    a_cluster_lives_as_long_as_its_run_although_the_hostname_changes: [Docker, Namespaces],
     up_replaces_the_cluster_of_a_killed_up: [Docker],
     a_container_killed_from_outside_while_up_waits_is_named: [Docker],
     a_cluster_with_missing_parts_can_be_removed: [Docker],
@@ -110,15 +112,26 @@ async fn a_killed_run_leaves_only_its_logs() {
         .spawn()
         .unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
-    let cluster = loop {
-        let line = lines.next_line().await.unwrap().expect("the run begins");
-        if let Some((_, rest)) = line.split_once(" on cluster `") {
+    let cluster = word_after(" on cluster `", &mut lines).await;
+    child.kill().await.unwrap();
+    wait_for_reaper(&sandbox, &cluster).await;
+    let log = reports.join(format!("killed-{cluster}/server-1.log"));
+    assert_ne!(std::fs::read_to_string(log).unwrap(), "");
+}
+
+/// Waits until a run prints `text`, and returns what follows, up to a backtick.
+async fn word_after(text: &str, lines: &mut Lines<BufReader<ChildStderr>>) -> String {
+    loop {
+        let line = lines.next_line().await.unwrap().expect("the run goes on");
+        if let Some((_, rest)) = line.split_once(text) {
             break rest.split('`').next().unwrap().to_owned();
         }
-    };
-    child.kill().await.unwrap();
+    }
+}
+
+async fn wait_for_reaper(sandbox: &Sandbox, cluster: &str) {
     let look = || async {
-        match sandbox.left_of(&cluster).await {
+        match sandbox.left_of(cluster).await {
             left if left.is_empty() => Look::Done(()),
             left => Look::NotYet(left.join(", ")),
         }
@@ -126,8 +139,52 @@ async fn a_killed_run_leaves_only_its_logs() {
     eventually(2 * SOON, 40 * TICK, "nothing is left", look)
         .await
         .unwrap();
-    let log = reports.join(format!("killed-{cluster}/server-1.log"));
-    assert_ne!(std::fs::read_to_string(log).unwrap(), "");
+}
+
+async fn a_cluster_lives_as_long_as_its_run_although_the_hostname_changes() {
+    let sandbox = Sandbox::new().await;
+    let folder = sandbox.folder.path();
+    let scenario = r#"scenario "idle" {
+      description = "waits to be killed"
+      needs {
+        servers = 1
+        clients = 0
+      }
+      expect "leader" { throughout = "3s" }
+      call {
+        at     = "server-1"
+        path   = "/v1/job/never-registered"
+        within = "10m"
+      }
+    }"#;
+    std::fs::write(folder.join("idle.hcl"), scenario).unwrap();
+    let rehearse = sandbox.rehearse();
+    let variables = rehearse.as_std().get_envs();
+    let mut child = Command::new("unshare")
+        .arg("--uts")
+        .arg(rehearse.as_std().get_program())
+        .args("run idle.hcl --engine simulator --verbose --report reports".split(' '))
+        .envs(variables.filter_map(|(name, value)| Some((name, value?))))
+        .env_remove("REHEARSE_NOMAD_BINARY")
+        .envs(crate::needs::MUST_PASS)
+        .current_dir(folder)
+        .stderr(std::process::Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
+    let cluster = word_after(" on cluster `", &mut lines).await;
+    let renamed = Command::new("nsenter")
+        .arg(format!("--uts=/proc/{}/ns/uts", child.id().unwrap()))
+        .args(["hostname", "renamed.test"])
+        .status();
+    assert!(renamed.await.unwrap().success());
+    word_after("never-registered", &mut lines).await;
+    let logs = folder.join(format!("reports/killed-{cluster}"));
+    assert!(!logs.exists(), "the reaper took the run for dead");
+    child.kill().await.unwrap();
+    wait_for_reaper(&sandbox, &cluster).await;
+    assert!(logs.exists());
 }
 
 async fn up_replaces_the_cluster_of_a_killed_up() {

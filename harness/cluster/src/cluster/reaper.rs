@@ -115,12 +115,13 @@ impl Reaper {
         );
         let mut has_existed = false;
         loop {
-            let lives = owner.lives() == Some(true);
+            // A pipe or a lock cannot tell this: the owner of a shared cluster may be nextest, which holds none of ours.
+            let has_ended = owner.lives_here() == Some(false);
             // An owner that cleans up removes the folder last.
             if has_existed && !folder.exists() && !turn.exists() {
                 return Ok(());
             }
-            if !lives {
+            if has_ended {
                 break;
             }
             has_existed = has_existed || folder.read().is_ok_and(|record| record.run == self.run);
