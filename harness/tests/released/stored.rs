@@ -10,6 +10,7 @@ crate::tests! {
     a_cluster_folder_opens: [],
     a_heal_journal_opens: [],
     the_report_of_each_release_opens: [],
+    an_inventory_equals_itself_and_differs_from_a_changed_copy: [],
 }
 
 const STORED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/stored");
@@ -63,6 +64,8 @@ fn the_report_of_each_release_opens() {
         ("c44f6623/result.json", "job-rollout"),
         ("de9ecd8c/result.json", "job-rollout"),
         ("1cf4235a/result.json", "job-rollout"),
+        ("58854b1b/result.json", "job-rollout"),
+        ("58854b1b/scheduler-soak/result.json", "soak"),
     ] {
         let path = format!("{STORED}/{file}");
         let report: Report = serde_json::from_slice(&fs::read(&path).unwrap()).expect(file);
@@ -81,5 +84,27 @@ fn the_report_of_each_release_opens() {
         }
         assert!(fs::read_to_string(&page).unwrap().contains(scenario));
         fs::remove_file(&page).unwrap();
+    }
+}
+
+fn an_inventory_equals_itself_and_differs_from_a_changed_copy() {
+    let stored = format!("{STORED}/58854b1b/inventory.json");
+    let text = fs::read_to_string(&stored).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    let copy = folder.path().join("inventory.json");
+    // Nothing, a setting of the cluster, and one of the clients.
+    for (old, new, code) in [
+        ("", "", 0),
+        ("binpack", "spread", 40),
+        ("/opt/cni/bin", "/srv/cni/bin", 40),
+    ] {
+        fs::write(&copy, text.replace(old, new)).unwrap();
+        let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))
+            .args(["compare", &stored])
+            .arg(&copy)
+            .current_dir(folder.path())
+            .output()
+            .unwrap();
+        assert_eq!(compared.status.code(), Some(code), "{new}: {compared:?}");
     }
 }
