@@ -1,5 +1,7 @@
 //! The user's jobs for a live cluster. They run exactly as written, and no value is made up.
 
+use std::collections::BTreeSet;
+
 use agent::jobspec;
 use rehearse_live::attach::AttachError;
 use serde_json::{Value, json};
@@ -71,6 +73,13 @@ impl Watched {
         })
     }
 
+    /// Returns the text of each version of the jobs. Unlike what Nomad makes of it, that has no result of `uuidv4()`.
+    pub(crate) fn texts(&self) -> Result<[BTreeSet<String>; 2], Failure> {
+        let first: Result<_, _> = self.files.jobs.iter().map(completed).collect();
+        let next: Result<_, _> = self.next_versions.iter().map(completed).collect();
+        Ok([first?, next?])
+    }
+
     async fn parse(api: &Api, job: &UserJob, namespace: &str) -> Result<Value, Failure> {
         job.check_rendered()?;
         let JobText { name, text, .. } = &job.source;
@@ -78,8 +87,7 @@ impl Watched {
             let named = job["Namespace"].clone();
             (job, named)
         } else {
-            let whole = jobspec::complete(text, &job.file.given);
-            let whole = whole.map_err(|errors| super::wrong(name, Some(text), &errors))?;
+            let whole = completed(job)?;
             let refusal = |error| refused(name, error);
             let named = named_namespace(api, &whole).await.map_err(refusal)?;
             (api.parse_job(&whole).await.map_err(refusal)?, named)
@@ -90,6 +98,16 @@ impl Watched {
         }
         Ok(job)
     }
+}
+
+/// Returns a job's text with the values of its variables, and the files that it reads.
+fn completed(job: &UserJob) -> Result<String, Failure> {
+    let JobText { name, text, .. } = &job.source;
+    if adapt::written_api_job(text).is_some() {
+        return Ok(text.clone());
+    }
+    jobspec::complete(text, &job.file.given)
+        .map_err(|errors| super::wrong(name, Some(text), &errors))
 }
 
 /// Returns the namespace that a job's text names, or null. After a normal parse, every job has one.

@@ -38,6 +38,8 @@ pub struct PlannedRun {
     pub(super) notes: Vec<String>,
     /// Why it cannot run.
     pub skipped: Option<String>,
+    /// Whether a dry run limits it.
+    pub is_bound: bool,
 }
 
 impl PlannedRun {
@@ -52,14 +54,17 @@ impl Session<'_> {
     pub(super) async fn plan(
         &mut self,
         run: &ScenarioRun,
+        digest: String,
         shown: Option<&Shown>,
     ) -> Result<PlannedRun, Failure> {
         let limits = Limits {
             old_nodes: self.old_nodes.clone(),
             spared: shown.map(|shown| shown.spared.clone()).unwrap_or_default(),
+            digest,
             ..Limits::default()
         };
         let mut plan = self.plan_within(run, limits).await?;
+        plan.is_bound = shown.is_some();
         if plan.skipped.is_none()
             && let Some(why) = shown.and_then(|shown| shown.exceeded_by(&plan.limits))
         {
@@ -272,6 +277,7 @@ impl Session<'_> {
             effects: Vec::new(),
             notes,
             skipped: None,
+            is_bound: false,
         }
     }
 

@@ -10,7 +10,7 @@ use crate::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
 use crate::target::Target;
 
 /// What a run is for, and the jobs that it disturbs.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub enum Part {
     /// It is not one of `app`.
     #[default]

@@ -102,6 +102,7 @@ fn main() {
         library::tests(),
         live::tests(),
         live::lost::tests(),
+        live::dry_run::tests(),
         live::sample::tests(),
         live::shared::tests(),
         matrix::tests(),

@@ -20,6 +20,8 @@ pub struct Limits {
     pub announced: BTreeSet<JobName>,
     /// See [`super::ClusterHealth::old_nodes`].
     pub old_nodes: BTreeSet<String>,
+    /// Identifies the scenario's steps and jobs.
+    pub digest: String,
 }
 
 /// What a dry run has shown of a scenario.
@@ -28,18 +30,22 @@ pub struct Shown {
     is_skipped: bool,
     pub spared: BTreeSet<AgentName>,
     announced: BTreeSet<JobName>,
+    /// `None` if an earlier release has stored it.
+    pub digest: Option<String>,
 }
 
 impl Shown {
     pub fn new(limits: &Limits, is_skipped: bool) -> Self {
         Self {
-            is_skipped, // A skipped scenario is planned afresh, so that its reason is a current one.
+            is_skipped,
+            // A skipped scenario is planned afresh, so that its reason is a current one.
             spared: if is_skipped {
                 BTreeSet::new()
             } else {
                 limits.spared.clone()
             },
             announced: limits.announced.clone(),
+            digest: Some(limits.digest.clone()),
         }
     }
 
@@ -48,6 +54,12 @@ impl Shown {
         let new = &limits.announced - &self.announced;
         let why = if self.is_skipped {
             "the dry run skipped it".to_owned()
+        } else if self
+            .digest
+            .as_ref()
+            .is_some_and(|digest| *digest != limits.digest)
+        {
+            "its steps or jobs have changed since the dry run".to_owned()
         } else if !new.is_empty() {
             format!("the dry run did not show that it may stop {}", listed(new))
         } else {

@@ -44,7 +44,7 @@ pub enum JobsAtStart {
 }
 
 /// A request to a service of the jobs.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct UserRequest {
     pub(crate) service: String,
     pub(crate) request: Request,

@@ -302,6 +302,20 @@ fn skips(plans: &[PlannedRun]) -> Vec<String> {
     lines.collect()
 }
 
+/// Names the scenarios that will run although no dry run has shown them.
+fn warn_of_unbound(plans: &[PlannedRun]) {
+    let unbound = plans
+        .iter()
+        .filter(|plan| plan.skipped.is_none() && !plan.is_bound);
+    let names = std::collections::BTreeSet::from_iter(unbound.map(|plan| &plan.scenario.name));
+    if !names.is_empty() {
+        output::message(&format!(
+            "warning: no dry run binds {}: this computer has none from the last 24 hours with these options and jobs. To see a plan before it runs, leave out `--yes`",
+            rehearse_plan::lists::quoted(names)
+        ));
+    }
+}
+
 /// Returns a line about what a scenario would do.
 fn description(plan: &PlannedRun) -> String {
     let name = &plan.scenario.name;
@@ -363,6 +377,7 @@ impl LiveRun<'_> {
             return Ok(ExitCode::SUCCESS);
         }
         listing.announce();
+        warn_of_unbound(&plans);
         let terminal = Terminal::new(context.format, self.steps);
         let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
         let reporting = Reporting {

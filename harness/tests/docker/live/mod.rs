@@ -1,5 +1,6 @@
 //! `--target aws` and `--target nomad`, on machines that have nothing of ours: see `tests/machines/README.md`.
 
+pub mod dry_run;
 pub mod lost;
 mod machines;
 pub mod sample;
@@ -168,14 +169,18 @@ async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
         )
         .await;
 
-    let mut by_tag = machines
-        .command("rehearse run leader-failover --target aws --attach-tag Stack=batch --yes");
-    by_tag
-        .env_remove("NOMAD_ADDR")
-        .env("AWS_REGION", "eu-west-1");
-    machines
-        .expect_of(by_tag, 0, &["1 passed", "kill, pause, isolate (ssh)"])
-        .await;
+    // The last dry run has skipped the scenario, so it needs a new one.
+    for (yes, expected) in [("", "run `leader-failover`"), (" --yes", "1 passed")] {
+        let mut by_tag = machines.command(&format!(
+            "rehearse run leader-failover --target aws --attach-tag Stack=batch{yes}"
+        ));
+        by_tag
+            .env_remove("NOMAD_ADDR")
+            .env("AWS_REGION", "eu-west-1");
+        machines
+            .expect_of(by_tag, 0, &[expected, "kill, pause, isolate (ssh)"])
+            .await;
+    }
 
     lost::a_killed_run_is_healed(&machines, false).await;
     assert!(
@@ -266,9 +271,10 @@ async fn every_offered_scenario_passes(mut machines: Machines) {
     let names = offered(&machines, "*").await;
     assert!(names.len() >= 20, "{names:?}");
     for name in names {
-        let mut run = machines.command(&format!(
-            "rehearse run {name} {AWS} --stop-machines --yes --strict"
-        ));
+        // Earlier scenarios have moved the other jobs since the first dry run.
+        let dry_run = format!("rehearse run {name} {AWS} --stop-machines");
+        machines.expect(&dry_run, 0, &[]).await;
+        let mut run = machines.command(&format!("{dry_run} --yes --strict"));
         if !run.status().await.unwrap().success() {
             failed.push(name);
         }

@@ -1,0 +1,96 @@
+//! What a dry run allows `--yes` to do.
+
+use crate::Sandbox;
+
+crate::tests! {
+    yes_runs_only_the_steps_and_jobs_of_the_last_dry_run: [Agents],
+}
+
+const SCENARIO: &str = r#"scenario "own" {
+  description = "there is a leader"
+  needs {
+    servers = 1
+    clients = 1
+  }
+  expect "leader" { within = "30s" }
+}"#;
+
+const JOB: &str = r#"variable "seconds" { default = "600" }
+job "idle" {
+  meta { deployed = uuidv4() }
+  group "main" {
+    task "main" {
+      driver = "raw_exec"
+      env { SETTINGS = file("settings.txt") }
+      config {
+        command = "/bin/sleep"
+        args    = [var.seconds]
+      }
+    }
+  }
+}"#;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Expected {
+    AsShown,
+    Unbound,
+    Changed,
+}
+
+async fn yes_runs_only_the_steps_and_jobs_of_the_last_dry_run() {
+    use Expected::{AsShown, Changed, Unbound};
+
+    let sandbox = Sandbox::without_docker().await;
+    let cluster = sandbox
+        .builder()
+        .servers(1)
+        .clients(1)
+        .start()
+        .await
+        .unwrap();
+    let agent = cluster.agent("server-1").unwrap();
+    let variables = nomad_harness::runs::nomad_variables(cluster.target(), agent.info());
+    let folder = sandbox.folder.path();
+    let write = |name: &str, text: &str| std::fs::write(folder.join(name), text).unwrap();
+    let run = async |line: &str, expected: Expected| {
+        let mut command = sandbox.rehearse();
+        command
+            .args(["run", "--target", "nomad"])
+            .args(line.split(' '))
+            .envs(&variables)
+            .envs(crate::needs::MUST_PASS)
+            .current_dir(folder);
+        let (code, out, err) = sandbox.texts(command).await;
+        let printed = format!("{line}\n{out}{err}");
+        assert_eq!(code, if expected == Changed { 31 } else { 0 }, "{printed}");
+        for (text, kind) in [
+            ("no dry run binds `own`", Unbound),
+            ("have changed since", Changed),
+        ] {
+            assert_eq!(printed.contains(text), expected == kind, "{printed}");
+        }
+    };
+    write("own.hcl", SCENARIO);
+    run("own.hcl --yes", Unbound).await;
+    run("job-rollout own.hcl --seed 1", AsShown).await;
+    run("own.hcl --yes --seed 2 --repeat 2", AsShown).await;
+    write("own.hcl", &SCENARIO.replace("30s", "31s"));
+    run("own.hcl --yes", Changed).await;
+    run("own.hcl", AsShown).await;
+    run("own.hcl --yes", AsShown).await;
+
+    write(
+        "own.hcl",
+        &SCENARIO.replace("expect", "submit { job = builtin.whoami }\nexpect"),
+    );
+    write("idle.nomad.hcl", JOB);
+    write("settings.txt", "first");
+    run("own.hcl --job idle.nomad.hcl", AsShown).await;
+    let yes = "own.hcl --job idle.nomad.hcl --yes";
+    run(yes, AsShown).await;
+    run(&format!("{yes} --job-var seconds=700"), Changed).await;
+    run(&format!("{yes} --check true"), Changed).await;
+    write("settings.txt", "second");
+    run(yes, Changed).await;
+    cluster.tear_down().await.unwrap();
+}
