@@ -5,6 +5,7 @@
 #![doc(hidden)]
 
 mod bash;
+mod installing;
 mod syntax;
 #[cfg(test)]
 mod tests;

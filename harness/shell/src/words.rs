@@ -8,7 +8,10 @@ const DEPTH_MAX: usize = 3;
 /// One line for each command, without quotes, and one for each line of a file. There are no comments and no messages,
 /// and one space is between two words.
 #[derive(Clone, Default)]
-pub struct Words(String);
+pub struct Words {
+    all: String,
+    installing: String,
+}
 
 impl Words {
     /// Includes the script's here-documents.
@@ -26,16 +29,21 @@ impl Words {
     }
 
     pub fn as_str(&self) -> &str {
-        &self.0
+        &self.all
+    }
+
+    /// Returns the lines without what commands only remove, query or hold.
+    pub fn installing(&self) -> &str {
+        &self.installing
     }
 
     pub fn lines(&self) -> std::str::Lines<'_> {
-        self.0.lines()
+        self.all.lines()
     }
 
     /// Returns whether one of these texts is there, also as a part of a word.
     pub fn mention(&self, parts: &[&str]) -> bool {
-        parts.iter().any(|part| self.0.contains(part))
+        parts.iter().any(|part| self.all.contains(part))
     }
 
     /// Like [`Words::mention`], but only in the lines that name a topic.
@@ -47,7 +55,7 @@ impl Words {
     /// Returns whether one of these names is there with one or two dashes, also in the value of a variable. The end of
     /// `nomad-servers` or `${name}-servers` is no option.
     pub fn have_option(&self, names: &[&str]) -> bool {
-        let mut words = self.0.split(|c| !is_in_name(c) && !"-.})>".contains(c));
+        let mut words = self.all.split(|c| !is_in_name(c) && !"-.})>".contains(c));
         words.any(|word| {
             word.starts_with('-') && names.contains(&word.trim_matches(['-', '}', ')']))
         })
@@ -60,17 +68,22 @@ impl Words {
                 continue;
             }
             for command in &pipeline.commands {
-                let mut line = command.line();
-                if pipeline.context.is_awaited {
-                    line.insert_str(0, "while ");
-                }
+                let start = if pipeline.context.is_awaited {
+                    "while "
+                } else {
+                    ""
+                };
+                let mut end = String::new();
                 for word in &command.redirected {
-                    line.extend([" < ", word]);
+                    end.extend([" < ", word]);
                 }
                 if let Some(output) = &command.output {
-                    line.extend([" > ", &output.path]);
+                    end.extend([" > ", &output.path]);
                 }
-                self.add_line(&line);
+                push_line(&mut self.all, &format!("{start}{}{end}", command.line()));
+                if let Some(line) = command.installing_line() {
+                    push_line(&mut self.installing, &(line + &end));
+                }
                 if let Some(document) = &command.document {
                     self.add_file(&document.content, depth + 1);
                 }
@@ -104,16 +117,25 @@ impl Words {
     }
 
     fn add_line(&mut self, line: &str) {
-        let words = Vec::from_iter(line.split_whitespace());
-        if !words.is_empty() {
-            self.0.extend([&words.join(" "), "\n"]);
-        }
+        push_line(&mut self.all, line);
+        push_line(&mut self.installing, line);
+    }
+}
+
+fn push_line(text: &mut String, line: &str) {
+    let words = Vec::from_iter(line.split_whitespace());
+    if !words.is_empty() {
+        text.extend([&words.join(" "), "\n"]);
     }
 }
 
 impl FromIterator<Self> for Words {
     fn from_iter<T: IntoIterator<Item = Self>>(parts: T) -> Self {
-        Self(parts.into_iter().map(|words| words.0).collect())
+        let (all, installing) = parts
+            .into_iter()
+            .map(|words| (words.all, words.installing))
+            .unzip();
+        Self { all, installing }
     }
 }
 

@@ -23,6 +23,7 @@ crate::tests! {
     every_fixture_belongs_to_a_rule: [],
     the_number_of_rules_in_the_documentation_is_right: [],
     changes_that_only_look_like_a_fault_are_not_found: [],
+    only_a_command_that_installs_or_fetches_fails_the_gate: [],
     outgoing_rules_are_checked_like_incoming_ones: [],
     a_comment_accepts_a_finding: [],
     only_what_would_not_work_fails_the_gate_and_it_comes_first: [],
@@ -613,5 +614,73 @@ fn terraform_itself_checks_the_other_arguments_if_asked() {
         .unwrap();
         let (code, text) = lint_command(scratch.path(), "--validate", terraform.parent().unwrap());
         assert!(code == exit && text.contains(expected), "{text}");
+    }
+}
+
+/// Returns the rules that fail `--fail-on broken` if these commands replace the download of Nomad. Each rule that
+/// rests on a command lacks only that: there is no way out, no licence, no `nomad.hcl`, and a key of Nomad 1.6.
+fn broken_by(commands: &str) -> Vec<&'static str> {
+    let scratch = edited(&fixtures().join("faults/no-way-out.edit"));
+    for role in ["server", "client"] {
+        let path = scratch.path().join(format!("templates/{role}.sh.tpl"));
+        let text = std::fs::read_to_string(&path).unwrap();
+        let download = text.lines().find(|line| line.starts_with("curl")).unwrap();
+        let text = text
+            .replace(download, commands)
+            .replace("/nomad.hcl", "/own.hcl")
+            .replace("client {", "client {\n  node_pool = \"a\"");
+        std::fs::write(path, text).unwrap();
+    }
+    let broken = findings(scratch.path())
+        .into_iter()
+        .filter(Finding::is_broken);
+    let mut rules = Vec::from_iter(broken.map(|finding| finding.rule));
+    rules.dedup();
+    rules
+}
+
+fn only_a_command_that_installs_or_fetches_fails_the_gate() {
+    const PACKAGES: &str = "nomad-enterprise=1.4.0+ent-1 update-notifier";
+    const ZIP: &str = "https://example.com/nomad_1.4.0+ent_linux_amd64.zip";
+    for install in ["apt-get install -y", "retry 3 dnf -x a install info"] {
+        let broken = broken_by(&format!("{install} {PACKAGES}"));
+        for rule in [
+            "enterprise-without-licence",
+            "key-of-another-version",
+            "no-way-out",
+            "package-configuration-left",
+        ] {
+            assert!(broken.contains(&rule), "{install}: {broken:?}");
+        }
+    }
+    for command in [
+        "sudo apt-get -y remove",
+        "retry 3 apt purge",
+        "yum erase -y",
+        "dnf list installed",
+        "dnf versionlock add",
+        "apt-mark hold",
+        "apt-cache policy",
+        "apt-get install --dry-run",
+        "dpkg -s",
+        "rpm -qi",
+        "rm -f",
+        "echo apt-get install",
+        "grep -e curl -e 169.254.169.254/",
+    ] {
+        assert_eq!(
+            broken_by(&format!("{command} {PACKAGES}")),
+            [""; 0],
+            "{command}"
+        );
+    }
+    for command in [
+        "yum update --exclude=nomad-enterprise",
+        "yum install jq -x nomad-enterprise",
+        "apt-get install jq nomad-enterprise-",
+        &format!("curl -fsI {ZIP}"),
+        &format!("wget --spider {ZIP}"),
+    ] {
+        assert_eq!(broken_by(command), ["no-way-out"], "{command}");
     }
 }

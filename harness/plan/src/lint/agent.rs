@@ -52,7 +52,7 @@ pub(super) fn installs_package(machine: &Machine) -> bool {
 }
 
 fn package_install(machine: &Machine) -> Option<String> {
-    commands::running(machine, &commands::PACKAGE_MANAGERS)
+    commands::installing(machine, &commands::PACKAGE_MANAGERS)
         .into_iter()
         .find(|line| is_install(line))
 }

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use rehearse_shell::{Script, is_shell_script};
+use rehearse_shell::{Command, Script, is_shell_script};
 
 use crate::aws::parts::{self, Part};
 use crate::aws::{Machine, UserData, services};
@@ -59,11 +59,26 @@ pub(super) const DOWNLOADERS: [&str; 2] = ["curl", "wget"];
 /// Returns the commands that run one of these programs. A finding that the cluster would not work rests on these,
 /// because a word may as well be part of a text.
 pub(super) fn running(machine: &Machine, programs: &[&str]) -> Vec<String> {
+    lines(machine, programs, |command| {
+        (!command.only_names()).then(|| command.line())
+    })
+}
+
+/// Like [`running`], with only what these commands may install.
+pub(super) fn installing(machine: &Machine, programs: &[&str]) -> Vec<String> {
+    lines(machine, programs, Command::installing_line)
+}
+
+fn lines(
+    machine: &Machine,
+    programs: &[&str],
+    line: fn(&Command) -> Option<String>,
+) -> Vec<String> {
     let scripts = with_packages(&machine.user_data);
     let commands = scripts.iter().flat_map(|script| script.commands());
     commands
         .filter(|command| command.runs(programs))
-        .map(|command| command.line())
+        .filter_map(line)
         .collect()
 }
 

@@ -248,7 +248,7 @@ fn script_version(machine: &Machine) -> Option<FoundVersion> {
         r#"(?i)\bnomad(?:[_-]?version|-enterprise)?["']?[=_/ :]+["']?v?(?<version>\d+\.\d+\.\d+)(?<ent>\+ent)?"#
     );
     let words = machine.user_data.words();
-    let found = version_pattern.captures(words.as_str())?;
+    let found = version_pattern.captures(words.installing())?;
     let version = Version::parse(&found["version"]).ok()?;
     Some(FoundVersion {
         version,

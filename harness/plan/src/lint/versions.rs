@@ -157,6 +157,7 @@ fn hits_for_advisories(subject: &Subject<'_>, of: fn(Kind) -> bool) -> Vec<Hit> 
 
 fn is_unpinned(command: &Command) -> bool {
     command.runs(&commands::PACKAGE_MANAGERS)
+        && !command.only_names()
         && command.has(&["install"])
         && command.has(&["nomad", "nomad-enterprise"])
 }
@@ -177,12 +178,12 @@ fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
     if words.mention(&["+ent", "nomad-enterprise"]) {
         let installers = [&commands::PACKAGE_MANAGERS[..], &commands::DOWNLOADERS].concat();
         let package = regex::regex!(r"\bnomad(?:-enterprise|[=_/-]\S*\+ent)\b");
-        return commands::running(machine, &installers)
+        return commands::installing(machine, &installers)
             .iter()
             .any(|line| package.is_match(line))
             .then_some(true);
     }
-    let installs = PINNED_INSTALL.is_match(words.as_str())
+    let installs = PINNED_INSTALL.is_match(words.installing())
         || commands::all_scripts(&machine.user_data)
             .iter()
             .flat_map(|script| script.commands())
