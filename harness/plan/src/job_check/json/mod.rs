@@ -76,10 +76,11 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
     for finding in inner.findings {
         match finding.place.and_then(|place| sources.get(place.line - 1)) {
             // Nomad itself writes `"IOPS": 0`, so this is no use of a field.
-            Some(source) if source.is_zero() && finding.severity != Severity::Error => {}
-            Some(source) => {
+            Some((source, _)) if source.is_zero() && finding.severity != Severity::Error => {}
+            Some((source, path)) => {
                 let at = source.span(log.text).start;
-                log.report(at, finding.severity, finding.about, finding.message);
+                let message = names::with_api_names(finding.message, path);
+                log.report(at, finding.severity, finding.about, message);
             }
             None => log.findings.push(finding),
         }
@@ -105,8 +106,8 @@ struct Translation<'l, 'a> {
     /// The blocks around the next line.
     path: Vec<&'static str>,
     text: String,
-    /// The value that each line comes from.
-    sources: Vec<Node<'a>>,
+    /// The value that each line comes from, and the blocks that it is in or opens.
+    sources: Vec<(Node<'a>, Vec<&'static str>)>,
     /// Whether all values have the right type.
     is_complete: bool,
 }
@@ -115,7 +116,7 @@ impl<'a> Translation<'_, 'a> {
     fn line(&mut self, source: Node<'a>, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
-        self.sources.push(source);
+        self.sources.push((source, self.path.clone()));
     }
 
     fn report(&mut self, node: Node<'a>, severity: Severity, about: About, message: String) {
@@ -148,8 +149,8 @@ impl<'a> Translation<'_, 'a> {
                 .value(names::label(hcl), label, Type::Text)
                 .unwrap_or_default(),
         };
-        self.line(node, &format!("{hcl} {label} {{"));
         self.path.push(hcl);
+        self.line(node, &format!("{hcl} {label} {{"));
         let known = names::of(&self.path);
         // Names may differ only in their case, and then the last one counts.
         let mut seen = BTreeSet::new();

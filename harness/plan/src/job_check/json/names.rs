@@ -122,6 +122,33 @@ pub(super) fn of(path: &[&str]) -> Vec<Name> {
     names
 }
 
+/// Adds the API's names for the fields that a message quotes. It replaces nothing, because a quoted word may as well
+/// be the user's. `path` has the blocks around the message's place.
+pub(super) fn with_api_names(message: String, path: &[&str]) -> String {
+    let mut pairs = Vec::new();
+    for quoted in message.split('`').skip(1).step_by(2) {
+        let word = quoted.split_once(" = ").map_or(quoted, |(name, _)| name);
+        let mut inner_first = (2..=path.len()).rev();
+        if let Some(json) = inner_first.find_map(|depth| api_name(word, &path[..depth]))
+            && !json.eq_ignore_ascii_case(word)
+        {
+            pairs.push(format!("`{word}` is `{json}`"));
+        }
+    }
+    pairs.dedup();
+    if pairs.is_empty() {
+        return message;
+    }
+    format!("{message} (in JSON, {})", pairs.join(", "))
+}
+
+fn api_name(word: &str, path: &[&str]) -> Option<String> {
+    let mut names = of(path);
+    names.retain(|name| matches!(name.meaning, Meaning::Hcl(hcl, _) if hcl == word));
+    let names = names.into_iter().map(|name| name.json);
+    names.reduce(|first, second| format!("{first}` or `{second}"))
+}
+
 fn regular(name: &str, field: &Field) -> String {
     let words = name.split('_');
     let singular: String = words

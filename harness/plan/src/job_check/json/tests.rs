@@ -141,6 +141,19 @@ fn mistakes_are_reported_at_their_place_in_the_json() {
 }
 
 #[test]
+fn a_message_has_the_api_names_of_its_fields() {
+    let periodic = JOB.replace(
+        r#""ID""#,
+        r#""Type": "batch", "Periodic": {"Spec": "@daily"}, "ID""#,
+    );
+    let found = messages(&periodic, None).concat();
+    assert!(
+        found.contains("(in JSON, `cron` is `Spec`, `crons` is `Specs`)"),
+        "{found}"
+    );
+}
+
+#[test]
 fn texts_are_never_evaluated() {
     let text = JOB.replace("\"web\"", r#""${var.a}%{if}\"\\\né""#);
     assert_eq!(
