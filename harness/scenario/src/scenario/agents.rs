@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use super::reader::{Reader, Span};
 use super::value::kind_of;
 use crate::grammar::{Arg, Args, Type, Value, suggest};
-use crate::pick::{BY_NAME, PICKS};
+use crate::pick::{BY_NAME, PICKS, Pick};
 use crate::plural::counted;
 
 impl Reader<'_> {
@@ -31,7 +31,10 @@ impl Reader<'_> {
                 }
             }
         };
-        self.has_picked = true;
+        self.remember_pick(match &read {
+            Some(Value::Word(word, args)) => Some(Pick::of((word, args))),
+            _ => None,
+        });
         read
     }
 
@@ -45,10 +48,10 @@ impl Reader<'_> {
             let message = format!("`{word}` takes {}: `{word}({example})`", arg.of);
             return self.refuse(place, message);
         }
-        if known.name == "each" && self.for_each_depth == 0 {
+        if known.name == "each" && self.each.is_empty() {
             return self.refuse(place, "`each` can only be used inside `for_each`");
         }
-        if known.name == "last" && !self.has_picked {
+        if known.name == "last" && self.last.is_none() {
             return self.refuse(place, "`last` needs an earlier step that chooses agents");
         }
         Some(Value::Word(known.name, Args::default()))

@@ -327,6 +327,17 @@ pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
     list(folder)?.iter().map(Listed::read).collect()
 }
 
+/// Returns the scenarios of those [`scripts`] that can be read and have no problem.
+#[doc(hidden)]
+#[must_use]
+pub fn valid(folder: &Path) -> Vec<Scenario> {
+    let all = list(folder).unwrap_or_default();
+    let scripts = all.iter().filter_map(|listed| listed.read().ok());
+    scripts
+        .filter_map(|script| script.read(&BTreeMap::new()).ok())
+        .collect()
+}
+
 /// Returns the names of [`scripts`], without reading a file.
 ///
 /// # Errors

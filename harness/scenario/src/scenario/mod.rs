@@ -11,6 +11,7 @@ mod format;
 mod incident;
 mod job_file;
 mod library;
+mod network_faults;
 mod problem;
 mod reader;
 mod reference;
@@ -37,7 +38,7 @@ pub(crate) use job_file::job_id;
 #[doc(hidden)]
 pub use library::{
     APP, APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE, is_built_in_job, left_out,
-    script_names,
+    script_names, valid,
 };
 pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
 pub use problem::{Problem, ScriptError};

@@ -12,6 +12,7 @@ use rehearse_hcl::source::Origin;
 
 use super::Variable;
 use super::job_file::JobFacts;
+use super::network_faults::{Chosen, NetworkFault};
 use super::problem::Problem;
 use crate::fault::AnyFault;
 use crate::grammar::suggest;
@@ -61,10 +62,11 @@ pub(super) struct Reader<'a> {
     pub(super) has_steps: bool,
     /// Whether a snapshot was taken so far.
     pub(super) snapshot: bool,
-    /// Whether a step has chosen agents so far.
-    pub(super) has_picked: bool,
-    /// How many `for_each` blocks contain the current step.
-    pub(super) for_each_depth: usize,
+    /// The agents of the last step that chose any.
+    pub(super) last: Option<Chosen>,
+    /// The agents of each `for_each` block that contains the current step.
+    pub(super) each: Vec<Option<Chosen>>,
+    pub(super) network_faults: Vec<NetworkFault>,
 }
 
 /// A running workload.

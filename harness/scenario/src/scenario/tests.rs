@@ -668,18 +668,68 @@ fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
 #[test]
 fn the_first_server_beyond_the_last_address_gets_a_warning() {
     for (added, expected) in [(6, 0), (7, 1), (10, 1)] {
-        let steps = "add_server {}\n".repeat(added);
-        let script = Script {
-            name: "a".to_owned(),
-            file: "a".to_owned(),
-            text: format!("scenario \"a\" {{\ndescription = \"a\"\n{steps}}}\n"),
-            folder: None,
-        };
-        let parsed = script.parse(&BTreeMap::new());
+        let parsed = with_warnings(&"add_server {}\n".repeat(added));
         parsed.scenario.unwrap();
         assert_eq!(parsed.warnings.len(), expected, "{added}");
         for warning in parsed.warnings.iter().map(ToString::to_string) {
             assert!(warning.starts_with("a:9:1: ") && warning.contains("`server-9`"));
         }
+    }
+}
+
+fn with_warnings(steps: &str) -> super::ParsedScript {
+    let script = Script {
+        name: "a".to_owned(),
+        file: "a".to_owned(),
+        text: format!("scenario \"a\" {{\ndescription = \"a\"\n{steps}}}\n"),
+        folder: None,
+    };
+    script.parse(&BTreeMap::new())
+}
+
+#[test]
+fn a_second_network_fault_of_an_agent_gets_a_warning() {
+    let (one, two) = ("\"server-1\"", "\"server-2\"");
+    for (first, between, second, expected) in [
+        (one, "", one, 1),
+        (one, "", two, 0),
+        ("leader", "", "last", 1),
+        ("leader", "", one, 1),
+        ("each", "", "each", 1),
+        ("any(client)", "", one, 0),
+        ("leader", "", "leader", 0),
+        ("leader", "restart { on = follower }", "last", 0),
+        (one, "heal \"isolate\" {}", one, 0),
+        ("everyone", "heal \"isolate\" { of = client }", one, 1),
+    ] {
+        let steps = format!(
+            "for_each {{\nagents = follower\ninject \"isolate\" {{ on = {first} }}\n{between}\ninject \"mute\" {{ on = {second} }}\n}}\n"
+        );
+        let parsed = with_warnings(&steps);
+        parsed.scenario.unwrap();
+        assert_eq!(parsed.warnings.len(), expected, "{steps}");
+    }
+    for script in super::built_in_scripts() {
+        let warnings = format!("{:?}", script.parse(&BTreeMap::new()).warnings);
+        assert!(!warnings.contains("network fault"), "{warnings}");
+    }
+}
+
+#[test]
+fn a_label_in_the_place_of_a_step_leads_to_its_step() {
+    for (word, step) in [
+        ("kill", "inject \"kill\""),
+        ("voters", "expect \"voters\""),
+        ("leader_watch", "start \"leader_watch\""),
+        ("sleep", "hold"),
+    ] {
+        let error = with_warnings(&format!("{word} {{}}\n"))
+            .scenario
+            .unwrap_err();
+        let text = error.problems[0].to_string();
+        assert!(
+            text.ends_with(&format!("(did you mean `{step}`?)")),
+            "{text}"
+        );
     }
 }

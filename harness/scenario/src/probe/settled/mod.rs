@@ -47,8 +47,9 @@ pub(super) const WORD: Word<AnyProbe> = Word {
         Arg::optional(
             "keep_going",
             Type::Flag,
-            "`true`: after a failure, the run continues, and later checks leave out the jobs that broke a rule. The \
-             step also fails before `within` is over, if no client, drain or evaluation is at work and nothing changes for 9 s",
+            "`true`: if a job breaks a rule, the step fails but the run continues, and later `settled` checks \
+             skip that job. To save time, the step also stops waiting once the cluster is stuck: no client, drain or \
+             evaluation has work left, and nothing has changed for 9 s",
         ),
     ],
     takes: &[],

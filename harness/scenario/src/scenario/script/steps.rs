@@ -29,6 +29,22 @@ fn label_meaning(form: &Form) -> Option<&'static str> {
     }
 }
 
+/// Like [`suggest`]. The word may also be the label of a step.
+fn suggest_step(word: &str) -> String {
+    let step = if AnyFault::named(word).is_some() {
+        format!("inject \"{word}\"")
+    } else if probe_words().any(|probe| probe.name == word) {
+        format!("expect \"{word}\"")
+    } else if WORKLOADS.iter().any(|workload| workload.name == word) {
+        format!("start \"{word}\"")
+    } else if ["sleep", "wait"].contains(&word) {
+        "hold".to_owned()
+    } else {
+        return suggest(word, FORMS.iter().map(|form| form.name));
+    };
+    format!(" (did you mean `{step}`?)")
+}
+
 impl Reader<'_> {
     /// Parses the steps of a body. It skips blocks whose names are in `others`.
     pub(super) fn parse_steps(&mut self, body: &Body, others: &[&str]) -> Vec<Step> {
@@ -40,7 +56,7 @@ impl Reader<'_> {
     fn parse_step(&mut self, block: &Block) -> Option<Step> {
         let name = block.ident.as_str();
         let Some(form) = FORMS.iter().find(|form| form.name == name) else {
-            let hint = suggest(name, FORMS.iter().map(|form| form.name));
+            let hint = suggest_step(name);
             return self.refuse(block.ident.span(), format!("unknown step `{name}`{hint}"));
         };
         if std::mem::replace(&mut self.has_steps, true) && name == "cluster" {
@@ -195,10 +211,12 @@ impl Reader<'_> {
     }
 
     fn parse_inner_steps(&mut self, form: &Form, block: &Block) -> Vec<Step> {
-        let is_for_each = form.name == "for_each";
-        self.for_each_depth += usize::from(is_for_each);
+        let depth = self.each.len();
+        if form.name == "for_each" {
+            self.each.push(self.last.clone());
+        }
         let steps = self.parse_steps(&block.body, &[]);
-        self.for_each_depth -= usize::from(is_for_each);
+        self.each.truncate(depth);
         if block.body.blocks().next().is_none() {
             let message = format!("`{}` contains no steps", form.name);
             self.add_problem(block.ident.span(), message);
@@ -213,6 +231,9 @@ impl Reader<'_> {
         match (form.name, fault) {
             ("inject", Some(fault)) => {
                 self.injected.push(fault);
+                if fault.is_of_network() {
+                    self.add_network_fault(fault, here);
+                }
                 if self.silences_all(fault, statement) {
                     self.silenced_by = Some(fault);
                 }
@@ -247,11 +268,12 @@ impl Reader<'_> {
             ("heal", Some(fault)) if !self.injected.contains(&fault) => {
                 self.add_problem(here, format!("no earlier step injects `{fault}`"));
             }
-            ("heal", Some(fault))
-                if self.silenced_by == Some(fault)
-                    && pick::role(&statement.args, "of") != Some(Role::Client) =>
-            {
-                self.silenced_by = None;
+            ("heal", Some(fault)) => {
+                let of = pick::role(&statement.args, "of");
+                self.heal_network_fault(fault, of);
+                if self.silenced_by == Some(fault) && of != Some(Role::Client) {
+                    self.silenced_by = None;
+                }
             }
             ("stop", _) if self.running.is_empty() && !self.workload_unknown => {
                 self.add_problem(here, "there is nothing to stop here: use `start` first");

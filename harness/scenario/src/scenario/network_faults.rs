@@ -1,0 +1,85 @@
+//! Finds steps that may give an agent a second network fault, which makes a run inconclusive.
+
+use super::Problem;
+use super::reader::{Reader, Span};
+use crate::fault::AnyFault;
+use crate::pick::{Pick, has_role};
+use crate::spec::Role;
+
+/// The agents of a step. For `last` and `each`, it is the choice that they repeat.
+#[derive(Clone)]
+pub(super) struct Chosen {
+    pick: Pick,
+    region: Option<String>,
+    /// How many faults were injected before. A pick avoids their agents, unless it names them.
+    faults_before: usize,
+}
+
+/// A network fault that is not healed yet, on the agents of one role.
+pub(super) struct NetworkFault {
+    fault: AnyFault,
+    /// Counted from 1, among all faults.
+    number: usize,
+    role: Role,
+    on: Chosen,
+}
+
+impl NetworkFault {
+    fn may_be_on(&self, chosen: &Chosen) -> bool {
+        let may_overlap = chosen.region == self.on.region && chosen.pick.may_choose(self.role);
+        match (&self.on.pick, &chosen.pick) {
+            (Pick::Named(own), Pick::Named(names)) => names
+                .iter()
+                .any(|name| has_role(name, self.role) && own.contains(name)),
+            (_, Pick::Named(_)) => may_overlap,
+            _ => may_overlap && self.number > chosen.faults_before,
+        }
+    }
+}
+
+impl Reader<'_> {
+    /// `None` stands for an invalid pick.
+    pub(super) fn remember_pick(&mut self, pick: Option<Pick>) {
+        self.last = match pick {
+            Some(Pick::Last) => return,
+            Some(Pick::Each) => self.each.last().cloned().flatten(),
+            pick => Some(Chosen {
+                pick: pick.unwrap_or(Pick::Named(Vec::new())),
+                region: self.region.clone(),
+                faults_before: self.injected.len(),
+            }),
+        };
+    }
+
+    /// Records the fault of an `inject` that was just parsed.
+    pub(super) fn add_network_fault(&mut self, fault: AnyFault, place: Span) {
+        let Some(on) = self.last.clone() else { return };
+        if let Some(first) = self
+            .network_faults
+            .iter()
+            .find(|first| first.may_be_on(&on))
+        {
+            let message = format!(
+                "an agent of this step may still have the network fault `{}`, and a second one makes the run inconclusive: `heal` it first",
+                first.fault
+            );
+            self.warnings
+                .push(Problem::at(self.file, self.text, place, message));
+        }
+        for role in [Role::Server, Role::Client] {
+            if on.pick.may_choose(role) {
+                self.network_faults.push(NetworkFault {
+                    fault,
+                    number: self.injected.len(),
+                    role,
+                    on: on.clone(),
+                });
+            }
+        }
+    }
+
+    pub(super) fn heal_network_fault(&mut self, fault: AnyFault, of: Option<Role>) {
+        self.network_faults
+            .retain(|active| active.fault != fault || of.is_some_and(|role| role != active.role));
+    }
+}
