@@ -100,6 +100,19 @@ impl Failure {
         text.replace('\n', "; ")
     }
 
+    /// Returns the name of the cluster, if the error is that there is none.
+    pub fn missing_cluster(&self) -> Option<&str> {
+        let folder = match (self.error.downcast_ref(), self.error.downcast_ref()) {
+            (Some(LifecycleError::Absent { name }), _) => return Some(name),
+            (Some(LifecycleError::Folder(error)), _) | (_, Some(OpenError::Folder(error))) => error,
+            _ => self.error.downcast_ref()?,
+        };
+        match folder {
+            FolderError::Absent { name } => Some(name),
+            _ => None,
+        }
+    }
+
     pub fn code(&self) -> Exit {
         self.code
     }

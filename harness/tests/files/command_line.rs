@@ -4,6 +4,8 @@ use super::job_sources::shell;
 
 crate::tests! {
     a_typing_mistake_gets_a_suggestion: [],
+    a_missing_cluster_names_those_that_exist: [],
+    a_broken_scenario_is_reported_after_the_list_of_the_others: [],
     a_setting_goes_to_the_commands_for_which_it_has_that_meaning: [],
     an_error_names_the_settings_in_use: [],
     a_soak_has_long_faults_if_asked_and_a_limited_length: [],
@@ -34,11 +36,11 @@ fn a_typing_mistake_gets_a_suggestion() {
         ("run -nomad-version 1.9.7", "'--nomad-version'"),
         ("run —seed 1", "'--seed'"),
         ("run node-drain,job-rollout", "with blanks"),
-        ("job validate a", "'check'"),
+        ("up --server 3", "'--servers'"),
         ("rnu", "'run'"),
         ("up --name demo", "'rehearse up NAME'"),
         ("exec client-1 ls -l", "put '--' before"),
-        ("server members", "'rehearse proxy -- nomad server ...'"),
+        ("server members", "rehearse proxy -- nomad COMMAND"),
         ("job check jobs/wbe.nomad.hcl", "mean `jobs/web.nomad.hcl`"),
         ("run app --job jbos/web.nomad.hcl", "mean `jobs`"),
     ] {
@@ -52,7 +54,37 @@ fn a_typing_mistake_gets_a_suggestion() {
     );
     expect("", "rehearse version", 0, env!("CARGO_PKG_VERSION"));
     expect("", "rehearse scenario list -json", 0, "\"name\":");
-    expect("", "rehearse level 2>&1 | grep -c lever", 1, "0");
+}
+
+fn a_missing_cluster_names_those_that_exist() {
+    let two = "export XDG_STATE_HOME=$PWD; mkdir -p rehearse/a rehearse/b";
+    for (line, note) in [
+        (
+            "status",
+            "clusters: `a`, `b`. Choose one with `--cluster NAME`",
+        ),
+        ("status web", "`rehearse job status JOB`"),
+    ] {
+        expect("", &format!("{two}; rehearse {line}"), 2, note);
+    }
+}
+
+fn a_broken_scenario_is_reported_after_the_list_of_the_others() {
+    for content in ["scenario {", r"\377\376\0"] {
+        let line = format!(
+            "rehearse scenario new mine >/dev/null; printf '{content}' >scenarios/a.scenario.hcl; rehearse scenario list"
+        );
+        let (code, text) = shell(&[], &line);
+        let (list, error) = text.split_once("error: ").expect(&text);
+        assert!(
+            list.contains("leader-failover") && list.contains("mine "),
+            "{text}"
+        );
+        assert!(
+            code == Some(2) && error.contains("a.scenario.hcl"),
+            "{text}"
+        );
+    }
 }
 
 fn a_setting_goes_to_the_commands_for_which_it_has_that_meaning() {

@@ -23,7 +23,7 @@ use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
-use command_line::{effect, hints, repeat, settings};
+use command_line::{effect, hints, repeat, settings, tips};
 use commands::{Command, dispatch};
 use context::Context;
 use print::output::{self, Format};
@@ -37,7 +37,8 @@ use print::output::{self, Format};
 ///
 /// Exit codes: 0 passed (some may be skipped); 1 a bug in rehearse; 2 wrong command line or input; 10 a problem of this
 /// machine (Docker, disk, network); 20 the cluster did not come up; 30 failed; 31 inconclusive, or
-/// a run was interrupted; 40 differences or findings; 130 another command was interrupted.
+/// a run was interrupted; 40 differences or findings; 130 another command was interrupted. `top`, `ui`,
+/// `report serve`, and `proxy` without a command, run until they are interrupted, and exit with 0.
 #[derive(Parser)]
 #[command(name = "rehearse", version, arg_required_else_help = true)]
 struct Cli {
@@ -84,7 +85,7 @@ fn run() -> Result<ExitCode, Failure> {
     let args: Vec<_> = with_two_dashes(std::env::args_os()).collect();
     let matches = command
         .try_get_matches_from_mut(&args)
-        .unwrap_or_else(|error| hints::with_tips(error, &command, &args).exit());
+        .unwrap_or_else(|error| tips::with_tips(error, &command, &args).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let settings = settings?;
     let invocation = effect::Invocation::new(&matches, &settings);
@@ -103,7 +104,13 @@ fn run() -> Result<ExitCode, Failure> {
         test: nomad_harness::host::test_inputs(),
         invocation,
     };
-    let code = execute(cli.command, &context).unwrap_or_else(|failure| output::failure(&failure));
+    let code = execute(cli.command, &context).unwrap_or_else(|failure| {
+        let code = output::failure(&failure);
+        if let Some(name) = failure.missing_cluster() {
+            output::each_message(&hints::for_missing_cluster(name, &command, &context));
+        }
+        code
+    });
     if code == Exit::WrongInput.into() {
         output::each_message(&hints::notes(&context.invocation, &context.settings));
     }

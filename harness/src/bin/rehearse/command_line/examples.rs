@@ -11,7 +11,7 @@ const FIRST: &str = "Example:
 pub const EXAMPLES: &[(&str, &str)] = &[
     ("up", "rehearse up demo --servers 3 --clients 5"),
     ("tour", "rehearse tour --yes"),
-    ("run", "rehearse run app --job jobs"),
+    ("run", "rehearse run leader-failover"),
     ("soak", "rehearse soak --for 30m --long-faults --seed 7"),
     (
         "compare",

@@ -90,6 +90,31 @@ pub fn command() -> Command {
         .before_long_help(long)
 }
 
+/// Returns the subcommands that the help shows.
+pub fn subcommands(command: &Command) -> impl Iterator<Item = &Command> {
+    let all = command.get_subcommands();
+    all.filter(|sub| !sub.is_hide_set() && sub.get_name() != "help")
+}
+
+pub fn about(command: &Command) -> String {
+    command
+        .get_about()
+        .map(ToString::to_string)
+        .unwrap_or_default()
+}
+
+/// Returns what can be typed after a command, for an error about an unknown subcommand.
+pub fn overview(command: &Command) -> StyledStr {
+    const PROXY: &str = "For Nomad's own commands: rehearse proxy -- nomad";
+    let mut list = command.clone().help_template("Commands:\n{subcommands}");
+    let list = list.render_help().ansi().to_string();
+    match command.get_name() {
+        "rehearse" => format!("{}\n\n{PROXY} COMMAND", names_by_task(command).ansi()).into(),
+        "job" => format!("{list}\n{PROXY} job COMMAND").into(),
+        _ => list.trim_end().to_owned().into(),
+    }
+}
+
 /// Returns one line for each task.
 fn names_by_task(command: &Command) -> StyledStr {
     let header = command.get_styles().get_header();
@@ -109,8 +134,7 @@ fn commands_by_task(command: &Command) -> StyledStr {
     for (task, names) in TASKS {
         let mut paragraph = format!("{header}{task}:{header:#}");
         for name in names.split(' ') {
-            let about = command.find_subcommand(name).and_then(Command::get_about);
-            let about = about.map(ToString::to_string).unwrap_or_default();
+            let about = command.find_subcommand(name).map(about).unwrap_or_default();
             let wrapped = output::wrap(&about, COLUMNS - indent.len()).join(&format!("\n{indent}"));
             paragraph.push_str(&format!("\n  {literal}{name:<12}{literal:#} {wrapped}"));
         }
@@ -189,12 +213,7 @@ mod tests {
         top.build();
         let (mut found, mut open) = (Vec::new(), vec![top]);
         while let Some(command) = open.pop() {
-            let is_shown = |sub: &&Command| !sub.is_hide_set() && sub.get_name() != "help";
-            let below: Vec<Command> = command
-                .get_subcommands()
-                .filter(is_shown)
-                .cloned()
-                .collect();
+            let below = Vec::from_iter(subcommands(&command).cloned());
             open.extend(below.into_iter().rev());
             found.push(command);
         }

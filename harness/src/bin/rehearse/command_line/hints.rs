@@ -1,89 +1,40 @@
 //! Adds likely causes to an error about the input: typing mistakes, and values that were not typed at all.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{ArgAction, Command};
 use nomad_harness::grammar::nearest;
 use nomad_harness::settings::key_of;
+use rehearse_plan::lists::quoted;
 
 use super::effect::{Invocation, is_in, name_of};
 use super::settings::{Origin, Settings};
+use crate::context::Context;
+use crate::options::names::default_cluster;
 
-/// Words of Nomad and Terraform, each with ours.
-const SYNONYMS: [(&str, &str); 3] = [("validate", "check"), ("list", "ls"), ("destroy", "down")];
-/// Commands that only `nomad` has.
-const OF_NOMAD: &str = "acl agent-info alloc deployment eval monitor namespace node operator plugin scaling server service system var volume";
-/// Word processors and web pages put these in the place of `--`.
-pub const LONG_DASHES: [char; 2] = ['–', '—'];
-
-/// Adds tips to an error of the parser.
-pub fn with_tips(mut error: clap::Error, mut command: &Command, words: &[OsString]) -> clap::Error {
-    let mut tips = Vec::new();
-    let words = words.iter().filter_map(|word| word.to_str());
-    for word in words.take_while(|word| *word != "--") {
-        command = command.find_subcommand(word).unwrap_or(command);
-        let typed = word.split('=').next().unwrap_or_default();
-        let options = command.get_arguments().filter_map(clap::Arg::get_long);
-        if let Some(name) = typed.strip_prefix('-').or(typed.strip_prefix(LONG_DASHES))
-            && name.len() > 2
-            && !name.starts_with('-')
-            && let Some(option) = nearest(name, options)
-        {
-            tips.push(format!("write two plain dashes: '--{option}'").into());
-        }
+/// Returns notes for a command that has not found the cluster `missing`.
+pub fn for_missing_cluster(missing: &str, top: &Command, context: &Context) -> Vec<String> {
+    let folders = context.root().clusters().unwrap_or_default();
+    let mut names = Vec::from_iter(folders.iter().map(|folder| folder.name().to_owned()));
+    names.retain(|name| name != missing);
+    let is_named = missing != default_cluster();
+    let mut notes = Vec::new();
+    if !names.is_empty() {
+        let how = if is_named {
+            ""
+        } else {
+            ". Choose one with `--cluster NAME`"
+        };
+        notes.push(format!("note: existing clusters: {}{how}", quoted(&names)));
     }
-    let context = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
-    let (value, option) = (
-        context(ContextKind::InvalidValue),
-        context(ContextKind::InvalidArg),
-    );
-    for arg in command.get_arguments() {
-        if let Some(name) = arg.get_env()
-            && std::env::var(name).as_ref() == Ok(&value)
-            && option.split(' ').next() == Some(&format!("--{}", name_of(arg)))
-        {
-            tips.push(format!("this is the value of ${}", name.display()).into());
-        }
+    let command = &context.invocation.name;
+    let for_jobs = top
+        .find_subcommand("job")
+        .and_then(|job| job.find_subcommand(command));
+    if is_named && for_jobs.is_some() && !context.invocation.is_typed("cluster") {
+        notes.push(format!("note: for a job, use `rehearse job {command} JOB`"));
     }
-    if error.kind() == ErrorKind::InvalidSubcommand {
-        let typed = context(ContextKind::InvalidSubcommand);
-        error.remove(ContextKind::SuggestedSubcommand);
-        let synonym = SYNONYMS.iter().find(|(theirs, _)| *theirs == typed);
-        // `lever` stops live machines, so a typo must never lead to it.
-        let names = command
-            .get_subcommands()
-            .map(Command::get_name)
-            .filter(|name| *name != "lever");
-        if command.get_name() == "rehearse" && is_in(OF_NOMAD, &typed) {
-            tips = vec![format!("this is a command of Nomad: 'rehearse proxy -- nomad {typed} ...', or see 'rehearse status'").into()];
-        } else if let Some(name) = nearest(synonym.map_or(&typed, |(_, ours)| ours), names) {
-            let name = ContextValue::String(name.to_owned());
-            error.insert(ContextKind::SuggestedSubcommand, name);
-        }
-    }
-    if let Some(tip) = tip_for_habit(command.get_name(), error.kind(), &option) {
-        error.remove(ContextKind::SuggestedArg);
-        tips = vec![tip.into()];
-    }
-    if !tips.is_empty() {
-        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
-    }
-    error
-}
-
-/// For what people know from kind and Docker.
-fn tip_for_habit(command: &str, error: ErrorKind, argument: &str) -> Option<String> {
-    match (command, error) {
-        ("up" | "down" | "status", ErrorKind::UnknownArgument) if argument == "--name" => Some(
-            format!("the cluster's name is an argument: 'rehearse {command} NAME'"),
-        ),
-        ("exec", ErrorKind::UnknownArgument | ErrorKind::MissingRequiredArgument) => {
-            Some("put '--' before the command: 'rehearse exec client-1 -- ls -l'".to_owned())
-        }
-        _ => None,
-    }
+    notes
 }
 
 /// Returns notes for a command that has refused its input.

@@ -9,3 +9,4 @@ pub mod hints;
 pub mod repeat;
 pub mod secrets;
 pub mod settings;
+pub mod tips;

@@ -22,8 +22,8 @@ use crate::print::output::{self, Format};
 /// effect that could be seen.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The fault, e.g. `kill`, `pause` or `isolate`.
-    #[arg(value_parser = faults(), hide_possible_values = true)]
+    /// The fault.
+    #[arg(value_parser = faults())]
     fault: AnyFault,
     /// Names of agents, or one of: leader, follower, followers, minority, majority, servers,
     /// clients, everyone, consul-leader.

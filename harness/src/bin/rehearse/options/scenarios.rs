@@ -9,7 +9,7 @@ use nomad_harness::terraform::VariableOption;
 use rehearse_nomad::listing::Depth;
 
 use super::values::variable;
-use crate::command_line::hints::LONG_DASHES;
+use crate::command_line::tips::LONG_DASHES;
 use crate::print::output;
 
 /// Options that select scenarios and set their variables.

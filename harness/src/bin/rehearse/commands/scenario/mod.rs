@@ -81,17 +81,25 @@ pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
                 Format::Text => output::line(&format!("{} scenarios are valid", scenarios.len())),
             }
         }
-        Command::List => {
-            lists::print_scenarios(&Which::default().read()?, context.format);
-            if context.format == Format::Text {
-                lists::print_groups();
-            }
-        }
+        Command::List => list(context.format)?,
         Command::Show { which, source } => show(&which, source, context.format)?,
         Command::New { name, folder } => new(&name, &folder)?,
         Command::Fmt { files, check } => return format_files(files, check),
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Lists the valid scenarios, and then fails if there are others.
+fn list(format: Format) -> Result<(), Failure> {
+    let (valid, outcome) = match Which::default().read() {
+        Ok(all) => (all, Ok(())),
+        Err(failure) => (scenario::valid(Path::new(SCENARIO_FOLDER)), Err(failure)),
+    };
+    lists::print_scenarios(&valid, format);
+    if format == Format::Text {
+        lists::print_groups();
+    }
+    outcome
 }
 
 fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
