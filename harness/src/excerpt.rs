@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use rehearse_nomad::secrets::is_secret_name;
 
 use crate::escape;
 use crate::terraform::aws::names_a_secret;
@@ -49,17 +50,14 @@ pub(crate) fn may_be_secret(source: &str, above: &[&str]) -> bool {
     let has_login = source
         .split_once("://")
         .is_some_and(|(_, rest)| rest.contains('@'));
-    let name = source
-        .split(['=', ':'])
-        .next()
-        .unwrap_or_default()
-        .trim()
-        .to_lowercase();
-    let has_short_name = ["_key", "pass", "pwd", "secret_id"]
-        .iter()
-        .any(|ending| name.ends_with(ending));
+    let before_value = source.split(['=', ':']).next().unwrap_or_default();
+    let name = before_value
+        .split_whitespace()
+        .next_back()
+        .unwrap_or_default();
+    // In a file, `key` alone names an item, e.g. a tag.
     has_login
-        || has_short_name
+        || is_secret_name(name) && name != "key"
         || mentions_secret(source)
         || contains_key(source)
         || is_in_secret_block(source, above)

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use crate::spelling::snake_case;
 use crate::target::Target;
 
 /// Shorter values would be found in harmless texts.
@@ -10,7 +11,8 @@ const LENGTH_MIN: usize = 6;
 /// Usual values, which reports need and anybody could guess.
 const ORDINARY: &str =
     "default enabled disabled warning production staging development localhost 127.0.0.1 0.0.0.0";
-const MASK: &str = "(secret)";
+/// Is shown in place of a secret.
+pub const MASK: &str = "(secret)";
 
 /// The secrets of a run.
 #[derive(Clone, Default, serde::Serialize, serde::Deserialize)]
@@ -82,6 +84,61 @@ impl RunSecrets {
     }
 }
 
+/// Returns whether a field or a variable with this name may hold a secret, so that its value must not be shown.
+pub fn is_secret_name(name: &str) -> bool {
+    const ANYWHERE: &[&str] = &[
+        "apikey",
+        "credential",
+        "licence",
+        "license",
+        "passphrase",
+        "passw",
+        "secret",
+        "token",
+    ];
+    const WORDS: &[&str] = &["auth", "key", "keys"];
+    const ENDINGS: &[&str] = &[
+        "auth",
+        "authorization",
+        "cookie",
+        "encrypt",
+        "key",
+        "pass",
+        "pwd",
+        "secret_id",
+    ];
+    /// The place, the name or the lifetime of a secret is not secret.
+    const ABOUT_A_SECRET: &[&str] = &[
+        "arn",
+        "arns",
+        "dir",
+        "enabled",
+        "file",
+        "helper",
+        "id",
+        "ids",
+        "interval",
+        "length",
+        "method",
+        "name",
+        "names",
+        "path",
+        "prefix",
+        "threshold",
+        "ttl",
+        "version",
+    ];
+    let name = snake_case(name);
+    let mut words = name.split(|letter: char| !letter.is_alphabetic());
+    let last_word = name.rsplit('_').next().unwrap_or_default();
+    // Capital letters in the middle of a word must not hide it.
+    let letters = name.replace('_', "");
+    let mentions_secret = ANYWHERE.iter().any(|part| letters.contains(part))
+        || words.any(|word| WORDS.contains(&word));
+    ENDINGS.iter().any(|ending| name.ends_with(ending))
+        || mentions_secret && !ABOUT_A_SECRET.contains(&last_word)
+}
+
 /// Returns the password of an address such as `postgres://app:PASSWORD@db/shop`.
 pub fn password_in(text: &str) -> Option<&str> {
     let authority = text.split_once("://")?.1.split(['/', ' ']).next()?;
@@ -91,6 +148,33 @@ pub fn password_in(text: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_secret_is_recognised_in_any_spelling_of_its_name() {
+        for name in [
+            "api_key",
+            "APIKey",
+            "x-api-key",
+            "key2",
+            "SecretID",
+            "dbPassWord",
+            "PGPASS",
+            "auth_header",
+            "LicenseEnv",
+        ] {
+            assert!(is_secret_name(name), "{name}");
+        }
+        for name in [
+            "author",
+            "keyspace",
+            "key_name",
+            "TokenTTL",
+            "RootKeyGCInterval",
+            "tls.key_file",
+        ] {
+            assert!(!is_secret_name(name), "{name}");
+        }
+    }
 
     #[test]
     fn names_and_ordinary_values_stay_and_hiding_twice_changes_nothing() {

@@ -3,19 +3,12 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::secrets::RunSecrets;
+pub use rehearse_nomad::secrets::is_secret_name;
 use serde_json::{Value, json};
 
 use crate::adapt::json::list;
 use crate::jobs::{Files, Watched};
 use crate::target::docker::ClusterRequest;
-use crate::terraform::aws::names_a_secret;
-
-/// Returns whether a setting, or a variable of Terraform or of a scenario, with this name holds a secret.
-pub fn is_secret_name(name: &str) -> bool {
-    let name = name.to_lowercase();
-    let endings = "auth authorization cookie credentials encrypt key pass password pwd secret secret_id token";
-    names_a_secret(&name) || endings.split(' ').any(|ending| name.ends_with(ending))
-}
 
 /// Returns the values that jobs get.
 pub(crate) fn of_jobs(files: &Files) -> RunSecrets {

@@ -34,7 +34,8 @@ const SECRET_ATTRIBUTES: &[(&str, &[&str])] = &[
     ("aws_iam_access_key", &["secret"]),
 ];
 
-/// Returns whether a name, e.g. of a variable, suggests a secret.
+/// Returns whether a name, e.g. of a variable, suggests a secret strongly enough for `lint` to report it.
+/// Whether a value may be shown is another question, which `is_secret_name` answers.
 #[must_use]
 pub fn names_a_secret(name: &str) -> bool {
     let name = name.to_lowercase();
