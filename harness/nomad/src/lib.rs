@@ -45,6 +45,8 @@ pub mod relay;
 #[doc(hidden)]
 pub mod secrets;
 #[doc(hidden)]
+pub mod setting;
+#[doc(hidden)]
 pub mod slowness;
 pub mod spec;
 #[doc(hidden)]

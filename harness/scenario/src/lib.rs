@@ -45,8 +45,8 @@ mod fake;
 use rehearse_nomad::client as nomad;
 use rehearse_nomad::{
     agent_config, cause_of_end, causes, companion, directory, escape, exit, finding, journal,
-    measure, owner, poll, secrets, slowness, spec, spelling, spent, target, time_scale, timeline,
-    token_wait,
+    measure, owner, poll, secrets, setting, slowness, spec, spelling, spent, target, time_scale,
+    timeline, token_wait,
 };
 
 /// The former name of [`adapt`].

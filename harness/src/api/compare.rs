@@ -6,7 +6,7 @@ use rehearse_nomad::exit::Exit;
 
 use super::test_host::print;
 use crate::Failure;
-use crate::parity::{self, Gate, Side, Tolerances};
+use crate::parity::{Gate, Outcome, Side, Tolerances};
 use crate::report::Report;
 
 /// One side of [`compare`]: a [`Report`], or the path of a folder that `rehearse run --report` has written.
@@ -43,17 +43,17 @@ impl Results {
 /// Compares two runs, as `rehearse compare --gate` does.
 ///
 /// # Errors
-/// With the whole comparison, if they differ in what the gate covers, or if a verdict is missing.
+/// With the whole comparison, if they differ in what the gate covers, or if a verdict or a part of an
+/// inventory is missing.
 pub fn compare(
     first: impl Into<Results>,
     second: impl Into<Results>,
     gate: Gate,
 ) -> Result<(), Failure> {
     let sides = [first.into().read()?, second.into().read()?];
-    let mut comparison = parity::compare(&sides, &Tolerances::default());
-    let code = comparison.apply_gate(gate);
-    let text = parity::to_text(&comparison);
-    if code != Exit::Passed as u8 {
+    let outcome = Outcome::of(&sides, &Tolerances::default(), Some(gate));
+    let text = outcome.to_text();
+    if outcome.exit() != Exit::Passed {
         return Err(Failure::not_passed(Exit::Findings, text));
     }
     print(&text);

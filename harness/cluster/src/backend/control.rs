@@ -262,7 +262,11 @@ impl Target for DockerCluster {
                 )));
             } else {
                 findings.push(Kind::Note.with(adoption.note()));
-                findings.extend(crate::agent_config::originals::findings(&adoption.agents));
+                let products = Vec::from_iter(self.companions().iter().map(|own| own.product));
+                findings.extend(crate::agent_config::originals::findings(
+                    &adoption.agents,
+                    &products,
+                ));
             }
         }
         if let Some(label) = self.companions_label() {

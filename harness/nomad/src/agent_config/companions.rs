@@ -2,7 +2,7 @@
 
 use super::DENIED_FINGERPRINTS;
 use super::hcl::{Tree, list, quote};
-use crate::companion::{AUDIENCE, AUTH_PATH, ROLE};
+use crate::companion::{AUDIENCE, AUTH_PATH, Product, ROLE};
 use crate::spec::ClusterSpec;
 
 pub const FILE: &str = "/etc/nomad.d/with-companions.hcl";
@@ -11,6 +11,26 @@ pub const AUTHORITY_FILE: &str = "/etc/nomad.d/tls/companions-ca.pem";
 /// Returns the text of the file. It leaves out what the user has set with `--set`.
 #[must_use]
 pub fn text(spec: &ClusterSpec, consul_token: Option<&str>, vault_address: Option<&str>) -> String {
+    let mut tree = Tree::default();
+    for (key, value) in settings(consul_token, vault_address) {
+        if !spec.set.contains_key(key) {
+            tree.set(key, value);
+        }
+    }
+    tree.write()
+}
+
+/// Returns the keys that the file sets for these products.
+pub(super) fn keys(products: &[Product]) -> Vec<&'static str> {
+    let keys = settings(Some(""), Some("")).into_iter().map(|(key, _)| key);
+    keys.filter(|key| Product::of(key).is_some_and(|product| products.contains(&product)))
+        .collect()
+}
+
+fn settings(
+    consul_token: Option<&str>,
+    vault_address: Option<&str>,
+) -> Vec<(&'static str, String)> {
     let mut denied: Vec<&str> = DENIED_FINGERPRINTS.split(',').collect();
     let mut all = Vec::new();
     if let Some(token) = consul_token {
@@ -45,12 +65,5 @@ pub fn text(spec: &ClusterSpec, consul_token: Option<&str>, vault_address: Optio
         "client.options.fingerprint.denylist",
         quote(&denied.join(",")),
     ));
-    let mut tree = Tree::default();
-    for (key, value) in all
-        .into_iter()
-        .filter(|(key, _)| !spec.set.contains_key(*key))
-    {
-        tree.set(key, value);
-    }
-    tree.write()
+    all
 }

@@ -41,11 +41,11 @@ pub use adopted::substitutions;
 pub use forced::Forced;
 use hcl::{Tree, expression, list, quote};
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
-#[doc(hidden)]
-pub use reported::remove_reported;
 pub use reported::{ReportedConfig, parse_agent_self};
 /// The old names of [`ReportedConfig`] and [`parse_agent_self`].
 pub use reported::{ReportedConfig as Told, parse_agent_self as told};
+#[doc(hidden)]
+pub use reported::{format_duration, is_reported, remove_reported};
 
 /// Folder of the configuration file in a container. Nomad's packages use the same one.
 pub const CONFIG_DIR: &str = "/etc/nomad.d";

@@ -2,46 +2,100 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use rehearse_jobspec::config::keys::Key;
+use serde_json::{Value, json};
 
+use super::companions;
 use super::reported::is_reported;
+use crate::companion::Product;
 use crate::finding::{Finding, Kind, Subject};
-use crate::spec::{Adopted, Role};
+use crate::setting::expected::Scope;
+use crate::setting::{Path, REDACTED, UNKNOWN};
+use crate::spec::{Adopted, PLACEHOLDER, PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Role};
 
-/// Returns a finding for each original value of a setting that reports contain.
+/// Parts of the values that only AWS knows.
+const MADE_UP: &[&str] = &[
+    PLACEHOLDER,
+    PLACEHOLDER_ADDRESS,
+    PLACEHOLDER_INSTANCE,
+    ".amazonaws.com",
+    ".compute.internal",
+    ".ec2.internal",
+];
+
+/// Returns a finding for each original value of a setting that reports contain. `products` run beside the agents.
 #[must_use]
-pub fn findings(agents: &[Adopted]) -> Vec<Finding> {
-    let mut changed: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<Finding> {
+    let mut changed: BTreeMap<_, (Option<Value>, Vec<&str>)> = BTreeMap::new();
     for agent in agents {
-        for change in agent
-            .substitutions
-            .iter()
-            .filter(|change| is_reported(&change.key))
+        let overridden = companions::keys(products).into_iter();
+        let mut originals = BTreeMap::from_iter(overridden.map(|key| (key, Some(json!(UNKNOWN)))));
+        for change in &agent.substitutions {
+            let theirs = change.theirs.as_deref();
+            originals.insert(
+                &change.key,
+                theirs.and_then(|text| stored(&change.key, text, agents)),
+            );
+        }
+        // A block `ui` without `enabled` turns the UI off, and the block may be gone here.
+        if originals.keys().any(|key| key.starts_with("ui."))
+            && agent.settings.iter().all(|own| own.key != "ui.enabled")
         {
-            // Other keys that were not set describe the machine, and are never compared with a default.
-            if change.theirs.is_some()
-                || change.key.starts_with("client.options.")
-                || change.ours.as_deref() == Some("true")
-            {
-                changed
-                    .entry((change.key.clone(), change.theirs.as_deref()))
-                    .or_default()
-                    .push(agent.name.as_str());
-            }
+            originals.insert("ui.enabled", Some(json!(UNKNOWN)));
+        }
+        for (key, value) in originals
+            .into_iter()
+            .filter(|(key, _)| is_compared(key, agent))
+        {
+            let shown = value
+                .as_ref()
+                .map_or("not set".to_owned(), Value::to_string);
+            let (_, names) = changed.entry((key, shown)).or_insert((value, Vec::new()));
+            names.push(agent.name.as_str());
         }
     }
     let mut findings = Vec::new();
-    for ((key, original), names) in changed {
-        let (shown, on) = (original.unwrap_or("not set"), describe(&names, agents));
-        let mut finding = Kind::Original.with(format!("{key} was {shown} on {on}"));
-        if let Ok(value) = original.map(serde_json::from_str).transpose() {
-            finding.subjects.push(Subject::Setting { key, value });
-        }
+    for ((key, shown), (value, names)) in changed {
+        let mut finding = Kind::Original
+            .with(format!("{key} was {shown} on {}", describe(&names, agents)))
+            .about(Subject::Setting {
+                key: key.to_owned(),
+                value,
+            });
         let names = names.into_iter().map(str::to_owned);
         finding.subjects.extend(names.map(Subject::Machine));
         findings.push(finding);
     }
     findings
+}
+
+fn is_compared(key: &str, agent: &Adopted) -> bool {
+    let has_role = match key.split('.').next() {
+        Some("server") => agent.role == Role::Server,
+        Some("client") => agent.role == Role::Client || agent.is_client,
+        _ => true,
+    };
+    let scope = Path::parse(key).expected().map(|entry| entry.scope);
+    has_role && Key::is_known(key) && !matches!(scope, Some(Scope::Always | Scope::Host))
+}
+
+/// Returns what an inventory has for an agent with this value in its files; `None` if that is as good as not set.
+fn stored(key: &str, text: &str, agents: &[Adopted]) -> Option<Value> {
+    // A substitution has the value as JSON, unless it is a secret.
+    let Ok(value) = serde_json::from_str::<Value>(text) else {
+        return Some(json!(REDACTED));
+    };
+    let hosts = agents.iter().map(|agent| agent.host.as_str());
+    let mut made_up = hosts.chain(MADE_UP.iter().copied());
+    if value == "" || value == json!([]) {
+        None
+    } else if value.is_null() || made_up.any(|part| !part.is_empty() && text.contains(part)) {
+        Some(json!(UNKNOWN))
+    } else if is_reported(key) {
+        Some(value)
+    } else {
+        Some(Path::parse(key).stored_value(&value))
+    }
 }
 
 fn describe(names: &[&str], agents: &[Adopted]) -> String {
@@ -58,18 +112,4 @@ fn describe(names: &[&str], agents: &[Adopted]) -> String {
         }
     }
     names.join(", ")
-}
-
-/// Returns an agent's changed keys with their original values. `None` stands for a key that was not set.
-#[must_use]
-pub fn of_agent<'f>(findings: &'f [Finding], agent: &str) -> Vec<(&'f str, Option<Value>)> {
-    let mut originals = Vec::new();
-    for finding in findings.iter().filter(|found| found.kind == Kind::Original) {
-        if let [Subject::Setting { key, value }, agents @ ..] = finding.subjects.as_slice()
-            && agents.contains(&Subject::Machine(agent.to_owned()))
-        {
-            originals.push((key.as_str(), value.clone()));
-        }
-    }
-    originals
 }

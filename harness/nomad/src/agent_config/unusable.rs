@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::adopted::{ChangedKey, Changes, Site};
 use super::hcl::{list, quote};
 use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR};
+use crate::setting::Path;
 use crate::spec::{Adopted, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 
 const DATA: &str = "the data is in the container's volume";
@@ -68,7 +69,7 @@ impl Changes<'_> {
             self.made.push(ChangedKey {
                 key: key.to_owned(),
                 ours: None,
-                hidden: key.starts_with("keyring.") || key.ends_with("_token"),
+                hidden: key.starts_with("keyring.") || Path::parse(key).is_secret(),
                 shown: None,
                 why: why.to_owned(),
             });

@@ -3,7 +3,6 @@
 //! The keys that [`Configuration`] has keep their names from configuration files. All others are named as in the API, so a
 //! new setting of Nomad needs no change here.
 
-pub(crate) mod expected;
 pub(crate) mod flatten;
 mod read;
 mod summary;
@@ -13,11 +12,9 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::readable::Outline;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use self::flatten::flatten;
 pub use self::summary::Summary;
-use crate::agent_config;
 use crate::finding::Kind;
 use crate::report::{AgentReport, Configuration, FullReport};
 
@@ -40,6 +37,8 @@ pub struct Inventory {
 /// The part of an inventory that the released [`Configuration`] has no place for.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Details {
+    #[serde(default = "Format::first")]
+    pub format: Format,
     pub cluster: Settings,
     /// Each agent's `version`, the rest of its configuration as `agent.*`, and its `node.*`.
     pub machines: Configuration,
@@ -48,6 +47,24 @@ pub(crate) struct Details {
     /// The names of the nodes that are down. They are not among the agents.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub down: Vec<String>,
+}
+
+/// Says which keys an inventory has, so that one that it never stored does not count as not set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Format(u32);
+
+impl Format {
+    pub const LATEST: Self = Self(2);
+
+    pub fn first() -> Self {
+        Self(1)
+    }
+}
+
+impl Default for Format {
+    fn default() -> Self {
+        Self::LATEST
+    }
 }
 
 impl Inventory {
@@ -71,26 +88,4 @@ impl Inventory {
         report.configuration = Some(self.configuration);
         report.inventory = self.details;
     }
-}
-
-/// Returns the settings of an agent's `config` and its node, without those that [`Configuration`] has.
-pub(crate) fn of_machine(mut config: Value, mut node: Value) -> Settings {
-    let mut version = config["Version"]["Version"].clone();
-    if version.is_null() {
-        version = node["Attributes"]["nomad.version"].clone();
-    }
-    if let Some(drivers) = node["Drivers"].as_object_mut() {
-        drivers.retain(|_, driver| driver["Detected"] == true);
-    }
-    // Only a dynamic host volume has an ID.
-    if let Some(volumes) = node["HostVolumes"].as_object_mut() {
-        volumes.retain(|_, volume| volume["ID"].as_str().is_some_and(|id| !id.is_empty()));
-    }
-    for role in ["Server", "Client"] {
-        if config[role]["Enabled"] == false {
-            config[role].take();
-        }
-    }
-    agent_config::remove_reported(&mut config);
-    flatten(&json!({ "version": version, "agent": config, "node": node }))
 }

@@ -6,9 +6,9 @@ use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, Readable};
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
-use super::flatten::flatten;
+use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
-use super::{Details, Inventory, Settings, of_machine};
+use super::{Details, Inventory, Settings};
 use crate::agent_config;
 use crate::causes::with_causes;
 use crate::nomad::{ReadOnlyApi, segment};

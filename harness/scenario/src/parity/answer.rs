@@ -4,9 +4,10 @@
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use super::Drift;
-use super::runs::{Comparison, ScenarioRow};
+use super::outcome::{Area, Kind, Outcome, Row};
+use super::runs::ScenarioRow;
 use super::table::is_conclusive;
+use super::verdict::Decision;
 use crate::plural::counted;
 use crate::report::Verdict;
 
@@ -38,11 +39,13 @@ fn agreement(row: &ScenarioRow) -> Agreement {
     }
 }
 
-impl Comparison {
+impl Outcome {
     /// Returns the answer in one line, e.g. `all 15 verdicts agree; 3 differences`.
     pub(crate) fn answer(&self) -> String {
         let verdicts = self.about_verdicts();
-        let others = self.drifts.iter().filter(|drift| drift.area != "verdict");
+        let others = self
+            .all(Kind::Drift)
+            .filter(|row| row.area != Area::Verdict);
         let noun = match self.count(Agreement::Differs) {
             0 => "difference",
             _ => "other difference",
@@ -57,21 +60,42 @@ impl Comparison {
         if let known @ 1.. = self.known_differences() {
             excused.push(counted(known, "known one"));
         }
-        if let unsure @ 1.. = self.unsure().count() {
+        if let unsure @ 1.. = self.all(Kind::Chance).count() {
             excused.push(format!("{unsure} that may be chance"));
         }
-        let mut answer = match (self.compared, self.settings, excused.len()) {
-            (0, 1.., _) if self.scenarios.is_empty() => format!("{differences} in the inventories"),
-            (0, 0, _) => verdicts,
-            (0, ..) => format!("{verdicts}; {differences} in the configuration"),
-            (.., 0) => format!("{verdicts}; {differences}"),
-            _ => format!("{verdicts}; {differences}, {and} {}", excused.join(" and ")),
+        if let accepted @ 1.. = self.all(Kind::Accepted).count() {
+            excused.push(format!("{accepted} accepted"));
+        }
+        let mut answer = match (self.compared, self.settings) {
+            (0, 0) => verdicts,
+            (0, _) if self.scenarios.is_empty() => match self.decision() {
+                Decision::VerdictsMissing => {
+                    format!("{verdicts}; {differences} in the inventories")
+                }
+                Decision::OnlySimulated => {
+                    format!("a side is simulated; {differences} in the main settings")
+                }
+                _ => format!("{differences} in the inventories"),
+            },
+            (0, _) => format!("{verdicts}; {differences} in the configuration"),
+            _ => format!("{verdicts}; {differences}"),
         };
-        if let outliers @ 1.. = self.outliers() {
+        if !excused.is_empty() {
+            answer += &format!(", {and} {}", excused.join(" and "));
+        }
+        if let outliers @ 1.. = self.all(Kind::Outlier).count() {
             answer += &format!("; {}", counted(outliers, "outlier"));
         }
         if unread > 0 {
             answer += &format!("; {} not read", counted(unread, "part"));
+        }
+        for (kind, word) in [
+            (Kind::Redacted, "redacted"),
+            (Kind::NotComparable, "not comparable"),
+        ] {
+            if let count @ 1.. = self.all(kind).count() {
+                answer += &format!("; {count} {word}");
+            }
         }
         answer
     }
@@ -167,14 +191,43 @@ impl Comparison {
         format!("`{}`", self.labels()[side])
     }
 
-    /// Returns a description of a drift, with the names of its sides.
-    pub(super) fn describe(&self, drift: &Drift) -> String {
-        let (first, other) = (self.label(drift.sides.0), self.label(drift.sides.1));
-        let (of, here, there) = (&drift.of, &drift.here, &drift.there);
-        let values = format!("{of}: {here} in {first}, {there} in {other}");
-        match &drift.beyond {
-            Some(beyond) => format!("{values}: {beyond}"),
-            None => values,
+    /// Returns a row's values with the names of their sides, and its reason.
+    pub(super) fn explain(&self, row: &Row) -> String {
+        let values = row.values.iter().map(|[here, there]| {
+            format!(
+                "{here} in {}, {there} in {}",
+                self.label(0),
+                self.label(row.side)
+            )
+        });
+        Vec::from_iter(values.chain(row.why.clone())).join(": ")
+    }
+
+    /// Returns a row in one line.
+    pub(super) fn describe(&self, row: &Row) -> String {
+        match self.explain(row) {
+            none if none.is_empty() => row.subject(),
+            explanation => format!("{}: {explanation}", row.subject()),
         }
+    }
+
+    /// Returns the lines of the block for `rehearse.hcl` that accepts all differences that can be accepted.
+    pub(super) fn accepting_block(&self) -> Vec<String> {
+        let keys = BTreeSet::from_iter(self.all(Kind::Drift).flat_map(|row| &row.keys));
+        if keys.is_empty() {
+            return Vec::new();
+        }
+        let mut lines = vec!["compare {".to_owned(), "  tolerance = [".to_owned()];
+        for tolerance in self
+            .tolerances
+            .iter()
+            .cloned()
+            .chain(keys.iter().map(|key| format!("{key}=free")))
+        {
+            let literal = serde_json::Value::from(rehearse_hcl::without_templates(&tolerance));
+            lines.push(format!("    {literal},"));
+        }
+        lines.extend(["  ]", "}"].map(str::to_owned));
+        lines
     }
 }

@@ -1,8 +1,7 @@
 //! Decides whether a difference beyond its tolerance can be chance. Nomad's timers are random, and a machine is
 //! sometimes busy, so two runs on the same cluster often differ by more than a factor of 2.
 
-use super::NotCompared;
-use super::runs::Comparison;
+use super::outcome::Note;
 use super::side::{Run, is_live, median};
 use super::tolerance::Tolerance;
 use crate::plural::counted;
@@ -22,8 +21,6 @@ const TIMER_SPREAD_MS: f64 = 30_000.0;
 const BUSY_FACTOR: f64 = 3.0;
 
 const ELECTION: &str = "leaderless_ms";
-/// The beginning of the reason for each difference that may be chance.
-const MAY_BE_CHANCE: &str = "it may be chance that ";
 pub(super) const SOME_ARE_ALIKE: &str = "some runs of the two sides are alike";
 pub(super) const WAS_BUSY: &str = "the machine was busy";
 
@@ -162,32 +159,10 @@ fn raft_multiplier(run: &Run) -> f64 {
 }
 
 /// Returns the warning that explains these differences.
-pub(super) fn warning() -> String {
-    format!(
-        "UNSURE: A difference that may be chance is not drift. To find out, run both sides with `--repeat {ENOUGH_RUNS}` or more on an idle machine."
+pub(super) fn warning() -> Note {
+    let advice = format!("run both sides with `--repeat {ENOUGH_RUNS}` or more on an idle machine");
+    Note::new(
+        "UNSURE",
+        format!("A difference that may be chance is not drift. To find out, {advice}."),
     )
-}
-
-impl Comparison {
-    /// Adds a difference between a side and the first one that may be chance.
-    pub(super) fn add_unsure(&mut self, of: String, side: usize, details: &str) {
-        let why = self.unsure_about(side) + details;
-        self.not_compared.push(NotCompared { of, why });
-    }
-
-    /// Returns the differences that may be chance.
-    pub(super) fn unsure(&self) -> impl Iterator<Item = &NotCompared> {
-        self.not_compared
-            .iter()
-            .filter(|item| item.why.starts_with(MAY_BE_CHANCE))
-    }
-
-    pub(super) fn is_unsure(&self, of: &str, side: usize) -> bool {
-        self.unsure()
-            .any(|item| item.of == of && item.why.starts_with(&self.unsure_about(side)))
-    }
-
-    fn unsure_about(&self, side: usize) -> String {
-        format!("{MAY_BE_CHANCE}{} differs: ", self.label(side))
-    }
 }

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
+use crate::setting::Path;
 use crate::spec::Role;
 
 /// An agent's configuration.
@@ -102,7 +103,6 @@ impl Configurations {
 fn why_always_different(key: &str) -> Option<&'static str> {
     Some(match key {
         "data_dir" => "the data is in the container's volume",
-        "server.encrypt" => "each cluster has its own key",
         "tls.ca_file" | "tls.cert_file" | "tls.key_file" => "each cluster has its own certificates",
         "client.servers" => "clients find servers in their own network",
         "limits.http_max_conns_per_client" => "here, all requests come from one address",
@@ -152,7 +152,7 @@ pub fn compare(
 }
 
 /// Compares only the settings of corresponding agents.
-pub(super) fn compare_settings(
+fn compare_settings(
     here: &[Agent],
     there: &[Agent],
     declared: &dyn Fn(&Agent, &str) -> Option<String>,
@@ -222,25 +222,26 @@ fn compare_agent(
         if key == "name" {
             continue;
         }
-        let secret = is_secret(key);
-        let same = match (&agent.value(key), &counterpart.value(key)) {
-            (Some(own), Some(other)) => secret || are_equivalent(own, other),
-            (own, other) => own == other,
+        let values = [agent.value(key), counterpart.value(key)];
+        let same = match &values {
+            // Each cluster has its own gossip key, but it is drift if only one side has any.
+            [Some(own), Some(other)] => key == "server.encrypt" || are_equivalent(own, other),
+            [own, other] => own == other,
         };
         if same {
             outcome.alike += 1;
             continue;
         }
+        let reason = match values {
+            [Some(_), Some(_)] if Path::parse(key).is_secret() => Some("secrets are not compared"),
+            _ => why_always_different(key),
+        };
         let difference = Difference {
             key: key.to_owned(),
             agents: vec![agent.name.clone()],
             here: sourced_value(agent, key),
             there: sourced_value(counterpart, key),
-            // Different keys are not drift, but it is drift if only one side encrypts its gossip.
-            declared: declared(agent, key).or_else(|| {
-                let reason = why_always_different(key).filter(|_| !secret);
-                reason.map(str::to_owned)
-            }),
+            declared: declared(agent, key).or(reason.map(str::to_owned)),
         };
         add_difference(difference, &mut outcome.differences);
     }
@@ -251,7 +252,7 @@ fn sourced_value(agent: &Agent, key: &str) -> SourcedValue {
     let shown = agent.value(key).map(|value| {
         let text = value.to_string();
         // Join addresses can contain credentials of a cloud account.
-        if is_secret(key) || text.contains("secret_access_key") {
+        if Path::parse(key).is_secret() || text.contains("secret_access_key") {
             "set".to_owned()
         } else {
             text
@@ -300,11 +301,6 @@ fn plain_text(value: &Json) -> Option<String> {
         },
         _ => None,
     }
-}
-
-fn is_secret(key: &str) -> bool {
-    let endings = ["encrypt", "token", "secret", "password"];
-    endings.iter().any(|ending| key.ends_with(ending))
 }
 
 #[cfg(test)]

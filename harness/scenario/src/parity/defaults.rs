@@ -103,12 +103,6 @@ pub(super) fn is_off_if_absent(key: &str) -> bool {
     key == "server.encrypt" || blocks.iter().any(|block| key.starts_with(block))
 }
 
-/// Returns the name of the host volume that a key belongs to. Reports have this key for each volume.
-pub(super) fn host_volume(key: &str) -> Option<&str> {
-    key.strip_prefix("client.host_volume.")?
-        .strip_suffix(".read_only")
-}
-
 /// Defaults that differ between versions. If two sides with different versions have two of these values, the
 /// key may not have been configured at all.
 const DEFAULTS_BY_VERSION: &[(&str, &[&[&str]])] = &[(
@@ -120,15 +114,15 @@ const DEFAULTS_BY_VERSION: &[(&str, &[&[&str]])] = &[(
     ],
 )];
 
-/// Returns whether both values may be the defaults of the sides' versions.
-pub(super) fn may_be_defaults(key: &str, here: &str, there: &str) -> bool {
+/// Returns whether all values may be the defaults of the sides' versions.
+pub(super) fn may_be_defaults<'a>(key: &str, mut values: impl Iterator<Item = &'a str>) -> bool {
     let Some((_, defaults)) = DEFAULTS_BY_VERSION
         .iter()
         .find(|(changed, _)| *changed == key)
     else {
         return false;
     };
-    [here, there].into_iter().all(|value| {
+    values.all(|value| {
         let value: Value = serde_json::from_str(value).unwrap_or_default();
         defaults.iter().any(|default| json!(default) == value)
     })

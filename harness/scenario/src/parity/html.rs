@@ -1,95 +1,119 @@
 //! Formats a comparison of runs as an HTML page, with a column for each side.
 
-use super::NotCompared;
-use super::runs::Comparison;
-use super::table::{Cell, Mark, Row};
+use super::outcome::{Kind, Outcome, Row};
+use super::table::{Cell, Mark, TableRow};
+use super::verdict::Decision;
 use crate::exit::Exit;
 use crate::plural::counted;
 use crate::report::html::tables::{enclosed, folded, list, section};
 use crate::report::html::{escaped, escaped_with_code, page};
 
-/// Returns the page.
-#[must_use]
-pub fn to_html(comparison: &Comparison) -> String {
-    let (class, word) = match comparison.exit() {
-        Exit::Passed if comparison.has_all_verdicts() && comparison.unread().next().is_none() => {
-            ("passed", "no drift")
+impl Outcome {
+    /// Returns the page.
+    #[must_use]
+    pub fn to_html(&self) -> String {
+        let class = match self.exit() {
+            Exit::Findings => "failed",
+            Exit::Passed if self.decision() != Decision::PassesInPart => "passed",
+            _ => "inconclusive",
+        };
+        let mut answer = self.answer();
+        if let Some(first) = answer.get_mut(..1) {
+            first.make_ascii_uppercase();
         }
-        Exit::Passed => ("inconclusive", "partly compared"),
-        Exit::Inconclusive if comparison.scenarios.is_empty() => {
-            ("inconclusive", "partly compared")
+        let mut body = format!(
+            "<header class=\"hero {class}\">\n<p class=\"verdict\">{}</p>\n<h1>{}</h1>\n\
+             <p class=\"lead\">Compared: {}.</p>\n",
+            self.decision().badge(),
+            escaped(&answer),
+            escaped(&self.extent()),
+        );
+        body.push_str("<dl class=\"facts\">\n");
+        for side in &self.sides {
+            let (name, ground) = (escaped(&side.name), escaped(&side.ground));
+            body.push_str(&format!("<div><dt>{name}</dt><dd>{ground}</dd></div>\n"));
         }
-        Exit::Inconclusive => ("inconclusive", "nothing compared"),
-        _ => ("failed", "drift"),
-    };
-    let mut answer = comparison.answer();
-    if let Some(first) = answer.get_mut(..1) {
-        first.make_ascii_uppercase();
+        body.push_str("</dl>\n</header>\n");
+        page("Comparison of runs", &(body + &self.sections()))
     }
-    let mut body = format!(
-        "<header class=\"hero {class}\">\n<p class=\"verdict\">{word}</p>\n<h1>{}</h1>\n\
-         <p class=\"lead\">Compared: {}.</p>\n",
-        escaped(&answer),
-        escaped(&comparison.extent()),
-    );
-    body.push_str("<dl class=\"facts\">\n");
-    for side in &comparison.sides {
-        let (name, ground) = (escaped(&side.name), escaped(&side.ground));
-        body.push_str(&format!("<div><dt>{name}</dt><dd>{ground}</dd></div>\n"));
+
+    /// Returns all of the page but its head.
+    pub(crate) fn sections(&self) -> String {
+        let open = "<section class=\"card failed\">\n<h2>Drift</h2>\n";
+        let mut body = enclosed(open, &self.differences(Kind::Drift), "</section>\n");
+        body += &section("Not read", &self.list(self.unread()));
+        body += &section("Unsure", &self.list(self.all(Kind::Chance)));
+        for note in self.all_notes() {
+            let (title, text) = (escaped(&note.title), escaped_with_code(&note.text));
+            body += &format!("<p class=\"banner\"><strong>{title}</strong> {text}</p>\n");
+        }
+        for (title, rows) in [
+            ("Results", self.result_rows()),
+            ("What the timers predict", self.timer_rows()),
+        ] {
+            body += &section(
+                title,
+                &self.table("sides", &String::from_iter(rows.iter().map(table_row))),
+            );
+        }
+        let accepted = counted(self.all(Kind::Accepted).count(), "item");
+        body += &folded(
+            &format!("{accepted} accepted"),
+            &self.differences(Kind::Accepted),
+        );
+        let left_out = counted(self.not_compared().count(), "item");
+        body + &folded(
+            &format!("{left_out} not compared"),
+            &self.list(self.not_compared()),
+        )
     }
-    body.push_str("</dl>\n</header>\n");
-    body += &findings(comparison);
-    for warning in &comparison.warnings {
-        let (word, rest) = warning.split_once(": ").unwrap_or(("", warning));
-        body.push_str(&format!(
-            "<p class=\"banner\"><strong>{}</strong> {}</p>\n",
-            escaped(word),
-            escaped_with_code(rest)
-        ));
+
+    fn list<'r>(&self, rows: impl Iterator<Item = &'r Row>) -> String {
+        list(rows.map(|row| escaped_with_code(&self.describe(row))))
     }
-    page("Comparison of runs", &(body + &details(comparison)))
+
+    /// Returns a table with a heading for each set of machines.
+    fn differences(&self, kind: Kind) -> String {
+        let mut rows = Vec::from_iter(self.all(kind));
+        rows.sort_by_key(|row| &row.machines);
+        let mut html = String::new();
+        for rows in rows.chunk_by(|left, right| left.machines == right.machines) {
+            if let Some(machines) = &rows[0].machines {
+                let (span, machines) = (self.sides.len() + 1, escaped_with_code(machines));
+                html += &format!(
+                    "<tr class=\"scenario\"><td colspan=\"{span}\">{machines}</td></tr>\n"
+                );
+            }
+            for row in rows {
+                let why = escaped_with_code(row.why.as_deref().unwrap_or_default());
+                let why = enclosed(" <small>", &why, "</small>");
+                html += &format!("<tr><td>{}{why}</td>", escaped(&row.subject_on(None)));
+                for side in 0..self.sides.len() {
+                    let value = match &row.values {
+                        Some([here, _]) if side == 0 => here,
+                        Some([_, there]) if side == row.side => there,
+                        _ => "",
+                    };
+                    html += &format!("<td>{}</td>", escaped(value));
+                }
+                html += "</tr>\n";
+            }
+        }
+        self.table("sides differences", &html)
+    }
+
+    fn table(&self, class: &str, rows: &str) -> String {
+        let head: String = (self.labels().iter())
+            .map(|label| format!("<th><b>{}</b></th>", escaped(label)))
+            .collect();
+        let open = format!(
+            "<div class=\"wide\"><table class=\"{class}\">\n<thead><tr><th></th>{head}</tr></thead>\n<tbody>\n"
+        );
+        enclosed(&open, rows, "</tbody>\n</table></div>\n")
+    }
 }
 
-/// Returns all of the page but its head and its notices.
-pub(crate) fn sections(comparison: &Comparison) -> String {
-    findings(comparison) + &details(comparison)
-}
-
-fn findings(comparison: &Comparison) -> String {
-    let drifts = comparison.drifts.iter();
-    let drifts = list(drifts.map(|drift| escaped_with_code(&comparison.describe(drift))));
-    let open = "<section class=\"card failed\">\n<h2>Drift</h2>\n";
-    enclosed(open, &drifts, "</section>\n")
-        + &section("Not read", &list(comparison.unread().map(list_item)))
-        + &section("Unsure", &list(comparison.unsure().map(list_item)))
-}
-
-fn details(comparison: &Comparison) -> String {
-    let mut body = section("Results", &table(comparison, &comparison.rows()));
-    let timers = comparison.timer_rows();
-    body += &section("What the timers predict", &table(comparison, &timers));
-    let left_out = &comparison.not_compared;
-    let title = format!("{} not compared", counted(left_out.len(), "item"));
-    body + &folded(&title, &list(left_out.iter().map(list_item)))
-}
-
-fn list_item(item: &NotCompared) -> String {
-    let (of, why) = (escaped_with_code(&item.of), escaped_with_code(&item.why));
-    format!("{of}: {why}")
-}
-
-fn table(comparison: &Comparison, rows: &[Row]) -> String {
-    let head: String = (comparison.labels().iter())
-        .map(|label| format!("<th><b>{}</b></th>", escaped(label)))
-        .collect();
-    let rows: String = rows.iter().map(table_row).collect();
-    let open = format!(
-        "<div class=\"wide\"><table class=\"sides\">\n<thead><tr><th></th>{head}</tr></thead>\n<tbody>\n"
-    );
-    enclosed(&open, &rows, "</tbody>\n</table></div>\n")
-}
-
-fn table_row(row: &Row) -> String {
+fn table_row(row: &TableRow) -> String {
     let class = if row.is_heading {
         " class=\"scenario\""
     } else {

@@ -1,6 +1,7 @@
 //! The known difference between the simulator and Nomad: the simulator's deployments are faster.
 
-use super::runs::{Comparison, MeasureRow};
+use super::outcome::{Note, Outcome};
+use super::runs::MeasureRow;
 use super::tolerance::{Tolerance, Tolerances};
 
 /// The times in the built-in scenarios that a deployment determines. A report does not say what a measurement
@@ -24,10 +25,11 @@ const DEPLOYMENT_TIMES: &[&str] = &[
 const FACTOR: f64 = 4.0;
 
 /// Returns the warning that explains the known differences.
-pub(super) fn warning() -> String {
-    format!(
-        "KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to {FACTOR} times is not drift."
-    )
+pub(super) fn warning() -> Note {
+    let text = format!(
+        "The simulator's deployments are 2 to 3 times faster than Nomad's. Up to {FACTOR} times is not drift."
+    );
+    Note::new("KNOWN", text)
 }
 
 /// Widens the tolerance of a deployment's time, if one side is simulated and faster than the other, real one.
@@ -55,13 +57,13 @@ pub(super) fn widened(
 
 /// Returns whether a value was compared, and is only within the default tolerance because of the known
 /// difference. With a stricter tolerance of the user, it can still be drift.
-pub(super) fn explains(comparison: &Comparison, row: &MeasureRow, side: usize) -> bool {
+pub(super) fn explains(outcome: &Outcome, row: &MeasureRow, side: usize) -> bool {
     let (Some(here), Some(there), Some(_)) = (row.values[0], row.values[side], row.ratios[side])
     else {
         return false;
     };
     let usual = Tolerances::default().of(&row.name);
-    let simulated = [0, side].map(|side| comparison.sides[side].simulated);
+    let simulated = [0, side].map(|side| outcome.sides[side].simulated);
     let wide = widened(usual, &row.name, [here, there], simulated);
     usual.broken_by(here, there).is_some() && wide.broken_by(here, there).is_none()
 }

@@ -15,16 +15,17 @@ pub mod config;
 mod configured;
 mod defaults;
 pub mod drifts;
-mod gate;
 mod html;
 mod known;
 mod order;
-mod processes;
+mod outcome;
+mod released;
 pub mod runs;
 mod side;
 mod table;
 mod text;
 mod tolerance;
+mod verdict;
 mod windows;
 
 use std::fmt;
@@ -32,13 +33,13 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 pub use configured::TimerRow;
-pub use gate::Gate;
-pub(crate) use html::sections;
-pub use html::to_html;
+#[doc(hidden)]
+pub use outcome::Outcome;
+pub use released::{to_detailed_text, to_html, to_markdown, to_text};
 pub use runs::{Comparison, compare};
 pub use side::{Side, SideError};
-pub use text::{to_detailed_text, to_markdown, to_text};
 pub use tolerance::{Tolerance, ToleranceError, Tolerances};
+pub use verdict::Gate;
 
 /// A difference between two sides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -104,6 +104,11 @@ fn a_lost_leader_is_drift_unless_the_machine_was_busy() {
         stretches.truncate(1);
         let comparison = compared(&stable, &side);
         assert_eq!(has_drift(&comparison, ORDER), !was_busy, "{}", side.name);
-        assert_eq!(comparison.is_unsure(ORDER, 1), was_busy, "{}", side.name);
+        assert_eq!(
+            to_text(&comparison).contains(&format!("unsure: {ORDER}")),
+            was_busy,
+            "{}",
+            side.name
+        );
     }
 }

@@ -1,13 +1,17 @@
 //! Compares the runs of scenarios. Each side is compared with the first one.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::chance::{self, Samples};
 use super::configured::TimerRow;
+use super::outcome::{Area, Kind, Note, Outcome, Row};
 use super::side::{Run, Side, combined_verdict, is_live, median, was_busy};
+use super::table::is_conclusive;
 use super::tolerance::{Tolerance, Tolerances};
+use super::verdict::Gate;
 use super::{Drift, NotCompared, known, order};
-use crate::exit::Exit;
 use crate::report::Verdict;
 use crate::report::text::format_number;
 
@@ -85,22 +89,7 @@ impl Comparison {
     /// it is all that was asked for, and then 31 means that a part of it was not read.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
-        self.exit() as u8
-    }
-
-    pub(super) fn exit(&self) -> Exit {
-        match (self.drifts.is_empty(), self.compared) {
-            (false, _) => Exit::Findings,
-            (true, 0)
-                if self.scenarios.is_empty()
-                    && self.settings > 0
-                    && self.unread().next().is_none() =>
-            {
-                Exit::Passed
-            }
-            (true, 0) => Exit::Inconclusive,
-            (true, _) => Exit::Passed,
-        }
+        Outcome::from(self).exit() as u8
     }
 }
 
@@ -110,50 +99,7 @@ impl Comparison {
 /// If there is no side.
 #[must_use]
 pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
-    let mut names: Vec<&String> = sides.iter().flat_map(|side| side.runs.keys()).collect();
-    let is_only_dry_run = sides
-        .iter()
-        .any(|side| side.dry_run().is_some() && side.runs.len() == 1);
-    names.retain(|name| !is_only_dry_run && *name != crate::inventory::WITHOUT_RUN);
-    names.sort();
-    names.dedup();
-    let mut comparison = Comparison {
-        schema: SCHEMA,
-        sides: sides.iter().map(side_report).collect(),
-        scenarios: Vec::new(),
-        drifts: Vec::new(),
-        not_compared: Vec::new(),
-        warnings: Vec::new(),
-        compared: 0,
-        settings: 0,
-        timers: Vec::new(),
-    };
-    for name in names {
-        let runs: Vec<&[Run]> = sides
-            .iter()
-            .map(|side| side.runs.get(name).map_or(&[][..], Vec::as_slice))
-            .collect();
-        comparison.compare_scenario(name, &runs, tolerances);
-    }
-    comparison.configurations(sides);
-    comparison.add_warnings(sides);
-    comparison.not_compared.sort();
-    comparison.not_compared.dedup();
-    comparison
-}
-
-impl Drift {
-    fn new(area: &str, of: &str, other: usize, [here, there]: [String; 2]) -> Self {
-        Self {
-            area: area.to_owned(),
-            of: of.to_owned(),
-            sides: (0, other),
-            here,
-            there,
-            beyond: None,
-            place: None,
-        }
-    }
+    Comparison::from(&Outcome::of(sides, tolerances, None))
 }
 
 fn side_report(side: &Side) -> SideReport {
@@ -165,43 +111,80 @@ fn side_report(side: &Side) -> SideReport {
     }
 }
 
-impl Comparison {
-    fn add_warnings(&mut self, sides: &[Side]) {
+impl Outcome {
+    /// Compares each side with the first one.
+    ///
+    /// # Panics
+    /// If there is no side.
+    #[must_use]
+    pub fn of(sides: &[Side], tolerances: &Tolerances, gate: Option<Gate>) -> Self {
+        let mut names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
+        let is_only_inventory = sides
+            .iter()
+            .any(|side| side.dry_run().is_some() && side.runs.len() == 1);
+        names.retain(|name| !is_only_inventory && *name != crate::inventory::WITHOUT_RUN);
+        let mut outcome = Self {
+            sides: sides.iter().map(side_report).collect(),
+            gate,
+            tolerances: tolerances.added(),
+            ..Self::default()
+        };
+        for name in names {
+            let runs: Vec<&[Run]> = sides
+                .iter()
+                .map(|side| side.runs.get(name).map_or(&[][..], Vec::as_slice))
+                .collect();
+            outcome.compare_scenario(name, &runs, tolerances);
+        }
+        let measures = sides
+            .iter()
+            .flat_map(Side::reports)
+            .flat_map(|report| &report.measures);
+        let measures = Vec::from_iter(measures.map(|measure| measure.name.as_str()));
+        outcome.compare_clusters(sides, &tolerances.for_settings(&measures));
+        // What the first side lacks is found once for each other side.
+        let mut seen = BTreeSet::new();
+        outcome.rows.retain(|row| seen.insert(row.clone()));
+        outcome.add_notes(sides);
+        outcome
+    }
+
+    fn add_notes(&mut self, sides: &[Side]) {
         let simulated = (0..sides.len()).filter(|side| self.sides[*side].simulated);
         let simulated: Vec<String> = simulated.map(|side| self.label(side)).collect();
         if !simulated.is_empty() {
-            self.warnings.push(format!(
-                "SIMULATED: {} ran on the built-in simulator, whose times are not Nomad's.",
+            let text = format!(
+                "{} ran on the built-in simulator, whose times are not Nomad's.",
                 simulated.join(", ")
-            ));
+            );
+            self.notes.push(Note::new("SIMULATED", text));
         }
         if self.known_differences() > 0 {
-            self.warnings.push(known::warning());
+            self.notes.push(known::warning());
         }
         for (number, side) in sides.iter().enumerate() {
             let busy = side.runs.iter().filter(|(_, runs)| was_busy(runs));
             let busy: Vec<&str> = busy.map(|(name, _)| name.as_str()).collect();
             if !busy.is_empty() {
-                self.warnings.push(format!(
-                    "BUSY: {} ran on a busy machine, so its times may be too long: {}.",
+                let text = format!(
+                    "{} ran on a busy machine, so its times may be too long: {}.",
                     self.label(number),
                     busy.join(", ")
-                ));
+                );
+                self.notes.push(Note::new("BUSY", text));
             }
         }
         for side in 0..sides.len() {
-            self.warnings.extend(self.missing_verdicts(side));
+            self.notes.extend(self.missing_verdicts(side));
         }
-        if self.unsure().next().is_some() {
-            self.warnings.push(chance::warning());
+        if self.has(Kind::Chance) {
+            self.notes.push(chance::warning());
         }
         let emulated = self.sides.iter().any(|side| side.emulated);
         let native = self.sides.iter().any(|side| !side.emulated);
         if emulated && native {
-            self.warnings.push(
-                "EMULATED: values that depend on the speed of the machine are not compared between emulated and native runs."
-                    .to_owned(),
-            );
+            let text = "values that depend on the speed of the machine are not compared between emulated and native runs.";
+            self.notes.push(Note::new("EMULATED", text));
         }
     }
 
@@ -230,7 +213,8 @@ impl Comparison {
         for side in [0, other] {
             if runs[side].is_empty() {
                 let why = format!("it did not run in {}", self.label(side));
-                self.add_not_compared(name, &why);
+                self.rows
+                    .push(Row::new(Kind::LeftOut, Area::Verdict, name).because(why));
                 return false;
             }
         }
@@ -241,7 +225,8 @@ impl Comparison {
                     "it is {verdict} in {}, which proves nothing",
                     self.label(side)
                 );
-                self.add_not_compared(name, &why);
+                self.rows
+                    .push(Row::new(Kind::LeftOut, Area::Verdict, name).because(why));
                 return false;
             }
         }
@@ -253,7 +238,8 @@ impl Comparison {
                     None => verdict.to_string(),
                 }
             });
-            self.add_drift("verdict", name, other, values);
+            self.rows
+                .push(Row::new(Kind::Drift, Area::Verdict, name).with_values(other, values));
             return false;
         }
         true
@@ -269,9 +255,12 @@ impl Comparison {
             order::orders_of(first.unwrap_or(&side[0]))
         });
         for (what, here) in &own {
-            let of = format!("{name}: order of {what}");
+            let row =
+                |kind| Row::new(kind, Area::Order, format!("order of {what}")).in_scenario(name);
             let Some(there) = others.get(what) else {
-                self.add_not_compared(&of, &format!("{} has no timeline", self.label(other)));
+                self.rows.push(
+                    row(Kind::LeftOut).because(format!("{} has no timeline", self.label(other))),
+                );
                 continue;
             };
             self.compared += 1;
@@ -279,60 +268,67 @@ impl Comparison {
                 continue;
             };
             match order::doubt(what, [runs[0], runs[other]]) {
-                Some(doubt) => {
-                    self.add_unsure(of, other, &format!("{there} against {here}, but {doubt}"))
-                }
-                None => self.add_drift("order", &of, other, [here, there]),
+                Some(doubt) => self.add_chance(row(Kind::Chance), other, [here, there], doubt),
+                None => self
+                    .rows
+                    .push(row(Kind::Drift).with_values(other, [here, there])),
             }
         }
         for what in others.keys().filter(|what| !own.contains_key(*what)) {
-            let of = format!("{name}: order of {what}");
-            self.add_not_compared(&of, &format!("{} has no timeline", self.label(0)));
+            let row =
+                |kind| Row::new(kind, Area::Order, format!("order of {what}")).in_scenario(name);
+            self.rows
+                .push(row(Kind::LeftOut).because(format!("{} has no timeline", self.label(0))));
         }
     }
 
     fn compare_measure(
         &mut self,
         name: &str,
-        row: &mut MeasureRow,
+        measure: &mut MeasureRow,
         runs: &[&[Run]],
         other: usize,
         tolerances: &Tolerances,
     ) {
-        let of = format!("{name}: {}", row.name);
-        let (here, there) = match (row.values[0], row.values[other]) {
+        let row = |kind| Row::new(kind, Area::Measure, &measure.name).in_scenario(name);
+        let (here, there) = match (measure.values[0], measure.values[other]) {
             (Some(here), Some(there)) => (here, there),
             (None, None) => return,
             (here, _) => {
                 let absent = self.label(if here.is_none() { 0 } else { other });
-                self.add_not_compared(&of, &format!("{absent} does not have this measurement"));
+                self.rows.push(
+                    row(Kind::LeftOut).because(format!("{absent} does not have this measurement")),
+                );
                 return;
             }
         };
-        let mut tolerance = tolerances.of(&row.name);
+        let mut tolerance = tolerances.of(&measure.name);
         if let Some(why) = why_not_comparable(tolerance, [runs[0], runs[other]]) {
-            self.add_not_compared(&of, why);
+            self.rows.push(row(Kind::LeftOut).because(why));
             return;
         }
-        let is_default = !tolerances.was_added_for(&row.name);
+        let is_default = !tolerances.was_added_for(&measure.name);
         let has_live_run = [0, other].map(|side| runs[side].iter().any(|run| is_live(&run.report)));
-        if is_default && chance::is_percentile(&row.name) && has_live_run[0] != has_live_run[1] {
-            self.add_not_compared(&of, "only one side's requests travel to a live cluster");
+        if is_default && chance::is_percentile(&measure.name) && has_live_run[0] != has_live_run[1]
+        {
+            self.rows.push(
+                row(Kind::LeftOut).because("only one side's requests travel to a live cluster"),
+            );
             return;
         }
         self.compared += 1;
-        row.ratios[other] = (here != 0.0).then(|| there / here);
+        measure.ratios[other] = (here != 0.0).then(|| there / here);
         // A side can contain runs of both engines. Then its real runs get no allowance.
         let have_one_engine = [0, other].into_iter().all(|side| {
             let mut engines = runs[side].iter().map(|run| &run.report.engine);
             engines.all(|engine| engine.simulated == self.sides[side].simulated)
         });
         if is_default {
-            tolerance = chance::widened(tolerance, &row.name, [here, there]);
+            tolerance = chance::widened(tolerance, &measure.name, [here, there]);
         }
         if is_default && have_one_engine {
             let simulated = [0, other].map(|side| self.sides[side].simulated);
-            tolerance = known::widened(tolerance, &row.name, [here, there], simulated);
+            tolerance = known::widened(tolerance, &measure.name, [here, there], simulated);
         }
         let Some(mut beyond) = tolerance.broken_by(here, there) else {
             return;
@@ -340,31 +336,44 @@ impl Comparison {
         let (low, high) = if here > there { (other, 0) } else { (0, other) };
         let [here, there] = [here, there].map(format_number);
         let samples = Samples {
-            name: &row.name,
+            name: &measure.name,
             low: runs[low],
             high: runs[high],
         };
         if is_default && let Some(doubt) = samples.doubt(tolerance) {
-            self.add_unsure(of, other, &format!("{there} against {here}, but {doubt}"));
+            self.add_chance(row(Kind::Chance), other, [here, there], &doubt);
             return;
         }
-        if chance::is_time(&row.name) && was_busy(runs[high]) {
+        if chance::is_time(&measure.name) && was_busy(runs[high]) {
             beyond = format!("{beyond}; {} ran on a busy machine", self.label(high));
         }
-        let mut drift = Drift::new("measure", &of, other, [here, there]);
-        drift.beyond = Some(beyond);
-        self.drifts.push(drift);
+        let mut drift = row(Kind::Drift).with_values(other, [here, there]);
+        drift.keys.push(measure.name.clone());
+        self.rows.push(drift.because(beyond));
     }
 
-    pub(super) fn add_drift(&mut self, area: &str, of: &str, other: usize, values: [String; 2]) {
-        self.drifts.push(Drift::new(area, of, other, values));
+    fn add_chance(&mut self, row: Row, side: usize, [here, there]: [String; 2], doubt: &str) {
+        let why = format!(
+            "{} differs: {there} against {here}, but {doubt}",
+            self.label(side)
+        );
+        self.rows.push(Row { side, ..row }.because(why));
     }
 
-    pub(super) fn add_not_compared(&mut self, of: &str, why: &str) {
-        self.not_compared.push(NotCompared {
-            of: of.to_owned(),
-            why: why.to_owned(),
-        });
+    /// Returns a note that names the scenarios without a verdict on a side, if there are any.
+    fn missing_verdicts(&self, side: usize) -> Option<Note> {
+        let mut missing = Vec::new();
+        for row in &self.scenarios {
+            let verdict = row.verdicts[side];
+            if !is_conclusive(verdict) {
+                let word = verdict.map_or("not run", Verdict::word);
+                missing.push(format!("{} ({word})", row.scenario));
+            }
+        }
+        let (label, missing) = (self.label(side), crate::lists::joined_if_any(missing)?);
+        let text =
+            format!("{label} has no verdict for {missing}. With `--gate`, that is a failure.");
+        Some(Note::new("MISSING", text))
     }
 }
 

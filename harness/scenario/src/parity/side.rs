@@ -153,11 +153,12 @@ fn read_folder(path: &Path) -> Result<Vec<Run>, SideError> {
 
 fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
     let text = read_text(path)?;
+    let text = rehearse_hcl::without_mark(&text);
     let is_many = text.trim_start().starts_with('[');
     let reports: Vec<FullReport> = if is_many {
-        parse_json(path, &text)?
+        parse_json(path, text)?
     } else {
-        vec![parse_json(path, &text)?]
+        vec![parse_json(path, text)?]
     };
     if let Some(newer) = reports.iter().find(|report| report.schema > SCHEMA) {
         return Err(SideError::Schema {
@@ -188,7 +189,7 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
 }
 
 fn read_text(path: &Path) -> Result<String, SideError> {
-    std::fs::read_to_string(path).map_err(|source| unreadable(path, source))
+    rehearse_hcl::source::read_text(path).map_err(|source| unreadable(path, source))
 }
 
 fn unreadable(path: &Path, source: std::io::Error) -> SideError {

@@ -1,8 +1,9 @@
 //! The table of a comparison of runs, with its differences marked. All formats show the same one.
 
 use super::configured::TimerRow;
-use super::runs::{Comparison, MeasureRow, ScenarioRow};
-use super::{Drift, known};
+use super::known;
+use super::outcome::{Area, Kind, Outcome, Row};
+use super::runs::{MeasureRow, ScenarioRow};
 use crate::report::Verdict;
 use crate::report::text::format_number;
 
@@ -48,7 +49,7 @@ impl Cell {
 }
 
 /// A row, with a cell for each side.
-pub(super) struct Row {
+pub(super) struct TableRow {
     pub(super) name: String,
     /// Whether it is the first row of a scenario, with the verdicts.
     pub(super) is_heading: bool,
@@ -60,9 +61,9 @@ pub(super) fn is_conclusive(verdict: Option<Verdict>) -> bool {
     matches!(verdict, Some(Verdict::Passed | Verdict::Failed))
 }
 
-impl Comparison {
+impl Outcome {
     /// Returns the rows of all scenarios.
-    pub(super) fn rows(&self) -> Vec<Row> {
+    pub(super) fn result_rows(&self) -> Vec<TableRow> {
         let mut rows = Vec::new();
         for scenario in &self.scenarios {
             rows.push(self.verdict_row(scenario));
@@ -77,7 +78,7 @@ impl Comparison {
     }
 
     /// Returns the rows with the times that follow from the timers.
-    pub(super) fn timer_rows(&self) -> Vec<Row> {
+    pub(super) fn timer_rows(&self) -> Vec<TableRow> {
         self.timers
             .iter()
             .map(|timer| self.row(&timer.what, |side| self.timer_cell(timer, side)))
@@ -87,10 +88,10 @@ impl Comparison {
     fn timer_cell(&self, timer: &TimerRow, side: usize) -> Cell {
         let span = timer.spans[side];
         let value = super::drifts::format_span(span);
-        let mut drifts = self.drifts_of("timers", side);
+        let mut drifts = self.drifts_of(Area::Timers, side);
         let mark = if span == timer.spans[0] {
             None
-        } else if drifts.any(|drift| drift.of.starts_with(&timer.what)) {
+        } else if drifts.any(|drift| drift.name == timer.what) {
             Some(Mark::Drift)
         } else {
             Some(Mark::NotCompared)
@@ -100,24 +101,24 @@ impl Comparison {
 
     /// Returns the number of known differences.
     pub(super) fn known_differences(&self) -> usize {
-        let cells = self.rows().into_iter().flat_map(|row| row.cells);
+        let cells = self.result_rows().into_iter().flat_map(|row| row.cells);
         cells.filter(|cell| cell.mark == Some(Mark::Known)).count()
     }
 
-    fn row(&self, name: &str, cell: impl Fn(usize) -> Cell) -> Row {
-        Row {
+    fn row(&self, name: &str, cell: impl Fn(usize) -> Cell) -> TableRow {
+        TableRow {
             name: name.to_owned(),
             is_heading: false,
             cells: (0..self.sides.len()).map(cell).collect(),
         }
     }
 
-    fn drifts_of(&self, area: &str, side: usize) -> impl Iterator<Item = &Drift> {
-        let drifts = self.drifts.iter();
-        drifts.filter(move |drift| drift.area == area && drift.sides.1 == side)
+    fn drifts_of(&self, area: Area, side: usize) -> impl Iterator<Item = &Row> {
+        self.all(Kind::Drift)
+            .filter(move |drift| drift.area == area && drift.side == side)
     }
 
-    fn verdict_row(&self, scenario: &ScenarioRow) -> Row {
+    fn verdict_row(&self, scenario: &ScenarioRow) -> TableRow {
         let row = self.row(&scenario.scenario, |side| {
             let (first, verdict) = (scenario.verdicts[0], scenario.verdicts[side]);
             let mark = if is_conclusive(first) && is_conclusive(verdict) {
@@ -130,17 +131,17 @@ impl Comparison {
                 ..Cell::new(verdict.map_or("not run", Verdict::word), mark)
             }
         });
-        Row {
+        TableRow {
             is_heading: true,
             ..row
         }
     }
 
     /// Returns a row if the order of events differs.
-    fn order_row(&self, scenario: &ScenarioRow) -> Option<Row> {
-        let beginning = format!("{}: order of ", scenario.scenario);
+    fn order_row(&self, scenario: &ScenarioRow) -> Option<TableRow> {
         let row = self.row("order of events", |side| {
-            if (self.drifts_of("order", side)).any(|drift| drift.of.starts_with(&beginning)) {
+            let mut drifts = self.drifts_of(Area::Order, side);
+            if drifts.any(|drift| drift.scenario.as_ref() == Some(&scenario.scenario)) {
                 Cell::new("differs", Some(Mark::Drift))
             } else {
                 Cell::new("", None)
@@ -154,16 +155,20 @@ impl Comparison {
         let Some(value) = row.values[side] else {
             return Cell::new("-", None);
         };
-        let of = format!("{}: {}", scenario.scenario, row.name);
-        let mark = if self.drifts_of("measure", side).any(|drift| drift.of == of) {
+        let is = |kind, side| {
+            self.all(kind).any(|own| {
+                own.side == side
+                    && own.name == row.name
+                    && own.scenario.as_ref() == Some(&scenario.scenario)
+            })
+        };
+        let mark = if is(Kind::Drift, side) {
             Some(Mark::Drift)
-        } else if self.is_unsure(&of, side) {
+        } else if is(Kind::Chance, side) {
             Some(Mark::Unsure)
         } else if known::explains(self, row, side) {
             Some(Mark::Known)
-        } else if row.ratios[side].is_none()
-            && row.values[0] != Some(value)
-            && self.not_compared.iter().any(|entry| entry.of == of)
+        } else if row.ratios[side].is_none() && row.values[0] != Some(value) && is(Kind::LeftOut, 0)
         {
             // Otherwise it would look like a difference that was missed.
             Some(Mark::NotCompared)

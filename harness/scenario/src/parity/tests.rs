@@ -209,7 +209,8 @@ fn errors_in_a_report_name_the_file_and_line() {
     );
     let mut newer = report("a", 1.0);
     newer.schema = 99;
-    std::fs::write(&path, crate::report::to_json(&newer)).expect("it can be written");
+    let with_byte_order_mark = format!("\u{feff}{}", crate::report::to_json(&newer));
+    std::fs::write(&path, with_byte_order_mark).expect("it can be written");
     let error = Side::read(folder.path()).expect_err("it is of the future");
     assert!(error.to_string().contains("has schema 99"), "{error}");
 }
@@ -248,8 +249,8 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
     side 2: two (Nomad 1.8.3 (binary), amd64)
     compared: 12 results of runs (verdicts, order of events, measurements), 0 settings. Nomad's API does not show firewalls or unit files
     drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5 (tolerated: 2)
-    not read: configuration and timers: it was not read in `one`: an earlier version of rehearse wrote the report
-    not read: configuration and timers: it was not read in `two`: an earlier version of rehearse wrote the report
+    not read: configuration and timers: in `one`: an earlier version of rehearse wrote the report
+    not read: configuration and timers: in `two`: an earlier version of rehearse wrote the report
     note: SIMULATED: `one` ran on the built-in simulator, whose times are not Nomad's.
     note: KNOWN: The simulator's deployments are 2 to 3 times faster than Nomad's. Up to 4 times is not drift.
 
@@ -267,7 +268,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
       deploy_ms             1500     1600 (1.07 times)
       back_ms               400      0
 
-    not compared: 4 items; `--details` lists them
+    not compared: 2 items; `--details` lists them
     ");
 }
 
@@ -277,15 +278,19 @@ fn only_verdicts_that_prove_something_agree() {
     let runs = |verdicts: &[Verdict]| -> Vec<Report> {
         let named = ["a", "b", "c"].into_iter().zip(verdicts);
         let mut reports = Vec::from_iter(named.map(|(name, one)| with_verdict(name, *one)));
-        // Simulated agents have no further inventory that could be missing.
-        for report in reports
-            .iter_mut()
-            .filter(|report| report.verdict != Skipped)
-        {
-            report.engine.simulated = true;
+        for report in &mut reports {
             report.configuration = Some(crate::report::Configuration::default());
         }
         reports
+    };
+    let compared = |mut sides: Vec<Side>| {
+        for run in sides
+            .iter_mut()
+            .flat_map(|side| side.runs.values_mut().flatten())
+        {
+            run.inventory = Some(crate::inventory::Details::default());
+        }
+        compare(&sides, &Tolerances::default())
     };
     let partly = "1 verdict agrees, 1 could not be compared; no differences";
     let cases: [(&[Verdict], &[Verdict], &str); 8] = [
@@ -311,7 +316,7 @@ fn only_verdicts_that_prove_something_agree() {
         ),
     ];
     for (one, other, expected) in cases {
-        let comparison = compared(&runs(one), &runs(other));
+        let comparison = compared(named([&runs(one), &runs(other)]));
         assert_eq!(first_line(&comparison), expected);
         assert!(to_markdown(&comparison).starts_with(&format!("### {expected}\n")));
         let page = to_html(&comparison);
@@ -320,7 +325,7 @@ fn only_verdicts_that_prove_something_agree() {
     }
     let sides = named([&runs(&[Passed]), &runs(&[Passed]), &runs(&[Skipped])]);
     assert_eq!(
-        first_line(&compare(&sides, &Tolerances::default())),
+        first_line(&compared(sides)),
         "1 verdict could not be compared on all sides; no differences"
     );
 }
@@ -331,8 +336,12 @@ fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
     let outcome = |name, one: (f64, bool), other: (f64, bool)| {
         let [one, other] =
             [one, other].map(|(ms, simulated)| vec![measuring(name, ms, simulated); 3]);
-        let [there, back] = [compared(&one, &other), compared(&other, &one)]
-            .map(|comparison| (comparison.drifts.len(), comparison.known_differences()));
+        let [there, back] = [compared(&one, &other), compared(&other, &one)].map(|comparison| {
+            (
+                comparison.drifts.len(),
+                Outcome::from(&comparison).known_differences(),
+            )
+        });
         assert_eq!(there, back);
         there
     };
@@ -392,8 +401,8 @@ fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
     );
     for (name, busy) in [("rollout_ms", 0), ("healthy_least", 1)] {
         let comparison = with_busy_side(name, busy);
-        assert!(!comparison.describe(&comparison.drifts[0]).contains("busy"));
-        let warning = format!("BUSY: {} ran", comparison.label(busy));
+        assert!(!comparison.drifts[0].to_string().contains("busy"));
+        let warning = format!("BUSY: {} ran", ["`one`", "`two`"][busy]);
         assert!(comparison.warnings[0].starts_with(&warning));
     }
 }
@@ -410,7 +419,10 @@ fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
             name: path.to_owned(),
             ..side(&[report("a", 1.0)])
         });
-        assert_eq!(compare(&sides, &Tolerances::default()).labels(), expected);
+        assert_eq!(
+            Outcome::of(&sides, &Tolerances::default(), None).labels(),
+            expected
+        );
     }
 }
 
@@ -429,10 +441,18 @@ fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<Side> {
 fn judged(sides: &[Side]) -> String {
     let reversed = [sides[1].clone(), sides[0].clone()];
     let [there, back] = [sides, &reversed].map(|sides| {
-        let comparison = compare(sides, &Tolerances::default());
-        match (comparison.exit_code(), comparison.unsure().next()) {
+        let outcome = Outcome::of(sides, &Tolerances::default(), None);
+        match (
+            outcome.exit() as u8,
+            outcome.all(outcome::Kind::Chance).next(),
+        ) {
             (40, _) => "drift".to_owned(),
-            (_, Some(unsure)) => unsure.why.split_once(", but ").unwrap().1.to_owned(),
+            (_, Some(unsure)) => outcome
+                .explain(unsure)
+                .split_once(", but ")
+                .unwrap()
+                .1
+                .to_owned(),
             _ => "same".to_owned(),
         }
     });
@@ -541,13 +561,11 @@ fn a_gate_fails_on_different_or_missing_verdicts() {
     ] {
         let mut live = vec![report("a", 2000.0)];
         live.extend(second);
-        for mut comparison in [compared(&local, &live), compared(&live, &local)] {
-            let codes = [
-                comparison.exit_code(),
-                comparison.apply_gate(Gate::Verdicts),
-                comparison.apply_gate(Gate::All),
-            ];
-            let text = to_text(&comparison);
+        for sides in [named([&local, &live]), named([&live, &local])] {
+            let outcomes = [None, Some(Gate::Verdicts), Some(Gate::All)]
+                .map(|gate| Outcome::of(&sides, &Tolerances::default(), gate));
+            let text = outcomes[0].to_text();
+            let codes = outcomes.map(|outcome| outcome.exit() as u8);
             assert_eq!(codes, expected, "{text}");
             assert_eq!(text.contains("has no verdict for b ("), expected[1] == 31);
         }

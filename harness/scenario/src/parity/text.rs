@@ -1,74 +1,133 @@
 //! Formats a comparison of runs for a terminal, or for the summary of a build.
 
-use super::runs::Comparison;
-use super::table::{Cell, Mark, Row};
+use super::outcome::{Kind, Outcome};
+use super::table::{Cell, Mark, TableRow};
 use crate::escape::{self, markdown};
 use crate::plural::counted;
 
-/// Returns the answer, the sides, the differences, and the measurements next to each other. What was not
-/// compared is only counted.
-#[must_use]
-pub fn to_text(comparison: &Comparison) -> String {
-    let mut lines = common_lines(comparison);
-    if let count @ 1.. = comparison.not_compared.len() {
-        let items = counted(count, "item");
-        lines.push(format!("not compared: {items}; `--details` lists them"));
+/// The rows that are always shown, with their words.
+const SHOWN: [(Kind, &str); 4] = [
+    (Kind::Drift, "drift"),
+    (Kind::NotRead, "not read"),
+    (Kind::NotRecorded, "not read"),
+    (Kind::Chance, "unsure"),
+];
+
+impl Outcome {
+    /// Returns the text for a terminal. What is accepted or was not compared is only counted.
+    #[must_use]
+    pub fn to_text(&self) -> String {
+        let mut lines = self.common_lines();
+        if let count @ 1.. = self.not_compared().count() {
+            let items = counted(count, "item");
+            lines.push(format!("not compared: {items}; `--details` lists them"));
+        }
+        escape::joined(&lines)
     }
-    escape::joined(&lines)
+
+    /// Returns the text for `--details`.
+    #[must_use]
+    pub fn to_detailed_text(&self) -> String {
+        let mut lines = self.common_lines();
+        for row in self.timer_rows() {
+            let spans: Vec<&str> = row.cells.iter().map(|cell| cell.value.as_str()).collect();
+            let times = if spans.iter().all(|span| *span == spans[0]) {
+                vec![format!("{} on all sides", spans[0])]
+            } else {
+                spans
+                    .iter()
+                    .enumerate()
+                    .map(|(side, span)| format!("{span} in {}", self.label(side)))
+                    .collect()
+            };
+            lines.push(format!("predicted: {} {}", row.name, times.join(", ")));
+        }
+        for row in self.all(Kind::Accepted) {
+            lines.push(format!("accepted: {}", self.describe(row)));
+        }
+        for row in self.not_compared() {
+            lines.push(format!("not compared: {}", self.describe(row)));
+        }
+        let block = self.accepting_block();
+        if !block.is_empty() {
+            lines.extend(
+                [
+                    "",
+                    "# To accept these differences, put this into rehearse.hcl:",
+                ]
+                .map(str::to_owned),
+            );
+            lines.extend(block);
+        }
+        escape::joined(&lines)
+    }
+
+    fn common_lines(&self) -> Vec<String> {
+        let mut lines = vec![self.answer()];
+        for (number, side) in (1..).zip(&self.sides) {
+            lines.push(format!("side {number}: {} ({})", side.name, side.ground));
+        }
+        lines.push(format!("compared: {}", self.extent()));
+        for (kind, word) in SHOWN {
+            lines.extend(
+                self.all(kind)
+                    .map(|row| format!("{word}: {}", self.describe(row))),
+            );
+        }
+        lines.extend(self.all_notes().iter().map(|note| format!("note: {note}")));
+        if !self.scenarios.is_empty() {
+            lines.push(String::new());
+            lines.extend(table(self));
+            lines.push(String::new());
+        }
+        lines
+    }
+
+    /// Returns Markdown for the summary of a build.
+    #[must_use]
+    pub fn to_markdown(&self) -> String {
+        let mut text = format!("### {}\n\n", self.answer());
+        for (kind, word) in SHOWN {
+            let stress = if kind == Kind::Drift { "**" } else { "*" };
+            for row in self.all(kind) {
+                text += &format!(
+                    "- {stress}{word}{stress}: {}\n",
+                    markdown(&self.describe(row))
+                );
+            }
+        }
+        for note in self.all_notes() {
+            text += &format!("\n> {}\n", markdown(&note.to_string()));
+        }
+        let heads: Vec<String> = (self.sides.iter())
+            .map(|side| format!("{} ({})", markdown(&side.name), markdown(&side.ground)))
+            .collect();
+        let rule = "|---".repeat(heads.len() + 1);
+        text += &format!("\n| | {} |\n{rule}|\n", heads.join(" | "));
+        let rows = self.result_rows().into_iter().chain(self.timer_rows());
+        text.extend(rows.map(|row| markdown_row(&row)));
+        text += &format!("\nCompared: {}.\n", self.extent());
+        for (rows, word) in [
+            (Vec::from_iter(self.all(Kind::Accepted)), "accepted"),
+            (Vec::from_iter(self.not_compared()), "not compared"),
+        ] {
+            if !rows.is_empty() {
+                let items = counted(rows.len(), "item");
+                text += &format!("\n<details><summary>{items} {word}</summary>\n\n");
+                text.extend(
+                    rows.iter()
+                        .map(|row| format!("- {}\n", markdown(&self.describe(row)))),
+                );
+                text += "\n</details>\n";
+            }
+        }
+        text
+    }
 }
 
-/// Like [`to_text`], but also lists the times that follow from the timers, and what was not compared.
-#[must_use]
-pub fn to_detailed_text(comparison: &Comparison) -> String {
-    let mut lines = common_lines(comparison);
-    for row in comparison.timer_rows() {
-        let spans: Vec<&str> = row.cells.iter().map(|cell| cell.value.as_str()).collect();
-        let times = if spans.iter().all(|span| *span == spans[0]) {
-            vec![format!("{} on all sides", spans[0])]
-        } else {
-            spans
-                .iter()
-                .enumerate()
-                .map(|(side, span)| format!("{span} in {}", comparison.label(side)))
-                .collect()
-        };
-        lines.push(format!("predicted: {} {}", row.name, times.join(", ")));
-    }
-    for left_out in &comparison.not_compared {
-        lines.push(format!("not compared: {}: {}", left_out.of, left_out.why));
-    }
-    escape::joined(&lines)
-}
-
-fn common_lines(comparison: &Comparison) -> Vec<String> {
-    let mut lines = vec![comparison.answer()];
-    for (number, side) in (1..).zip(&comparison.sides) {
-        lines.push(format!("side {number}: {} ({})", side.name, side.ground));
-    }
-    lines.push(format!("compared: {}", comparison.extent()));
-    for drift in &comparison.drifts {
-        lines.push(format!("drift: {}", comparison.describe(drift)));
-    }
-    for unread in comparison.unread() {
-        lines.push(format!("not read: {}: {}", unread.of, unread.why));
-    }
-    for unsure in comparison.unsure() {
-        lines.push(format!("unsure: {}: {}", unsure.of, unsure.why));
-    }
-    for warning in &comparison.warnings {
-        lines.push(format!("note: {warning}"));
-    }
-    if !comparison.scenarios.is_empty() {
-        lines.push(String::new());
-        lines.extend(table(comparison));
-        lines.push(String::new());
-    }
-    lines
-}
-
-fn table(comparison: &Comparison) -> Vec<String> {
-    let mut rows = vec![[vec![String::new()], comparison.labels()].concat()];
-    for row in comparison.rows() {
+fn table(outcome: &Outcome) -> Vec<String> {
+    let mut rows = vec![[vec![String::new()], outcome.labels()].concat()];
+    for row in outcome.result_rows() {
         let indent = if row.is_heading { "" } else { "  " };
         let mut texts = vec![format!("{indent}{}", row.name)];
         texts.extend(row.cells.iter().map(cell_text));
@@ -105,44 +164,7 @@ fn cell_text(cell: &Cell) -> String {
     }
 }
 
-/// Returns the comparison in Markdown for the summary of a build.
-#[must_use]
-pub fn to_markdown(comparison: &Comparison) -> String {
-    let mut text = format!("### {}\n\n", comparison.answer());
-    for drift in &comparison.drifts {
-        let drift = markdown(&comparison.describe(drift));
-        text.push_str(&format!("- **drift**: {drift}\n"));
-    }
-    for unsure in comparison.unsure() {
-        let (of, why) = (markdown(&unsure.of), markdown(&unsure.why));
-        text.push_str(&format!("- *unsure*: {of}: {why}\n"));
-    }
-    for warning in &comparison.warnings {
-        text.push_str(&format!("\n> {}\n", markdown(warning)));
-    }
-    let heads: Vec<String> = (comparison.sides.iter())
-        .map(|side| format!("{} ({})", markdown(&side.name), markdown(&side.ground)))
-        .collect();
-    let rule = "|---".repeat(heads.len() + 1);
-    text.push_str(&format!("\n| | {} |\n{rule}|\n", heads.join(" | ")));
-    let rows = comparison.rows().into_iter().chain(comparison.timer_rows());
-    text.extend(rows.map(|row| markdown_row(&row)));
-    text.push_str(&format!("\nCompared: {}.\n", comparison.extent()));
-    if let count @ 1.. = comparison.not_compared.len() {
-        let items = counted(count, "item");
-        text.push_str(&format!(
-            "\n<details><summary>{items} not compared</summary>\n\n"
-        ));
-        for left_out in &comparison.not_compared {
-            let (of, why) = (markdown(&left_out.of), markdown(&left_out.why));
-            text.push_str(&format!("- {of}: {why}\n"));
-        }
-        text.push_str("\n</details>\n");
-    }
-    text
-}
-
-fn markdown_row(row: &Row) -> String {
+fn markdown_row(row: &TableRow) -> String {
     let cells: Vec<String> = row.cells.iter().map(markdown_cell).collect();
     let bold = if row.is_heading { "**" } else { "" };
     let name = markdown(&row.name);

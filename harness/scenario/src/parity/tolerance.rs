@@ -1,7 +1,12 @@
-//! How much measurements may differ.
+//! How much measurements may differ, and which settings may.
+
+use std::collections::BTreeSet;
 
 use rehearse_jobspec::wildcard::Wildcards;
 use serde::{Deserialize, Serialize};
+
+use super::outcome::Note;
+use crate::setting::{Path, prefixes};
 
 /// How a measurement is compared.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
@@ -71,7 +76,7 @@ impl Tolerances {
         let invalid = || ToleranceError {
             text: text.to_owned(),
         };
-        let (name, value) = text.split_once('=').ok_or_else(invalid)?;
+        let (name, value) = text.rsplit_once('=').ok_or_else(invalid)?;
         let tolerance = match value {
             "exact" => Tolerance::Exact,
             "free" => Tolerance::Free,
@@ -104,6 +109,36 @@ impl Tolerances {
         added.any(|(pattern, _)| Wildcards::Star.matches(pattern, measure))
     }
 
+    /// Returns the texts that would add the same tolerances.
+    pub(super) fn added(&self) -> Vec<String> {
+        let added = self.0.iter().skip(DEFAULTS.len());
+        Vec::from_iter(added.map(|(name, tolerance)| match tolerance {
+            Tolerance::Ratio { times, .. } => format!("{name}={times}"),
+            Tolerance::Exact => format!("{name}=exact"),
+            Tolerance::Free => format!("{name}=free"),
+        }))
+    }
+
+    /// Returns the added tolerances that are about settings. One that matches a measurement is only about measurements,
+    /// so that `*=free` can leave them all out of a gate.
+    pub(super) fn for_settings(&self, measures: &[&str]) -> Acceptance {
+        let mut patterns = Vec::new();
+        for (typed, tolerance) in self.0.iter().skip(DEFAULTS.len()) {
+            if !measures
+                .iter()
+                .any(|name| Wildcards::Star.matches(typed, name))
+            {
+                let name = Path::parse(typed).name().to_owned();
+                patterns.push(KeyPattern {
+                    typed: typed.clone(),
+                    name,
+                    tolerance: *tolerance,
+                });
+            }
+        }
+        Acceptance(patterns)
+    }
+
     /// Returns the tolerance of a measurement.
     #[must_use]
     pub fn of(&self, measure: &str) -> Tolerance {
@@ -118,6 +153,52 @@ impl Tolerances {
             Some(&(_, tolerance)) => tolerance,
             None => Tolerance::Exact,
         }
+    }
+}
+
+/// The settings and sizes that may differ. The last pattern that covers a key counts.
+pub(super) struct Acceptance(Vec<KeyPattern>);
+
+struct KeyPattern {
+    /// It may have the API's names, as in `inventory.json`.
+    typed: String,
+    name: String,
+    tolerance: Tolerance,
+}
+
+impl KeyPattern {
+    fn covers(&self, key: &str) -> bool {
+        !matches!(self.tolerance, Tolerance::Ratio { .. })
+            && prefixes(key).any(|block| Wildcards::Star.matches(&self.name, block))
+    }
+}
+
+impl Acceptance {
+    pub(super) fn accepts(&self, key: &str) -> bool {
+        let last = self.0.iter().rfind(|pattern| pattern.covers(key));
+        last.is_some_and(|pattern| pattern.tolerance == Tolerance::Free)
+    }
+
+    /// Returns a note for each pattern that covers none of the keys.
+    pub(super) fn warnings(&self, keys: &BTreeSet<String>) -> Vec<Note> {
+        let mut notes = Vec::new();
+        for pattern in self
+            .0
+            .iter()
+            .filter(|pattern| !keys.iter().any(|key| pattern.covers(key)))
+        {
+            let rest = match pattern.tolerance {
+                Tolerance::Ratio { .. } => {
+                    "measurement. A setting or a size takes only `free` or `exact`"
+                }
+                _ => "setting, size or measurement",
+            };
+            notes.push(Note::new(
+                "WARNING",
+                format!("The tolerance `{}` matches no {rest}.", pattern.typed),
+            ));
+        }
+        notes
     }
 }
 

@@ -56,9 +56,9 @@ impl Span {
 pub(super) fn predict(here: &[Agent], there: &[Agent]) -> Vec<Window> {
     predict_for_sides(&[here, there])
         .into_iter()
-        .filter_map(|(what, spans)| match spans[..] {
+        .filter_map(|(rule, spans)| match spans[..] {
             [Some(here), Some(there)] => Some(Window {
-                what: what.to_owned(),
+                what: rule.what.to_owned(),
                 here,
                 there,
             }),
@@ -72,7 +72,7 @@ pub(super) fn predict(here: &[Agent], there: &[Agent]) -> Vec<Window> {
 type Predicted = Option<Option<Span>>;
 
 /// Returns all events with the prediction for each side.
-pub(super) fn predict_for_sides(sides: &[&[Agent]]) -> Vec<(&'static str, Vec<Predicted>)> {
+pub(super) fn predict_for_sides(sides: &[&[Agent]]) -> Vec<(&'static Rule, Vec<Predicted>)> {
     let mut rows = Vec::new();
     for rule in WINDOWS {
         let mut spans: Vec<Predicted> = Vec::new();
@@ -85,48 +85,61 @@ pub(super) fn predict_for_sides(sides: &[&[Agent]]) -> Vec<(&'static str, Vec<Pr
             .iter()
             .all(|span| matches!(span, None | Some(Some(Span { most_ms: 0, .. }))));
         if !never_happens {
-            rows.push((rule.what, spans));
+            rows.push((rule, spans));
         }
     }
     rows
 }
 
 /// An event, the role whose configuration determines the time, and the calculation.
-struct Rule {
-    what: &'static str,
+pub(super) struct Rule {
+    pub what: &'static str,
+    keys: &'static [&'static str],
     role: Role,
     span: fn(&Agent) -> Option<Span>,
+}
+
+impl Rule {
+    pub(super) fn reads(&self, key: &str) -> bool {
+        self.keys.iter().any(|own| key.starts_with(own))
+    }
 }
 
 const WINDOWS: &[Rule] = &[
     Rule {
         what: "a leader that stops answering is replaced after",
         role: Role::Server,
+        keys: &["server.raft_multiplier"],
         span: leader_replaced,
     },
     Rule {
         what: "a leader without contact to the others steps down after",
         role: Role::Server,
+        keys: &["server.raft_multiplier"],
         span: leader_steps_down,
     },
     Rule {
         what: "a client that stops answering is down after",
         role: Role::Server,
+        keys: &["server.min_heartbeat_ttl", "server.heartbeat_grace"],
         span: client_down,
     },
     Rule {
         what: "a client that stopped answering together with the leader is down after",
         role: Role::Server,
+        keys: &["server.failover_heartbeat_ttl"],
         span: client_down_with_leader,
     },
     Rule {
         what: "a task that does not stop is killed after at most",
         role: Role::Client,
+        keys: &["client.max_kill_timeout"],
         span: task_killed,
     },
     Rule {
         what: "a client that is shut down drains for at most",
         role: Role::Client,
+        keys: &["client.drain_on_shutdown"],
         span: client_drains,
     },
 ];

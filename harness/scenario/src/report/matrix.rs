@@ -11,7 +11,7 @@ use super::{FullReport, Verdict, markdown};
 use crate::escape;
 use crate::files::PAGE;
 use crate::finding::Kind;
-use crate::parity::{self, Comparison, Side, Tolerances};
+use crate::parity::{Outcome, Side, Tolerances};
 
 #[derive(Serialize)]
 pub struct CellReport {
@@ -24,7 +24,7 @@ pub struct CellReport {
 pub struct MatrixReport {
     pub verdict: Verdict,
     cells: Vec<CellReport>,
-    comparison: Option<Comparison>,
+    comparison: Option<Outcome>,
 }
 
 /// A line of the table: its title, and the run of each cell.
@@ -71,7 +71,7 @@ impl MatrixReport {
                 .map(CellReport::verdict)
                 .max()
                 .unwrap_or(Verdict::Inconclusive),
-            comparison: (sides.len() > 1).then(|| parity::compare(sides, &Tolerances::default())),
+            comparison: (sides.len() > 1).then(|| Outcome::of(sides, &Tolerances::default(), None)),
             cells,
         }
     }
@@ -251,10 +251,7 @@ impl MatrixReport {
         );
         if let Some((comparison, compared)) = self.comparison.as_ref().zip(self.compared()) {
             body += &format!("<h2>{}</h2>\n", escaped_with_code(&compared));
-            for warning in &comparison.warnings {
-                body += &format!("<p class=\"banner\">{}</p>\n", escaped_with_code(warning));
-            }
-            body += &parity::sections(comparison);
+            body += &comparison.sections();
         }
         page(&answer, &body)
     }

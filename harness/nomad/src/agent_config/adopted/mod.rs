@@ -12,6 +12,7 @@ use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR, DISK_FREE_IGNORED,
     HTTP_CONNECTIONS_MAX, TLS_DIR,
 };
+use crate::setting::Path;
 use crate::spec::{
     Adopted, AgentPlan, CloudJoin, ClusterSpec, PLACEHOLDER_INSTANCE, RPC_PORT, Role, SERF_PORT,
     Substitution,
@@ -92,7 +93,7 @@ pub fn substitutions(
             .iter()
             .find(|setting| setting.key == change.key);
         let theirs = match setting {
-            Some(_) if change.hidden => Some("a secret".to_owned()),
+            Some(setting) if change.hidden && setting.value != "" => Some("a secret".to_owned()),
             Some(setting) => Some(setting.value.to_string()),
             None => None,
         };
@@ -299,7 +300,7 @@ impl Changes<'_> {
             self.made.push(ChangedKey {
                 key: setting.key.clone(),
                 ours: None,
-                hidden: contains_secret(&setting.key),
+                hidden: Path::parse(&setting.key).is_secret(),
                 shown: None,
                 why,
             });
@@ -414,14 +415,6 @@ impl Changes<'_> {
             "the scenarios' tasks use it",
         );
     }
-}
-
-/// Returns whether the value of a key must not be printed.
-fn contains_secret(key: &str) -> bool {
-    let name = key.rsplit('.').next().unwrap_or_default();
-    ["token", "secret", "password", "auth", "encrypt"]
-        .iter()
-        .any(|word| name.contains(word))
 }
 
 #[cfg(test)]

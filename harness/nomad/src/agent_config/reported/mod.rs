@@ -12,7 +12,8 @@
 
 mod table;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use rehearse_jobspec::config::Part;
 use rehearse_jobspec::jobspec::duration;
@@ -106,13 +107,14 @@ pub fn remove_reported(config: &mut Value) {
     }
 }
 
-/// Returns whether reports can contain a key. Its value is then no secret.
-pub(super) fn is_reported(key: &str) -> bool {
-    let mut rows = [AGENT, SERVER, CLIENT]
-        .into_iter()
-        .flatten()
-        .flat_map(Part::rows);
-    rows.any(|(known, ..)| known == key)
+/// Returns whether [`parse_agent_self`] reads a key as it is. Its value is then no secret.
+#[must_use]
+pub fn is_reported(key: &str) -> bool {
+    static KEYS: LazyLock<BTreeSet<String>> = LazyLock::new(|| {
+        let parts = [AGENT, SERVER, CLIENT].into_iter().flatten();
+        parts.flat_map(Part::rows).map(|(key, ..)| key).collect()
+    });
+    KEYS.contains(key)
         || key
             .strip_prefix("client.options.")
             .is_some_and(|name| OPTIONS.contains(&name))
@@ -169,10 +171,17 @@ fn read_value(value: &Value, form: Form) -> Option<Value> {
         Form::Flag => value.as_bool().map(Value::from),
         Form::Count => number(value).filter(|number| number.as_f64() != Some(0.0)),
         Form::Exact => number(value),
-        Form::Nanos => value.as_i64().filter(|nanos| *nanos != 0).map(time),
+        Form::Nanos => value
+            .as_i64()
+            .filter(|nanos| *nanos != 0)
+            .map(|nanos| json!(format_duration(nanos))),
         Form::Time => {
             let text = value.as_str().filter(|text| !text.is_empty())?;
-            Some(duration::parse(text).map_or_else(|_| json!(text), time))
+            Some(
+                duration::parse(text)
+                    .map_or_else(|_| text.to_owned(), format_duration)
+                    .into(),
+            )
         }
         Form::Texts => {
             let list = value.as_array().filter(|list| !list.is_empty())?;
@@ -200,14 +209,15 @@ fn number(value: &Value) -> Option<Value> {
 }
 
 /// Formats a duration as in configuration files: `5m`, not `5m0s`.
-fn time(nanos: i64) -> Value {
+#[must_use]
+pub fn format_duration(nanos: i64) -> String {
     let mut text = duration::format(nanos);
     for (long, short) in [("m0s", 2), ("h0m", 2)] {
         if text.ends_with(long) {
             text.truncate(text.len() - short);
         }
     }
-    text.into()
+    text
 }
 
 #[cfg(test)]

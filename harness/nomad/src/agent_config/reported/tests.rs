@@ -120,6 +120,6 @@ fn durations_are_formatted_as_in_files() {
         (36_000_000_000_000, "10h"),
         (200_000_000, "200ms"),
     ] {
-        assert_eq!(time(nanos), json!(text));
+        assert_eq!(format_duration(nanos), json!(text));
     }
 }

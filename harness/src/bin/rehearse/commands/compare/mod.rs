@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::parity::{self, Gate, Side, SideError, Tolerances};
+use nomad_harness::parity::{Gate, Outcome, Side, SideError, Tolerances};
 use nomad_harness::runner;
 
 use crate::context::Context;
@@ -18,11 +18,11 @@ use crate::print::output::{self, Format};
 ///
 /// Use it for two versions of Nomad, two architectures, or Docker and AWS. All are compared with
 /// the first. If a scenario ran several times, its median counts. A difference that may be chance
-/// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if no run could be
-/// compared.
+/// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if too little could
+/// be compared.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Directories of runs, or files `result.json` or `results.json`. With `--with`: the name of a
+    /// Directories of runs or of inventories, or files `result.json` or `results.json`. With `--with`: the name of a
     /// running cluster.
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
     sides: Vec<PathBuf>,
@@ -32,17 +32,19 @@ pub struct Args {
     #[command(flatten)]
     values: ValueArgs,
     /// For CI: what must agree. A scenario that is missing, skipped or inconclusive on a side then
-    /// gives exit code 31.
+    /// gives exit code 31. With `all`, so does a part of an inventory whose read failed.
     #[arg(long, value_name = "WHAT")]
     gate: Option<GateArg>,
     /// How much a measurement may differ: `leaderless_ms=1.5` (times), `requests_lost=exact` or
-    /// `*_p99=free`. May be repeated; the last match counts.
+    /// `*_p99=free`. `KEY=free` accepts a difference in a setting or a size, e.g. `clients=free`.
+    /// May be repeated; the last match counts.
     #[arg(long, value_name = "NAME=TIMES")]
     tolerance: Vec<String>,
     /// Ignore differences between times up to this, e.g. `1s`.
     #[arg(long, value_name = "TIME", value_parser = nomad_harness::scenario::duration)]
     slack: Option<std::time::Duration>,
-    /// Also list what was not compared, and the times that follow from the agents' timers.
+    /// Also list what is accepted or was not compared, the times that follow from the agents'
+    /// timers, and the block for `rehearse.hcl` that would accept the differences.
     #[arg(long)]
     details: bool,
     /// Also write the comparison as an HTML page.
@@ -96,20 +98,19 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         let hint = "rehearse compare target/rehearsals/A target/rehearsals/B";
         return Err(Failure::input(problems.join("\nerror: ")).hint(hint));
     }
-    let mut comparison = parity::compare(&sides, &tolerances);
-    let exit_code = match args.gate {
-        Some(GateArg::Verdicts) => comparison.apply_gate(Gate::Verdicts),
-        Some(GateArg::All) => comparison.apply_gate(Gate::All),
-        None => comparison.exit_code(),
-    };
+    let gate = args.gate.map(|gate| match gate {
+        GateArg::Verdicts => Gate::Verdicts,
+        GateArg::All => Gate::All,
+    });
+    let outcome = Outcome::of(&sides, &tolerances, gate);
     match context.format {
-        Format::Json => output::json(&comparison),
-        Format::Text if args.details => output::text(&parity::to_detailed_text(&comparison)),
-        Format::Text => output::text(&parity::to_text(&comparison)),
+        Format::Json => output::json(&outcome),
+        Format::Text if args.details => output::text(&outcome.to_detailed_text()),
+        Format::Text => output::text(&outcome.to_text()),
     }
     if let Some(path) = &args.html {
-        runner::write_whole(path, &parity::to_html(&comparison)).map_err(Failure::environment)?;
+        runner::write_whole(path, &outcome.to_html()).map_err(Failure::environment)?;
     }
-    output::add_to_build_summary(&parity::to_markdown(&comparison));
-    Ok(ExitCode::from(exit_code))
+    output::add_to_build_summary(&outcome.to_markdown());
+    Ok(ExitCode::from(outcome.exit() as u8))
 }

@@ -2,10 +2,9 @@
 //! ports of one machine, and must not use its Docker engine. A report does not name its target, so these
 //! settings are recognised by their values. Any other value was set by the user, and is compared.
 
-use serde_json::{Value, json};
-
-use super::config::Agent;
-use super::defaults::default_of;
+use super::cluster::Cluster;
+use super::column::Cell;
+use crate::parity::defaults::default_of;
 use crate::report::Report;
 use crate::spec::Role;
 
@@ -16,27 +15,30 @@ const FIRST_PORT: &str = "client.min_dynamic_port";
 const LAST_PORT: &str = "client.max_dynamic_port";
 
 /// Returns whether a client of a run has the value that `rehearse` chooses for a key that depends on the target.
-pub(super) fn has_own_value(report: &Report, client: &Agent, key: &str) -> bool {
-    let is_process = client.value(DRIVERS) == Some(json!(DRIVERS_OF_PROCESSES));
+pub(super) fn has_own_value(cluster: &Cluster<'_>, (client, value): &Cell<'_>, key: &str) -> bool {
+    let is_process = cluster.text(DRIVERS, client.index) == Some(DRIVERS_OF_PROCESSES);
     let own = match (key, is_process) {
-        (DRIVERS, true) => Some(json!(DRIVERS_OF_PROCESSES)),
-        (DRIVERS, false) => Some(json!(DRIVERS_OF_CONTAINERS)),
-        (FIRST_PORT, true) => ports_of(report, client).map(|(first, _)| first),
-        (LAST_PORT, true) => ports_of(report, client).map(|(_, last)| last),
-        (FIRST_PORT | LAST_PORT, false) => default_of(key),
-        _ => None,
+        (DRIVERS, true) => Some(DRIVERS_OF_PROCESSES.to_owned()),
+        (DRIVERS, false) => Some(DRIVERS_OF_CONTAINERS.to_owned()),
+        (FIRST_PORT, true) => {
+            ports_of(cluster.report, client.name).map(|(first, _)| first.to_string())
+        }
+        (LAST_PORT, true) => {
+            ports_of(cluster.report, client.name).map(|(_, last)| last.to_string())
+        }
+        _ => default_of(key).map(|port| port.to_string()),
     };
-    own.is_some() && own == client.value(key)
+    own.as_deref() == Some(value.text())
 }
 
 /// Returns the first and the last port of a client's share of Nomad's default range.
-fn ports_of(report: &Report, client: &Agent) -> Option<(Value, Value)> {
+fn ports_of(report: &Report, client: &str) -> Option<(u64, u64)> {
     let clients = report.agents_of(Role::Client);
     let (index, _) = (0..)
         .zip(clients.clone())
-        .find(|(_, agent)| agent.name.as_str() == client.name)?;
+        .find(|(_, agent)| agent.name.as_str() == client)?;
     let start = default_of(FIRST_PORT)?.as_u64()?;
     let each = (default_of(LAST_PORT)?.as_u64()? - start) / u64::try_from(clients.count()).ok()?;
     let first: u64 = start + index * each;
-    Some((json!(first), json!(first + each - 1)))
+    Some((first, first + each - 1))
 }

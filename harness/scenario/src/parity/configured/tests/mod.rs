@@ -1,12 +1,17 @@
 //! Tests of the comparison of reported configurations.
 
+mod inventories;
+
 use serde_json::{Value, json};
 
 use super::super::tests::{compared, reason_not_compared, report, side};
-use super::super::{Drift, Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text};
+use super::super::{
+    Comparison, Drift, Tolerances, compare, to_detailed_text, to_html, to_markdown, to_text,
+};
+use super::pair::NEVER_IN_REPORTS;
 use super::*;
 use crate::agent_config::{self, Secrets};
-use crate::report::{AgentReport, Configured, NotRead};
+use crate::report::{AgentReport, Configured, NotRead, Report};
 use crate::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 
 /// Returns the configuration of three servers and a client, with these settings in addition to the usual
@@ -91,17 +96,12 @@ fn a_different_setting_and_its_timers_are_drift() {
     );
     assert_eq!(comparison.exit_code(), 40);
     let expected = "server.heartbeat_grace of server-1..3: 10s in `one`, 30s in `two`";
-    for form in [
-        to_text(&comparison),
-        to_html(&comparison)
-            .replace("<code>", "`")
-            .replace("</code>", "`"),
-        to_markdown(&comparison),
-    ] {
+    for form in [to_text(&comparison), to_markdown(&comparison)] {
         assert!(form.contains(expected), "{form}");
         assert!(form.contains("40 to 50 s"), "{form}");
     }
     assert!(to_html(&comparison).contains("<td class=\"drift\">40 to 50 s"));
+    assert!(to_html(&comparison).contains("<td>10s</td><td>30s</td>"));
     let json = crate::report::to_json(&comparison);
     assert_eq!(
         crate::report::schema::schema_errors(&json, "comparison"),
@@ -173,7 +173,7 @@ fn a_key_on_one_side_without_a_known_default_is_not_compared() {
     let why = reason_not_compared(&comparison, "server.num_schedulers of server-1..3");
     assert_eq!(
         why,
-        "2 in `one`, not set in `two`: Nomad's default is unknown"
+        "it is not comparable: 2 in `one`, not set in `two`: Nomad's default is unknown"
     );
 }
 
@@ -211,7 +211,7 @@ fn settings_that_the_simulator_ignores_are_not_compared() {
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
         reason_not_compared(&comparison, "settings"),
-        "set, but ignored by the simulator in `one`: server.job_gc_interval, telemetry.prometheus_metrics"
+        "it is not comparable: set, but ignored by the simulator in `one`: server.job_gc_interval, telemetry.prometheus_metrics"
     );
 }
 
@@ -246,19 +246,17 @@ fn an_agent_that_was_not_read_does_not_change_the_agent_count() {
     let comparison = compared(&[run_with_server_settings(&[])], &[run(unread)]);
     assert_eq!(drifts(&comparison), Vec::<String>::new());
     assert_eq!(
-        reason_not_compared(&comparison, "configuration of `server-1`"),
+        reason_not_compared(&comparison, "configuration of server-1"),
         "it was not read in `two`: no reply within 10s"
     );
 }
 
 #[test]
 fn a_different_number_of_servers_is_drift() {
-    let mut larger = run_with_server_settings(&[]);
-    let mut fellow = larger.agents[0].clone();
-    fellow.name = AgentName::new(Role::Server, 2);
-    larger.agents.push(fellow);
-    let comparison = compared(&[run_with_server_settings(&[])], &[larger]);
-    assert_eq!(drifts(&comparison), ["configuration: servers: 1 | 2"]);
+    let mut larger = configuration(&[], &[]);
+    larger.agents[0].names.push(AgentName::new(Role::Server, 4));
+    let comparison = compared(&[run_with_server_settings(&[])], &[run(larger)]);
+    assert_eq!(drifts(&comparison), ["configuration: servers: 3 | 4"]);
 }
 
 #[test]
@@ -317,8 +315,7 @@ fn settings_that_only_one_side_reported_do_not_count_as_compared() {
         &[run_with_server_settings(&[])],
         &[run(Configuration::default())],
     );
-    // Only the numbers of servers and clients.
-    assert_eq!(comparison.settings, 2);
+    assert_eq!(comparison.settings, 0);
 }
 
 /// Returns a run whose clients report the ports and drivers of the files that `rehearse` writes for a network.
@@ -365,9 +362,9 @@ fn what_rehearse_sets_differently_for_processes_is_not_drift() {
     let (docker, processes) = ("10.84.3.0/24", "127.84.3.0/24");
     let comparison = compared(&[run_in(docker, &[])], &[run_in(processes, &[])]);
     assert_eq!(drifts(&comparison), Vec::<String>::new());
-    let why = reason_not_compared(&comparison, "client.min_dynamic_port of client-2");
+    let why = reason_not_compared(&comparison, "client.min_dynamic_port of client-2..3");
     assert!(
-        why.starts_with("20000 in `one`, 24000 in `two`: rehearse sets"),
+        why.contains("20000 in `one`, 24000, 28000 in `two`: rehearse sets"),
         "{why}"
     );
     // Values of the user are still compared, on either side.
@@ -404,11 +401,13 @@ fn run_from(changed: &[&str]) -> Report {
             }
         });
     let mut agents = Vec::new();
-    for agent in to_agents(&configuration, &|_| false) {
-        let is_changed = changed.iter().any(|name| agent.name.starts_with(name));
+    let groups = configuration.agents.iter();
+    for (agent, role) in groups.flat_map(|group| group.names.iter().map(|name| (name, group.role)))
+    {
+        let is_changed = changed.iter().any(|name| agent.0.starts_with(name));
         agents.push(Adopted {
-            name: AgentName(agent.name),
-            role: agent.role,
+            name: agent.clone(),
+            role,
             is_client: false,
             host: String::new(),
             by_consul: false,
@@ -421,7 +420,7 @@ fn run_from(changed: &[&str]) -> Report {
         });
     }
     Report {
-        notes: crate::finding::to_notes(&agent_config::originals::findings(&agents)),
+        notes: crate::finding::to_notes(&agent_config::originals::findings(&agents, &[])),
         ..run(configuration)
     }
 }
@@ -431,7 +430,9 @@ fn a_live_cluster_is_compared_with_the_settings_from_before_from() {
     let local = [run_from(&["server", "client"])];
     assert_eq!(
         local[0].notes,
-        ["before `--from` changed them, acl.enabled was not set on all agents"]
+        [
+            "before `--from` changed them, acl.enabled was not set on all agents; consul.token was \"set\" on all agents"
+        ]
     );
     let [without_acl, with_acl] = [false, true].map(|enabled| {
         let settings = [("acl.enabled", json!(enabled))];
@@ -442,14 +443,15 @@ fn a_live_cluster_is_compared_with_the_settings_from_before_from() {
         compared(&without_acl, &local),
     ] {
         assert_eq!(comparison.drifts, []);
-        assert!(comparison.warnings[0].contains("own values of acl.enabled."));
+        assert!(comparison.warnings[0].contains("own values of acl.enabled, "));
     }
     assert_eq!(compared(&local, &with_acl).exit_code(), 40);
     // The other agents have ACLs because the configuration says so.
     for (changed, others) in [
         (&[][..], "client-1, server-1..3"),
         (&["server"], "client-1"),
-        (&["client", "server-1"], "server-2..3"),
+        // Any of the live servers may be the one that should have none.
+        (&["client", "server-1"], "server-1..3"),
     ] {
         assert_eq!(
             drifts(&compared(&[run_from(changed)], &without_acl)),
@@ -480,13 +482,16 @@ fn the_numbers_of_live_agents_do_not_matter() {
     );
     assert_eq!(
         drifts(&compared(&local, &[live(in_pools(["gpu", "web", "gpu"]))])),
-        ["configuration: client.node_pool of client-3: web | gpu"]
+        [
+            "configuration: clients.gpu: 1 | 2",
+            "configuration: clients.web: 2 | 1"
+        ]
     );
     // Its counterpart in the local run is `client-1`.
     let mut odd = live(in_pools(["web", "web", "big"]));
     odd.notes = vec!["in Nomad, client-1 is `ip-1`, client-3 is `ip-3`".to_owned()];
     assert_eq!(
-        drifts(&compared(&local, &[odd])),
+        drifts(&compared(&local, &[odd]))[2..],
         ["configuration: client.node_pool of client-3 (`ip-3`): gpu | big"]
     );
 }
@@ -522,7 +527,7 @@ fn a_host_volume_on_one_side_is_drift_and_comes_before_the_notes() {
     let mut comparison = compared(&sides[..1], &sides[1..]);
     assert_eq!(
         drifts(&comparison),
-        ["configuration: host volume `data` of client-1: absent | present"]
+        ["configuration: client.host_volume.data of client-1: not set | present"]
     );
     comparison.warnings.push("CHANGED: a notice".to_owned());
     for form in [
@@ -531,7 +536,7 @@ fn a_host_volume_on_one_side_is_drift_and_comes_before_the_notes() {
         to_markdown(&comparison),
     ] {
         assert!(
-            form.find("host volume").unwrap() < form.find("a notice").unwrap(),
+            form.find("host_volume").unwrap() < form.find("a notice").unwrap(),
             "{form}"
         );
     }

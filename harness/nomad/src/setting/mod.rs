@@ -1,0 +1,294 @@
+//! A setting of a cluster, whether it comes from Nomad's API or from a configuration file: its name, and what a report
+//! may store of its value.
+
+pub mod expected;
+mod names;
+
+use serde_json::{Value, json};
+
+use self::expected::{Expected, Scope};
+use crate::secrets::{is_secret_name, password_in};
+
+/// Is stored in place of a secret.
+pub const REDACTED: &str = "set";
+/// Is stored in place of a value that `--from` could not find out.
+pub const UNKNOWN: &str = "(unknown)";
+
+/// Stands in a shape for a part that the user has named.
+const NAME: &str = "NAME";
+
+/// Blocks whose parts have labels.
+const LABELLED: &[&str] = &[
+    "audit.filter",
+    "audit.sink",
+    "client.fingerprint",
+    "client.host_network",
+    "client.host_volume",
+    "consuls",
+    "keyring",
+    "namespace",
+    "node.CSIControllerPlugins",
+    "node.CSINodePlugins",
+    "node.Drivers",
+    "node.HostVolumes",
+    "node_pool",
+    "plugin",
+    "sentinel.import",
+    "vaults",
+];
+
+/// Maps whose keys are not Nomad's fields, and may contain dots.
+const MAPS: &[&str] = &[
+    "*.Attributes",
+    "*.Meta",
+    "*.extra_claims",
+    "client.chroot_env",
+    "client.meta",
+    "client.options",
+    "http_api_response_headers",
+];
+
+/// Users may write anything here, so a text is stored as a checksum.
+const FREE_FORM: &[&str] = &[
+    "*.Description",
+    "*.Meta",
+    "*.args",
+    "*.config",
+    "*.extra_claims",
+    "*_url",
+    "*tags",
+    "client.meta",
+    "client.options",
+    "http_api_response_headers",
+    "server.license_path",
+];
+
+/// What the next part of a path is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Next {
+    /// A field that keeps its spelling.
+    #[default]
+    Field,
+    /// A field of an agent's `config`, which has another name in files.
+    ApiField,
+    MapKey,
+    /// A field that a plugin defines.
+    PluginField,
+}
+
+/// The path of a setting. The default is the root.
+#[derive(Clone, Debug, Default)]
+pub struct Path {
+    /// As in Nomad's configuration files, or else as in its API.
+    name: String,
+    /// The name without the user's own words, e.g. `namespace.NAME.Quota`.
+    shape: String,
+    next: Next,
+    is_secret: bool,
+}
+
+impl Path {
+    /// Reads a key of a configuration file, such as `client.cni_path`, or of an inventory: `agent.Client.CNIPath`.
+    #[must_use]
+    pub fn parse(dotted: &str) -> Self {
+        let (mut path, mut rest) = (Self::default(), dotted);
+        loop {
+            let split = match path.next {
+                Next::MapKey => None,
+                _ if path.name == "client.host_volume" => rest.rsplit_once('.'),
+                _ => rest.split_once('.'),
+            };
+            match split {
+                Some((part, below)) => (path, rest) = (path.child(part), below),
+                None => return path.child(rest),
+            }
+        }
+    }
+
+    /// Returns the path of a field, a labelled block or an item of a list.
+    #[must_use]
+    pub fn child(&self, part: &str) -> Self {
+        let mut child = match self.next {
+            _ if self.has_labels() => self.joined(part, NAME),
+            // The API has a list for each of a plugin's blocks.
+            Next::PluginField if part == "0" => self.clone(),
+            Next::MapKey | Next::PluginField => self.field(part, NAME),
+            Next::Field => self.field(part, part),
+            Next::ApiField => {
+                let name = names::of_field(part);
+                self.field(&name, &name)
+            }
+        };
+        if let Some(name) = names::of_path(&child.name) {
+            (child.name, child.shape) = (name.to_owned(), name.to_owned());
+            child.next = Next::ApiField;
+        }
+        if child.is_in_any(MAPS) {
+            child.next = Next::MapKey;
+        } else if child.is_in("*.config") {
+            child.next = Next::PluginField;
+        }
+        child
+    }
+
+    fn field(&self, name: &str, shape: &str) -> Self {
+        let mut field = self.joined(name, shape);
+        // These say where a driver finds a registry's credentials.
+        let is_reference =
+            self.name.ends_with(".config.auth") && matches!(name, "config" | "helper");
+        field.is_secret = (self.is_secret || is_secret_name(name)) && !is_reference;
+        field
+    }
+
+    fn joined(&self, name: &str, shape: &str) -> Self {
+        let dot = if self.name.is_empty() { "" } else { "." };
+        Self {
+            name: [&self.name, dot, name].concat(),
+            shape: [&self.shape, dot, shape].concat(),
+            ..*self
+        }
+    }
+
+    /// Returns the name that users see.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Returns whether its parts are named objects, such as namespaces or volumes.
+    #[must_use]
+    pub fn has_labels(&self) -> bool {
+        LABELLED.contains(&self.shape.as_str())
+    }
+
+    /// Returns whether the path is a pattern's, or below it. A pattern may have one `*`, and then never matches a
+    /// word that the user chose.
+    #[must_use]
+    pub fn is_in(&self, pattern: &str) -> bool {
+        let Some((head, tail)) = pattern.split_once('*') else {
+            let rest = self.name.strip_prefix(pattern);
+            return rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+        };
+        let rest = self.shape.strip_prefix(head);
+        rest.is_some_and(|rest| prefixes(rest).any(|prefix| prefix.ends_with(tail)))
+    }
+
+    #[must_use]
+    pub fn is_in_any(&self, patterns: &[&str]) -> bool {
+        patterns.iter().any(|pattern| self.is_in(pattern))
+    }
+
+    /// Returns whether the field holds a secret. The label of a namespace, pool or volume never decides that.
+    #[must_use]
+    pub fn is_secret(&self) -> bool {
+        self.is_secret
+    }
+
+    /// Returns whether only the user sets it, to anything.
+    #[must_use]
+    pub fn is_free_form(&self) -> bool {
+        self.is_in_any(FREE_FORM)
+    }
+
+    /// Returns why it may differ between clusters that are set up alike.
+    #[must_use]
+    pub fn expected(&self) -> Option<&'static Expected> {
+        expected::TABLE
+            .iter()
+            .find(|entry| self.is_in(entry.pattern))
+    }
+
+    /// Returns whether reports contain it.
+    #[must_use]
+    pub fn is_stored(&self) -> bool {
+        self.expected()
+            .is_none_or(|entry| entry.scope != Scope::Always)
+    }
+
+    /// Returns what a report stores of a value.
+    #[must_use]
+    pub fn stored_value(&self, value: &Value) -> Value {
+        if value.is_boolean() || value.is_number() && !self.is_free_form() && !self.is_secret {
+            return value.clone();
+        }
+        let text = value
+            .as_str()
+            .map_or_else(|| value.to_string(), str::to_owned);
+        if self.is_secret || password_in(&text).is_some() {
+            json!(REDACTED)
+        } else if self.is_free_form() {
+            json!(format!("a value with checksum {:04x}", checksum(&text)))
+        } else {
+            value.clone()
+        }
+    }
+}
+
+/// Returns a dotted key, and then the blocks that contain it, from the inside out.
+pub fn prefixes(key: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(key), |key| Some(key.rsplit_once('.')?.0))
+}
+
+/// FNV-1a. Sixteen bits show a change, and are too few to recover a secret.
+fn checksum(text: &str) -> u32 {
+    let hash = text.bytes().fold(0x811c_9dc5_u32, |hash, byte| {
+        (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193)
+    });
+    (hash >> 16) ^ (hash & 0xffff)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_api_and_the_files_have_one_name_for_a_setting() {
+        for (api, file) in [
+            ("agent.Client.CNIPath", "client.cni_path"),
+            (
+                "agent.Client.ChrootEnv./etc/ld.so.Conf",
+                "client.chroot_env./etc/ld.so.Conf",
+            ),
+            ("agent.Consuls.default.EnableSSL", "consul.ssl"),
+            (
+                "agent.Plugins.docker.Config.auth.0.helper",
+                "plugin.docker.config.auth.helper",
+            ),
+            (
+                "node.HostNetworks.Lan.ReservedPorts",
+                "client.host_network.Lan.reserved_ports",
+            ),
+            ("node.Meta.Rack.0", "client.meta.Rack.0"),
+        ] {
+            assert_eq!(
+                [Path::parse(api).name(), Path::parse(file).name()],
+                [file; 2]
+            );
+        }
+    }
+
+    #[test]
+    fn only_a_field_makes_a_secret_or_an_expected_difference() {
+        for key in [
+            "namespace.auth.Quota",
+            "namespace.Name.Quota",
+            "node_pool.secrets.NodeIdentityTTL",
+            "client.host_volume.ssh.keys.read_only",
+            "node.Meta.author",
+            "node.Meta.Name",
+            "node.Meta.cache_dir",
+            "plugin.docker.config.auth.helper",
+        ] {
+            let path = Path::parse(key);
+            assert!(!path.is_secret() && path.is_stored(), "{key}");
+        }
+        for key in [
+            "consul.auth",
+            "keyring.awskms.access_key",
+            "namespace.web.Meta.api_key",
+            "plugin.own.config.auth.pin",
+        ] {
+            assert!(Path::parse(key).is_secret(), "{key}");
+        }
+    }
+}

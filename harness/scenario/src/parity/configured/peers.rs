@@ -1,0 +1,97 @@
+//! Groups the agents of two clusters by role, node pool and class.
+
+use std::collections::BTreeMap;
+
+use super::cluster::{Agent, Cluster, Placement};
+use crate::spec::Role;
+
+/// Agents of both sides that should be alike.
+pub(super) struct Peers<'a> {
+    pub sides: [Vec<&'a Agent<'a>>; 2],
+    /// How many more agents of each side may belong to them.
+    pub unplaced: [usize; 2],
+    /// The side that has none of this pool and class. All its agents of the role stand in for them.
+    pub lacking: Option<usize>,
+}
+
+type ByPlacement<'a> = BTreeMap<Option<&'a Placement>, [Vec<&'a Agent<'a>>; 2]>;
+
+fn with_role<'a>(cluster: &'a Cluster<'a>, role: Option<Role>) -> Vec<&'a Agent<'a>> {
+    cluster
+        .agents
+        .iter()
+        .filter(|agent| agent.role == role)
+        .collect()
+}
+
+fn by_placement<'a>(clusters: &'a [Cluster<'a>; 2], role: Option<Role>) -> ByPlacement<'a> {
+    let mut groups = ByPlacement::new();
+    for (side, cluster) in clusters.iter().enumerate() {
+        for agent in with_role(cluster, role) {
+            groups.entry(agent.placement.as_ref()).or_default()[side].push(agent);
+        }
+    }
+    groups
+}
+
+pub(super) fn groups<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<Peers<'a>> {
+    let mut all = Vec::new();
+    for role in [None, Some(Role::Server), Some(Role::Client)] {
+        let mut groups = by_placement(clusters, role);
+        let mut rest = groups.remove(&None).unwrap_or_default();
+        let unplaced = rest.each_ref().map(Vec::len);
+        for [here, there] in groups.into_values() {
+            if here.is_empty() || there.is_empty() {
+                rest[0].extend(here);
+                rest[1].extend(there);
+            } else {
+                all.push(Peers {
+                    sides: [here, there],
+                    unplaced,
+                    lacking: None,
+                });
+            }
+        }
+        // A wrong class must not take an agent out of the comparison.
+        if rest.iter().any(|agents| !agents.is_empty()) {
+            let lacking = rest.iter().position(Vec::is_empty);
+            if let Some(side) = lacking {
+                rest[side] = with_role(&clusters[side], role);
+            }
+            all.push(Peers {
+                sides: rest,
+                unplaced: [0; 2],
+                lacking,
+            });
+        }
+    }
+    all
+}
+
+/// Returns the numbers of agents, with keys such as `servers` or `clients.POOL.CLASS`.
+pub(super) fn sizes<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<(String, [usize; 2])> {
+    let mut sizes = Vec::new();
+    for role in [Role::Server, Role::Client] {
+        let groups = by_placement(clusters, Some(role));
+        let is_plain = groups
+            .keys()
+            .flatten()
+            .all(|(pool, class)| pool == "default" && class.is_none());
+        if role == Role::Server || is_plain || groups.contains_key(&None) {
+            let counts = clusters
+                .each_ref()
+                .map(|cluster| with_role(cluster, Some(role)).len());
+            sizes.push((format!("{role}s"), counts));
+            continue;
+        }
+        for (placement, sides) in groups {
+            let key = match placement {
+                Some((pool, Some(class))) => format!("{role}s.{pool}.{class}"),
+                Some((pool, None)) => format!("{role}s.{pool}"),
+                None => continue,
+            };
+            sizes.push((key, sides.each_ref().map(Vec::len)));
+        }
+    }
+    sizes
+}

@@ -1,0 +1,685 @@
+//! Compares whole inventories, which are made from recorded responses.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use rand::rngs::StdRng;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
+use rand::{Rng as _, SeedableRng as _};
+use rehearse_jobspec::config::keys::Key;
+use serde_json::{Value, json};
+
+use crate::agent_config::{originals, parse_agent_self};
+use crate::exit::Exit;
+use crate::finding::{self, Subject};
+use crate::inventory::flatten::{flatten, of_machine};
+use crate::inventory::{Details, Format, WITHOUT_RUN};
+use crate::parity::outcome::{Kind, Row};
+use crate::parity::side::{Run, Side};
+use crate::parity::{Comparison, Gate, Outcome, Tolerances};
+use crate::report::{Configuration, Verdict};
+use crate::setting::Path;
+use crate::spec::{Adopted, AgentName, Role, Substitution};
+
+const LIVE: &str = "aws";
+const LOCAL: &str = "binary";
+
+/// Responses of Nomad 1.11.3, from an agent that is both server and client.
+static RECORDED: LazyLock<Value> = LazyLock::new(|| {
+    serde_json::from_str(include_str!("../../../inventory/responses.json")).unwrap()
+});
+
+/// Returns the few parts of these responses that most tests need, with changes by their JSON pointers.
+fn client(changes: &[(&str, Value)]) -> Value {
+    let mut responses = json!({
+        "agent": { "Client": { "Enabled": true, "CNIPath": "/opt/cni/bin" }, "Version": { "Version": "1.11.3" } },
+        "node": { "Drivers": RECORDED["node"]["Drivers"], "Attributes": { "kernel.version": "6", "nomad.version": "1.11.3" }, "NodePool": "default" },
+        "scheduler": { "SchedulerAlgorithm": "binpack" },
+    });
+    for (pointer, value) in changes {
+        set(&mut responses, pointer, value.clone());
+    }
+    responses
+}
+
+fn set(responses: &mut Value, pointer: &str, value: Value) {
+    *pointer
+        .split('/')
+        .skip(1)
+        .fold(responses, |parent, name| &mut parent[name]) = value;
+}
+
+/// Returns the inventory of clients that gave these responses. The first also has those about the cluster.
+fn inventory(kind: &str, clients: &[Value]) -> Run {
+    let (mut main, mut rest, mut findings) = (Vec::new(), Vec::new(), Vec::new());
+    for (number, responses) in (1..).zip(clients) {
+        let name = AgentName::new(Role::Client, number);
+        let known =
+            parse_agent_self(&json!({ "config": responses["agent"] })).ok_or("no route".to_owned());
+        main.push((
+            name.clone(),
+            Role::Client,
+            known.map(|known| (known.settings, Vec::new())),
+        ));
+        let settings = of_machine(responses["agent"].clone(), responses["node"].clone());
+        rest.push((name.clone(), Role::Client, Ok((settings, Vec::new()))));
+        if let Some(node) = responses["machine"].as_str() {
+            let machine = finding::Kind::Machine
+                .with("")
+                .about(Subject::Machine(name.0));
+            findings.push(machine.about(Subject::Machine(node.to_owned())));
+        }
+    }
+    let parts = ["scheduler", "autopilot", "namespace", "node_pool"];
+    let mut report = crate::parity::tests::report(WITHOUT_RUN, 2000.0);
+    report.engine.kind = kind.to_owned();
+    report.configuration = Some(Configuration::of(main));
+    let details = Details {
+        cluster: flatten(&Value::from_iter(
+            parts.map(|part| (part, clients[0][part].clone())),
+        )),
+        machines: Configuration::of(rest),
+        ..Details::default()
+    };
+    Run {
+        report,
+        findings,
+        inventory: Some(details),
+        timeline: None,
+    }
+}
+
+/// Returns the same clients on machines with other names.
+fn replaced(clients: &[Value]) -> Vec<Value> {
+    let mut clients = clients.to_vec();
+    for (number, client) in clients.iter_mut().enumerate() {
+        client["machine"] = json!(format!("new-{number}"));
+    }
+    clients
+}
+
+fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> Outcome {
+    let mut tolerances = Tolerances::default();
+    for text in added {
+        tolerances.add(text).unwrap();
+    }
+    let sides = [("a", runs[0]), ("b", runs[1])].map(|(name, run)| Side {
+        name: name.to_owned(),
+        runs: [(run.report.scenario.clone(), vec![run.clone()])].into(),
+    });
+    Outcome::of(&sides, &tolerances, gate)
+}
+
+/// Compares with a live cluster of any size.
+fn against_live(first: &Run, live: &[Value]) -> Outcome {
+    outcome(
+        [first, &inventory(LIVE, live)],
+        &["clients=free"],
+        Some(Gate::All),
+    )
+}
+
+fn subjects(outcome: &Outcome, kind: Kind) -> Vec<String> {
+    outcome.all(kind).map(Row::subject).collect()
+}
+
+fn keys(outcome: &Outcome, kind: Kind) -> Vec<String> {
+    outcome.all(kind).flat_map(|row| row.keys.clone()).collect()
+}
+
+/// Collects the JSON pointers of all fields that are not on the list of expected differences.
+fn fields(pointer: &str, path: &Path, value: &Value, found: &mut Vec<String>) {
+    match value {
+        _ if !path.is_stored() => {}
+        Value::Object(all) => {
+            for (name, field) in all {
+                fields(
+                    &format!("{pointer}/{name}"),
+                    &path.child(name),
+                    field,
+                    found,
+                );
+            }
+        }
+        Value::Array(all) if !all.is_empty() => {
+            fields(&format!("{pointer}/0"), &path.child("0"), &all[0], found)
+        }
+        Value::Null | Value::Array(_) => {}
+        _ => found.push(pointer.to_owned()),
+    }
+}
+
+/// Returns only the field at a pointer, and what says which object it belongs to.
+fn pruned(value: &Value, pointer: &str) -> Value {
+    let (name, rest) = pointer.split_once('/').unwrap_or((pointer, ""));
+    match value {
+        Value::Object(all) => Value::from_iter(all.iter().filter_map(|(key, field)| {
+            let is_needed = ["agent", "Client", "Server", "Enabled", "Name", "Detected"]
+                .contains(&key.as_str());
+            (key == name || is_needed)
+                .then(|| (key, pruned(field, if key == name { rest } else { "" })))
+        })),
+        Value::Array(all) => json!([pruned(&all[0], rest)]),
+        leaf => leaf.clone(),
+    }
+}
+
+#[test]
+fn a_change_of_any_field_on_any_number_of_agents_is_reported() {
+    let (mut rng, mut pointers) = (StdRng::seed_from_u64(1), Vec::new());
+    fields("", &Path::default(), &RECORDED, &mut pointers);
+    assert!(pointers.len() > 250, "{}", pointers.len());
+    pointers.retain(|pointer| {
+        let mut clients = vec![pruned(&RECORDED, &pointer[1..]); rng.random_range(1..=4)];
+        let before = inventory(LIVE, &clients);
+        let value = match RECORDED.pointer(pointer).unwrap() {
+            Value::Bool(flag) => json!(!flag),
+            Value::Number(_) => json!(rng.random_range(70_000..80_000)),
+            _ => json!(format!("{}s", rng.random_range(70_000..80_000))),
+        };
+        let count = rng.random_range(1..=clients.len());
+        for client in &mut clients[..count] {
+            *client.pointer_mut(pointer).unwrap() = value.clone();
+        }
+        if rng.random() {
+            clients = replaced(&clients);
+        }
+        against_live(&before, &clients).exit() != Exit::Findings
+    });
+    assert_eq!(pointers, [""; 0], "these changes were not reported");
+}
+
+/// Returns clients in two pools and two classes, with settings that vary within them.
+fn random_cluster(seed: u64, names: [&str; 2]) -> Vec<Value> {
+    let mut rng = StdRng::seed_from_u64(seed);
+    Vec::from_iter((0..rng.random_range(1..8)).map(|number| {
+        client(&[
+            ("/machine", json!(format!("{}-{number}", names[0]))),
+            ("/node/NodePool", json!(names.choose(&mut rng))),
+            ("/node/NodeClass", json!(names.choose(&mut rng))),
+            ("/node/Meta/zone", json!(["a", "b"].choose(&mut rng))),
+            ("/agent/Client/GCMaxAllocs", json!(rng.random_range(1..3))),
+            (
+                "/agent/Client/HostVolumes",
+                json!([{ "Name": names[0], "ReadOnly": false }]),
+            ),
+            (
+                "/namespace",
+                json!([{ "Name": names[0], "Quota": "small" }]),
+            ),
+            (
+                "/node_pool",
+                json!([{ "Name": names[1], "Description": "ours" }]),
+            ),
+        ])
+    }))
+}
+
+#[test]
+fn a_cluster_equals_itself_in_any_order_and_on_new_machines() {
+    for seed in 0..30 {
+        let mut clients = random_cluster(seed, ["web", "db"]);
+        let first = inventory([LIVE, LOCAL][usize::from(seed % 2 == 0)], &clients);
+        clients.shuffle(&mut StdRng::seed_from_u64(seed));
+        for second in [
+            first.clone(),
+            inventory(LIVE, &clients),
+            inventory(LIVE, &replaced(&clients)),
+        ] {
+            let outcome = outcome([&first, &second], &[], Some(Gate::All));
+            assert_eq!(
+                outcome.exit(),
+                Exit::Passed,
+                "{seed}: {}",
+                outcome.to_text()
+            );
+        }
+    }
+}
+
+#[test]
+fn names_change_no_verdict() {
+    let awkward = [
+        "auth", "keycloak", "secrets", "Name", "ID", "Meta", "config", "set", "present", "log_dir",
+        "0",
+    ];
+    let changes = [
+        ("/namespace/0/Quota", json!("large")),
+        ("/node_pool/0/Description", json!("theirs")),
+        ("/agent/Client/HostVolumes/0/ReadOnly", json!(true)),
+        ("/agent/Client/GCMaxAllocs", json!(7)),
+    ];
+    for (seed, name) in (0..).zip(awkward) {
+        let [plain, renamed] =
+            [["web", "db"], [name, awkward[(seed + 1) % awkward.len()]]].map(|names| {
+                let mut clients = random_cluster(seed as u64, names);
+                let before = inventory(LIVE, &clients);
+                for (pointer, value) in &changes {
+                    *clients[0].pointer_mut(pointer).unwrap() = value.clone();
+                }
+                against_live(&before, &clients).answer()
+            });
+        assert!(plain.starts_with("4 differences"), "{plain}");
+        assert_eq!(plain, renamed, "{name}");
+    }
+}
+
+#[test]
+fn another_class_hides_no_drift_however_far_it_spreads() {
+    let without_driver = |class| {
+        client(&[
+            ("/node/NodeClass", json!(class)),
+            ("/node/Drivers", json!({})),
+        ])
+    };
+    let healthy = client(&[("/node/NodeClass", json!("web"))]);
+    let before = [vec![healthy.clone(); 4], vec![without_driver("db"); 2]].concat();
+    for (kind, count) in [LIVE, LOCAL]
+        .into_iter()
+        .flat_map(|kind| (1..=5).map(move |count| (kind, count)))
+    {
+        let after = [
+            vec![without_driver("web"); count],
+            vec![healthy.clone(); 5 - count],
+            vec![without_driver("db"); 2],
+        ];
+        let outcome = against_live(&inventory(kind, &before), &replaced(&after.concat()));
+        let drifts = subjects(&outcome, Kind::Drift);
+        let range = if count == 1 {
+            String::new()
+        } else {
+            format!("..{count}")
+        };
+        assert!(
+            drifts.len() == 1
+                && drifts[0].starts_with(&format!("node.Drivers.raw_exec of client-1{range} (")),
+            "{drifts:?}"
+        );
+        assert_eq!(keys(&outcome, Kind::Accepted), ["clients.default.web"]);
+    }
+}
+
+#[test]
+fn growth_is_no_drift_but_a_spreading_value_is() {
+    let clients = |paths: &str| {
+        Vec::from_iter(paths.chars().map(|path| match path {
+            '?' => client(&[("/agent", Value::Null)]),
+            path => client(&[("/agent/Client/CNIPath", json!(path))]),
+        }))
+    };
+    for (before, after, expected) in [
+        ("aab", "aabb", Exit::Passed),
+        ("aab", "aaaaaaab", Exit::Passed),
+        ("aab", "abbb", Exit::Findings),
+        ("aaaab", "aaaabbbb", Exit::Findings),
+        ("aab", "aa", Exit::Findings),
+        ("aab", "aa?", Exit::Inconclusive),
+        ("aaa", "ab?", Exit::Findings),
+        ("a??", "b??", Exit::Findings),
+    ] {
+        let outcome = against_live(
+            &inventory(LIVE, &clients(before)),
+            &replaced(&clients(after)),
+        );
+        assert_eq!(
+            outcome.exit(),
+            expected,
+            "{before} {after}: {}",
+            outcome.to_text()
+        );
+    }
+}
+
+#[test]
+fn metadata_of_each_machine_is_compared_only_on_the_same_machine() {
+    let clients = |ids: [u8; 3]| ids.map(|id| client(&[("/node/Meta/instance", json!(id))]));
+    let (before, after) = (inventory(LIVE, &clients([1, 2, 3])), clients([1, 2, 4]));
+    assert_eq!(
+        subjects(&against_live(&before, &after), Kind::Drift),
+        ["client.meta.instance of client-3"]
+    );
+    assert_eq!(
+        keys(
+            &against_live(&before, &replaced(&after)),
+            Kind::NotComparable
+        ),
+        ["client.meta.instance"]
+    );
+}
+
+#[test]
+fn one_cause_is_one_difference_from_a_local_cluster() {
+    let local = inventory(LOCAL, &[client(&[])]);
+    let older = json!({ "Version": { "Version": "1.9.7" }, "Client": { "Enabled": true, "CNIPath": "/old" } });
+    for (expected, pointer, value) in [
+        (
+            "node.Drivers.raw_exec of client-1",
+            "/node/Drivers/raw_exec/Detected",
+            json!(false),
+        ),
+        (
+            "client.new_in_nomad3 of client-1",
+            "/agent/Client/NewInNomad3",
+            json!(1),
+        ),
+        (
+            "node.Attributes.kernel.version of client-1",
+            "/node/Attributes/kernel.version",
+            json!("4"),
+        ),
+        (
+            "namespace.team",
+            "/namespace",
+            json!([{ "Name": "team", "Quota": "a" }]),
+        ),
+        ("version of client-1", "/agent", older),
+    ] {
+        let outcome = against_live(
+            &local,
+            &[client(&[(pointer, value)]), client(&[]), client(&[])],
+        );
+        assert_eq!(subjects(&outcome, Kind::Drift), [expected]);
+    }
+    let unhealthy = client(&[(
+        "/node/Drivers/exec",
+        json!({ "Detected": true, "Healthy": false }),
+    )]);
+    assert_eq!(
+        keys(&against_live(&local, &[unhealthy]), Kind::Drift),
+        ["node.Drivers.exec.Healthy"]
+    );
+}
+
+#[test]
+fn missing_cni_plugins_are_one_entry_or_listed_as_not_compared() {
+    let mut with_cni = client(&[]);
+    for plugin in ["bridge", "dhcp", "loopback", "portmap"] {
+        with_cni["node"]["Attributes"][format!("plugins.cni.version.{plugin}")] = json!("v1.6.0");
+    }
+    let local = inventory(LOCAL, &[client(&[])]);
+    let live = [client(&[]), client(&[]), with_cni.clone()];
+    for first in [&local, &inventory(LIVE, &vec![with_cni; 3])] {
+        assert_eq!(
+            subjects(&against_live(first, &live), Kind::Drift),
+            [
+                "node.Attributes.plugins.cni.version.* (bridge, dhcp, loopback and 1 more) of client-1..2"
+            ]
+        );
+    }
+    let text = against_live(&local, &live[..2]).to_detailed_text();
+    assert!(
+        text.contains("\nnot compared: node.Attributes.plugins.cni: "),
+        "{text}"
+    );
+}
+
+/// The `settings` that `--from` drops, and the responses of the recorded agent when it has them. Each secret is `hunter2`.
+fn with_dropped_settings() -> Value {
+    let mut responses = RECORDED.clone();
+    let changed: BTreeMap<String, Value> =
+        serde_json::from_str(include_str!("dropped.json")).unwrap();
+    responses.as_object_mut().unwrap().extend(changed);
+    responses
+}
+
+#[test]
+fn a_local_copy_has_the_settings_that_it_has_dropped() {
+    let live = with_dropped_settings();
+    let substitutions = live["settings"]
+        .as_object()
+        .unwrap()
+        .iter()
+        .map(|(key, value)| Substitution {
+            key: key.clone(),
+            theirs: Some(value.to_string()),
+            ours: None,
+            why: String::new(),
+            place: None,
+        });
+    let agent = Adopted {
+        name: AgentName::new(Role::Client, 1),
+        role: Role::Server,
+        is_client: true,
+        host: String::new(),
+        by_consul: false,
+        settings: Vec::new(),
+        substitutions: substitutions.collect(),
+    };
+    let plain = [RECORDED.clone()];
+    let mut local = inventory(LOCAL, &plain);
+    local.findings = originals::findings(&[agent], &[]);
+    let same = against_live(&local, &[live]);
+    assert_eq!(same.exit(), Exit::Passed, "{}", same.to_text());
+    assert!(subjects(&same, Kind::Redacted).contains(&"consul.token".to_owned()));
+    assert!(!json!(local.findings).to_string().contains("hunter2"));
+    let lost = keys(&against_live(&local, &plain), Kind::Drift);
+    for key in [
+        "consul.token",
+        "client.cni_path",
+        "client.chroot_env./bin",
+        "client.host_network.lan",
+        "vault.address",
+    ] {
+        assert!(lost.iter().any(|lost| lost == key), "{key}: {lost:?}");
+    }
+}
+
+#[test]
+fn settings_have_their_names_from_configuration_files() {
+    let stored = of_machine(with_dropped_settings()["agent"].take(), Value::Null);
+    let mut names = Vec::from_iter(stored.keys().map(|key| Path::parse(key).name().to_owned()));
+    names.retain(|name| !Key::is_known(name));
+    assert_eq!(
+        names,
+        ["dev_mode", "vault.connection_retry_intv", "version"],
+        "no file can set these"
+    );
+}
+
+#[test]
+fn no_secret_is_stored() {
+    let config = json!({
+        "ACL": { "ReplicationToken": "hunter2" },
+        "Consuls": [{ "Name": "default", "Token": "hunter2", "Auth": "me:hunter2" }],
+        "Vaults": [{ "Name": "default", "Token": "hunter2", "Addr": "https://me:hunter2@example.org" }],
+        "Server": { "EncryptKey": "hunter2", "LicenseEnv": "hunter2", "LicensePath": "hunter2", "RetryJoin": ["secret_access_key=hunter2"] },
+        "Client": { "IntroToken": "hunter2", "Options": { "mine": "hunter2" } },
+        "KEKProviders": [{ "Name": "", "Provider": "awskms", "Config": { "secret_key": "hunter2", "pin": "hunter2" } }],
+        "HTTPAPIResponseHeaders": { "X-Mine": "hunter2" },
+        "Plugins": [{ "Name": "own", "Args": ["hunter2"], "Config": { "login": [{ "Name": "hunter2" }] } }],
+        "Telemetry": { "CirconusAPIToken": "hunter2", "CirconusCheckSubmissionURL": "https://example.org/hunter2" },
+    });
+    let node = json!({ "SecretID": "hunter2", "Meta": { "db": "hunter2" } });
+    for config in [config, with_dropped_settings()["agent"].take()] {
+        assert!(config.to_string().contains("hunter2"));
+        let stored = of_machine(config, node.clone());
+        assert!(
+            stored.len() >= 19 && !json!(stored).to_string().contains("hunter2"),
+            "{stored:?}"
+        );
+    }
+}
+
+#[test]
+fn what_the_first_format_lacks_is_no_drift() {
+    let mut old = inventory(LIVE, &[client(&[])]);
+    let new = [client(&[
+        ("/agent/Client/NetworkInterface", json!("ens5")),
+        ("/node/Meta/Name", json!("a")),
+    ])];
+    let expected = ["client.meta.Name", "client.network_interface"];
+    assert_eq!(keys(&against_live(&old, &new), Kind::Drift), expected);
+    old.inventory.as_mut().unwrap().format = Format::first();
+    assert_eq!(
+        subjects(&against_live(&old, &new), Kind::NotComparable),
+        expected
+    );
+}
+
+#[test]
+fn the_printed_block_accepts_the_differences_and_no_others() {
+    let changes = [
+        ("/node/Meta/a=\"${b}\"", json!("b")),
+        ("/namespace", json!([{ "Name": "search" }])),
+        ("/agent/Client/MaxKillTimeout", json!("1s")),
+    ];
+    let mut after = vec![client(&changes); 2];
+    let before = inventory(LIVE, &[client(&[])]);
+    let text = against_live(&before, &after).to_detailed_text();
+    let file: Value = hcl::from_str(&text[text.find("# To accept").unwrap()..]).unwrap();
+    let block = Vec::from_iter(
+        file["compare"]["tolerance"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .filter_map(Value::as_str),
+    );
+    let judged =
+        |after: &[Value], added: &[&str]| outcome([&before, &inventory(LIVE, after)], added, None);
+    assert_eq!(
+        judged(&after, &block).answer(),
+        "no differences in the inventories, apart from 5 accepted"
+    );
+    set(&mut after[1], "/node/Meta/zone", json!("b"));
+    assert_eq!(
+        keys(&judged(&after, &block), Kind::Drift),
+        ["client.meta.zone"]
+    );
+
+    let added = [
+        "node.Meta.*=free",
+        "name*=free",
+        "client.meta.zone=exact",
+        "clinets=free",
+        "clients=3",
+        "*=free",
+    ];
+    let outcome = judged(&after, &added);
+    assert_eq!(
+        keys(&outcome, Kind::Drift),
+        ["clients", "client.max_kill_timeout", "client.meta.zone"]
+    );
+    let warnings = Comparison::from(&outcome).warnings;
+    assert!(
+        warnings.len() == 2
+            && warnings[0].contains("`clinets`")
+            && warnings[1].contains("`clients`"),
+        "{warnings:?}"
+    );
+}
+
+/// Returns two runs whose comparison has a row of a kind.
+fn runs_with(kind: Kind) -> [Run; 2] {
+    let mut clients = vec![client(&[]); 3];
+    match kind {
+        Kind::Outlier => set(&mut clients[0], "/agent/Client/GCMaxAllocs", json!(7)),
+        Kind::Redacted => clients.fill(client(&[("/agent/Client/IntroToken", json!("hush"))])),
+        _ => {}
+    }
+    let first = inventory(
+        if kind == Kind::NotComparable {
+            LOCAL
+        } else {
+            LIVE
+        },
+        &clients,
+    );
+    match kind {
+        Kind::Drift => set(&mut clients[0], "/agent/Client/GCMaxAllocs", json!(7)),
+        Kind::Accepted => clients.push(client(&[])),
+        Kind::NotRead => drop(clients[0]["scheduler"].take()),
+        _ => {}
+    }
+    let mut second = inventory(LIVE, &clients);
+    match kind {
+        Kind::Chance => second.report.measures[0].value = 5000.0,
+        Kind::NotRead => {
+            second.inventory.as_mut().unwrap().not_read =
+                [("scheduler".into(), "HTTP 500".into())].into()
+        }
+        Kind::NotRecorded => second.inventory = None,
+        _ => {}
+    }
+    [first, second]
+}
+
+#[test]
+fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
+    // The exit codes without a gate, with `verdicts` and with `all`: for runs, and for inventories alone.
+    for (kind, words, codes) in [
+        (Kind::Drift, "1 difference", &[40, 0, 40, 40, 31, 40][..]),
+        (Kind::Accepted, "1 accepted", &[0, 0, 0, 0, 31, 0]),
+        (Kind::Chance, "1 that may be chance", &[0, 0, 0]),
+        (Kind::Outlier, "1 outlier", &[0, 0, 0, 0, 31, 0]),
+        (Kind::NotRead, "1 part not read", &[0, 0, 31, 31, 31, 31]),
+        (Kind::NotRecorded, "1 part not read", &[0, 0, 0, 31, 31, 31]),
+        (Kind::Redacted, "1 redacted", &[0, 0, 0, 0, 31, 0]),
+        (Kind::NotComparable, " not comparable", &[0, 0, 0, 0, 31, 0]),
+        (Kind::LeftOut, "no differences", &[0, 0, 0, 0, 31, 0]),
+    ] {
+        let gates = [None, Some(Gate::Verdicts), Some(Gate::All)];
+        let cases = ["failover", WITHOUT_RUN]
+            .into_iter()
+            .flat_map(|scenario| gates.map(|gate| (scenario, gate)));
+        for ((scenario, gate), &code) in cases.zip(codes) {
+            let mut runs = runs_with(kind);
+            for run in &mut runs {
+                (run.report.scenario, run.report.verdict) = (scenario.to_owned(), Verdict::Passed);
+            }
+            let outcome = outcome(runs.each_ref(), &["clients=free"], gate);
+            let (answer, text, page) = (
+                outcome.answer(),
+                outcome.to_detailed_text(),
+                outcome.to_html(),
+            );
+            assert_eq!(outcome.exit() as u8, code, "{kind:?} {gate:?}: {text}");
+            assert!(
+                answer.contains(words) && text.starts_with(&answer) && page.contains(&answer[1..]),
+                "{text}"
+            );
+            assert!(
+                outcome
+                    .to_markdown()
+                    .starts_with(&format!("### {answer}\n"))
+            );
+            assert_eq!(page.contains("hero failed"), code == 40);
+            assert_eq!(
+                page.contains("hero passed"),
+                code == 0 && outcome.unread().next().is_none()
+            );
+            let name = outcome
+                .all(kind)
+                .next()
+                .unwrap()
+                .name
+                .rsplit(' ')
+                .next()
+                .unwrap();
+            for output in [
+                &text,
+                &page,
+                &outcome.to_markdown(),
+                &json!(outcome).to_string(),
+            ] {
+                assert!(output.contains(name), "{name}: {output}");
+                assert_eq!(output.contains("It passes"), gate.is_some() && code == 0);
+                assert_eq!(output.contains("It fails"), gate.is_some() && code != 0);
+            }
+            if gate.is_none() {
+                let released = Comparison::from(&outcome);
+                assert_eq!(
+                    (released.exit_code(), crate::parity::to_text(&released)),
+                    (code, outcome.to_text())
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn simulated_agents_do_not_vouch_for_a_live_cluster() {
+    let [mut simulated, live] = runs_with(Kind::NotComparable);
+    (simulated.report.engine.simulated, simulated.inventory) = (true, None);
+    let exits = [None, Some(Gate::All)].map(|gate| outcome([&simulated, &live], &[], gate).exit());
+    assert_eq!(exits, [Exit::Passed, Exit::Inconclusive]);
+}

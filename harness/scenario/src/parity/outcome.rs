@@ -1,0 +1,186 @@
+//! The result of a comparison, as typed rows. The verdict and all outputs are made from them.
+
+use super::configured::TimerRow;
+use super::runs::{ScenarioRow, SideReport};
+use super::verdict::Gate;
+
+/// The result of a comparison.
+#[derive(Clone, Debug, Default)]
+pub struct Outcome {
+    pub(crate) sides: Vec<SideReport>,
+    pub(super) scenarios: Vec<ScenarioRow>,
+    pub(super) timers: Vec<TimerRow>,
+    /// Everything that is not known to be the same.
+    pub(super) rows: Vec<Row>,
+    pub(super) notes: Vec<Note>,
+    /// How many values of runs were compared.
+    pub(super) compared: usize,
+    /// How many settings and timers were compared.
+    pub(super) settings: usize,
+    pub(super) gate: Option<Gate>,
+    /// Those that the user has given, as for `--tolerance`.
+    pub(super) tolerances: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Kind {
+    Drift,
+    /// A difference that a tolerance accepts.
+    Accepted,
+    /// A difference that may be chance.
+    Chance,
+    /// An agent differs from all its peers, on both sides.
+    Outlier,
+    /// The read has failed.
+    NotRead,
+    /// It is missing, but a side is simulated or an older report, and so has no whole inventory to gate on.
+    NotRecorded,
+    /// A secret that both sides have.
+    Redacted,
+    /// A side cannot judge it, e.g. a laptop the kernel of a live machine.
+    NotComparable,
+    /// Comparing it would mean nothing.
+    LeftOut,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Area {
+    Verdict,
+    Order,
+    Measure,
+    Configuration,
+    Timers,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Row {
+    pub kind: Kind,
+    pub area: Area,
+    /// The side that differs from the first one, or 0.
+    pub side: usize,
+    /// The agents that have the setting.
+    pub machines: Option<String>,
+    /// The scenario of a measurement or an order.
+    pub scenario: Option<String>,
+    pub name: String,
+    /// The scenarios whose clusters have the difference, unless all do.
+    pub only_in: Vec<String>,
+    pub values: Option<[String; 2]>,
+    pub why: Option<String>,
+    /// The keys that a tolerance must cover to accept it.
+    pub keys: Vec<String>,
+}
+
+/// What is important for any conclusion.
+#[derive(Clone, Debug)]
+pub(super) struct Note {
+    /// One word in capitals.
+    pub(super) title: String,
+    pub(super) text: String,
+}
+
+impl Note {
+    pub(super) fn new(title: &str, text: impl Into<String>) -> Self {
+        Self {
+            title: title.to_owned(),
+            text: text.into(),
+        }
+    }
+}
+
+impl std::fmt::Display for Note {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if !self.title.is_empty() {
+            write!(f, "{}: ", self.title)?;
+        }
+        f.write_str(&self.text)
+    }
+}
+
+impl Row {
+    pub fn new(kind: Kind, area: Area, name: impl Into<String>) -> Self {
+        Self {
+            kind,
+            area,
+            side: 0,
+            machines: None,
+            scenario: None,
+            name: name.into(),
+            only_in: Vec::new(),
+            values: None,
+            why: None,
+            keys: Vec::new(),
+        }
+    }
+
+    pub fn in_scenario(mut self, scenario: &str) -> Self {
+        self.scenario = Some(scenario.to_owned());
+        self
+    }
+
+    pub fn with_values(mut self, side: usize, values: [String; 2]) -> Self {
+        (self.side, self.values) = (side, Some(values));
+        self
+    }
+
+    pub fn because(mut self, why: impl Into<String>) -> Self {
+        self.why = Some(why.into());
+        self
+    }
+
+    /// Returns what it is about, e.g. `leader-failover: leaderless_ms`.
+    pub fn subject(&self) -> String {
+        self.subject_on(self.machines.as_deref())
+    }
+
+    pub fn subject_on(&self, machines: Option<&str>) -> String {
+        let mut subject = match &self.scenario {
+            Some(scenario) => format!("{scenario}: {}", self.name),
+            None => self.name.clone(),
+        };
+        if let Some(machines) = machines {
+            subject += &format!(" of {machines}");
+        }
+        if !self.only_in.is_empty() {
+            subject += &format!(" ({})", self.only_in.join(", "));
+        }
+        subject
+    }
+}
+
+impl Outcome {
+    pub(super) fn all(&self, kind: Kind) -> impl Iterator<Item = &Row> {
+        self.rows.iter().filter(move |row| row.kind == kind)
+    }
+
+    pub(super) fn has(&self, kind: Kind) -> bool {
+        self.all(kind).next().is_some()
+    }
+
+    /// Returns what a side should have, but lacks.
+    pub(super) fn unread(&self) -> impl Iterator<Item = &Row> {
+        self.all(Kind::NotRead).chain(self.all(Kind::NotRecorded))
+    }
+
+    /// Returns what is neither the same nor different, and needs nobody's attention.
+    pub(super) fn not_compared(&self) -> impl Iterator<Item = &Row> {
+        let kinds = [Kind::NotComparable, Kind::Redacted, Kind::LeftOut];
+        kinds.into_iter().flat_map(|kind| self.all(kind))
+    }
+
+    /// Returns the notes, with those about the gate and about outliers.
+    pub(super) fn all_notes(&self) -> Vec<Note> {
+        let gate = self
+            .gate
+            .map(|_| Note::new("GATE", self.decision().for_gate()));
+        let outliers = self
+            .all(Kind::Outlier)
+            .map(|row| Note::new(OUTLIER, self.describe(row)));
+        gate.into_iter()
+            .chain(self.notes.clone())
+            .chain(outliers)
+            .collect()
+    }
+}
+
+pub(super) const OUTLIER: &str = "OUTLIER";
