@@ -13,7 +13,7 @@ else
   (cd "$root" && cargo build --release --locked -q)
   program=$root/target/release/rehearse
 fi
-responses=$(find "$root/harness/scenario/src" -path '*/inventory/responses.json')
+responses=$root/harness/scenario/src/inventory/responses.json
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"

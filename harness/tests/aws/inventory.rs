@@ -61,6 +61,10 @@ async fn production_is_read_with_get_and_a_read_only_token_whatever_the_nodes_st
     nomad.world().nodes[1]["Drain"] = json!(true);
     nomad.world().nodes[2]["Status"] = json!("disconnected");
     nomad.world().nodes[3]["Status"] = json!("down");
+    // Their tasks use another interface than their API.
+    for agent in [0, 4] {
+        nomad.world().nodes[agent]["Attributes"]["unique.network.ip-address"] = json!("127.0.0.2");
+    }
     let outcome = inventory(&nomad, "--target=nomad").await;
     outcome.expect(
         0,

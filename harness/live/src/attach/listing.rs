@@ -171,6 +171,9 @@ impl Agent {
         };
         Ok(Self {
             id: node.id.clone(),
+            advertised: http
+                .map(|http| *http.ip())
+                .filter(|ip| intent == Intent::Read && *ip != address),
             public_ip: value(attributes, "unique.platform.aws.public-ipv4")
                 .parse()
                 .ok(),

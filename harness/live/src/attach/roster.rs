@@ -43,6 +43,9 @@ pub(super) struct Agent {
     pub(super) id: String,
     /// The address that other agents and tasks use.
     pub(super) address: Ipv4Addr,
+    /// The address of its API, if `network_interface` gives its tasks another one. Only an inventory uses it.
+    #[serde(skip)]
+    pub(super) advertised: Option<Ipv4Addr>,
     pub(super) public_ip: Option<Ipv4Addr>,
     pub(super) instance_id: Option<String>,
     pub(super) version: String,
@@ -77,11 +80,12 @@ impl Roster {
             .agents
             .iter_mut()
             .take_while(|agent| agent.role == Role::Server);
-        match servers.find(|server| server.node.is_none() && server.address == client.address) {
+        match servers.find(|server| server.node.is_none() && client.is_same_agent_as(server)) {
             Some(server) => {
                 *server = Agent {
                     role: Role::Server,
                     id: server.id.clone(),
+                    address: server.address,
                     ..client
                 };
             }
@@ -273,6 +277,7 @@ impl Agent {
             role,
             id: String::new(),
             address,
+            advertised: None,
             public_ip: None,
             instance_id: None,
             version: String::new(),
@@ -305,6 +310,16 @@ impl Agent {
             }
             None if nomad_name != name => Some(finding),
             None => None,
+        }
+    }
+
+    fn is_same_agent_as(&self, server: &Self) -> bool {
+        match self.advertised {
+            Some(advertised) => {
+                self.nomad_name == server.nomad_name
+                    && [advertised, self.address].contains(&server.address)
+            }
+            None => self.address == server.address,
         }
     }
 

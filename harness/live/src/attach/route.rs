@@ -66,7 +66,12 @@ impl Route {
     /// Tries the machine's own addresses. With a roster, the agent that answers must be the right one.
     pub(super) async fn try_directly(&mut self, keys: &Keys, roster: Option<&Roster>) {
         let mut problems = Vec::new();
-        for ip in self.agent.host().addresses {
+        for ip in self
+            .agent
+            .advertised
+            .into_iter()
+            .chain(self.agent.host().addresses)
+        {
             if keys.would_expose_token(ip) {
                 problems.push(format!(
                     "the agent has no TLS, so the token is not sent to its public address {ip}"
