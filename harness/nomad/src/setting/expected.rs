@@ -1,6 +1,6 @@
 //! What is expected to differ between two clusters that are set up alike. Everything else is compared.
 
-use Scope::{Always, Chosen, Host, Installed, Measured, Preset, Target, Unique};
+use Scope::{Always, Chosen, Device, Host, Installed, Measured, Preset, Target, Unique};
 
 /// When a difference is expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,6 +21,8 @@ pub enum Scope {
     Target,
     /// If no two of at least three machines have the same value, and no machine's own value has changed.
     Unique,
+    /// Like [`Unique`], from two machines on. Also like [`Preset`], and if the user's files do not set it.
+    Device,
 }
 
 #[derive(Debug)]
@@ -143,7 +145,6 @@ pub const TABLE: &[Expected] = &[
     entry("disable_update_check", Preset, PRESET),
     entry("enable_syslog", Preset, PRESET),
     entry("*.server_join", Preset, PRESET),
-    entry("client.network_interface", Preset, PRESET),
     entry("client.template.use_client_consul_token", Preset, PRESET),
     entry("consul.auto_advertise", Preset, PRESET),
     entry("consul.client_auto_join", Preset, PRESET),
@@ -163,5 +164,6 @@ pub const TABLE: &[Expected] = &[
     entry("client.min_dynamic_port", Target, TARGET),
     entry("client.options.driver.allowlist", Target, TARGET),
 
+    entry("client.network_interface", Device, "each machine may have its own name for it"),
     entry("client.meta", Unique, "each machine has its own value"),
 ];

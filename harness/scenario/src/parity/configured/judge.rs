@@ -159,6 +159,11 @@ impl<'a> Judge<'a> {
         let is_silent = match expected.scope {
             _ if local.is_live => false,
             Scope::Host => true,
+            Scope::Device
+                if !local.has_users_value(self.key) || is_unset(&columns.sides[1 - live]) =>
+            {
+                return Some(Judgement::NotComparable(expected.why, None));
+            }
             Scope::Preset => !local.has_users_value(self.key),
             Scope::Installed if self.setting.is_object => {
                 let mut changed = local.restored.iter();
@@ -194,7 +199,10 @@ impl<'a> Judge<'a> {
             .expected
             .filter(|expected| self.applies(expected.scope, columns))
         {
-            Some(expected) if expected.scope == Scope::Unique => {
+            Some(expected)
+                if matches!(expected.scope, Scope::Unique | Scope::Device)
+                    && self.clusters.iter().any(|cluster| cluster.is_live) =>
+            {
                 let changed = columns.same_machines().difference();
                 (
                     expected.why,
@@ -237,13 +245,17 @@ impl<'a> Judge<'a> {
                             .all(|cell| processes::has_own_value(cluster, cell, self.key))
                     })
             }
-            Scope::Unique => {
-                let sides =
-                    Vec::from_iter(live.filter_map(|cluster| cluster.settings.get(self.key)));
-                sides.iter().any(|own| own.values.len() > 2)
-                    && sides.iter().all(|own| are_distinct(own))
-            }
+            Scope::Unique => self.differs_on_all_of(3),
+            Scope::Device => preset.next().is_some() || self.differs_on_all_of(2),
         }
+    }
+
+    /// Returns whether each live machine has its own value, and a side has at least this many.
+    fn differs_on_all_of(&self, machines: usize) -> bool {
+        let live = self.clusters.iter().filter(|cluster| cluster.is_live);
+        let sides = Vec::from_iter(live.filter_map(|cluster| cluster.settings.get(self.key)));
+        sides.iter().any(|own| own.values.len() >= machines)
+            && sides.iter().all(|own| are_distinct(own))
     }
 
     /// Simulated agents and older reports lack keys that the other side reports with their defaults.

@@ -348,6 +348,28 @@ fn metadata_of_each_machine_is_compared_only_on_the_same_machine() {
 }
 
 #[test]
+fn a_new_machine_may_have_its_own_interface_but_a_common_one_must_not_change() {
+    let clients = |names: &[&str]| {
+        Vec::from_iter(
+            names
+                .iter()
+                .map(|name| client(&[("/agent/Client/NetworkInterface", json!(name))])),
+        )
+    };
+    for (before, after, expected) in [
+        (&["enx1"][..], ["enx1", "enx2"], Exit::Passed),
+        (&["enx1"], ["docker0", "enx2"], Exit::Findings),
+        (&["ens5", "ens5"], ["docker0", "docker0"], Exit::Findings),
+    ] {
+        assert_eq!(
+            against_live(&inventory(LIVE, &clients(before)), &clients(&after)).exit(),
+            expected,
+            "{after:?}"
+        );
+    }
+}
+
+#[test]
 fn one_cause_is_one_difference_from_a_local_cluster() {
     let local = inventory(LOCAL, &[client(&[])]);
     let older = json!({ "Version": { "Version": "1.9.7" }, "Client": { "Enabled": true, "CNIPath": "/old" } });
