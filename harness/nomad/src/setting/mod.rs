@@ -143,7 +143,7 @@ impl Path {
     fn joined(&self, name: &str, shape: &str) -> Self {
         let dot = if self.name.is_empty() { "" } else { "." };
         Self {
-            name: [&self.name, dot, name].concat(),
+            name: [self.name(), if name.is_empty() { "" } else { dot }, name].concat(),
             shape: [&self.shape, dot, shape].concat(),
             ..*self
         }
@@ -214,9 +214,10 @@ impl Path {
         let text = value
             .as_str()
             .map_or_else(|| value.to_string(), str::to_owned);
+        let may_have_login = self.name.ends_with(".address") && text.contains(['@', '?']);
         if self.is_secret || password_in(&text).is_some() {
             json!(REDACTED)
-        } else if self.is_free_form() {
+        } else if self.is_free_form() || may_have_login {
             json!(format!("a value with checksum {:04x}", checksum(&text)))
         } else {
             value.clone()

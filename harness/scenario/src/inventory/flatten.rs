@@ -62,7 +62,10 @@ fn add(key: String, path: &Path, value: &Value, settings: &mut Settings) {
         }
         Value::Array(items) if items.iter().any(Value::is_object) => {
             for (index, item) in items.iter().enumerate() {
-                let label = item["Name"].as_str().filter(|_| path.has_labels());
+                // Several keyrings may be without a name.
+                let label = item["Name"]
+                    .as_str()
+                    .filter(|name| path.has_labels() && (index == 0 || !name.is_empty()));
                 add_part(
                     &key,
                     path,

@@ -36,6 +36,7 @@ pub(super) fn default_of(key: &str) -> Option<Value> {
         | "telemetry.publish_allocation_metrics"
         | "telemetry.publish_node_metrics"
         | "vault.enabled"
+        | "vault.tls_skip_verify"
         | "plugin.docker.config.allow_privileged"
         | "plugin.exec.config.no_pivot_root"
         | "plugin.raw_exec.config.enabled"

@@ -168,7 +168,8 @@ struct KeyPattern {
 
 impl KeyPattern {
     fn covers(&self, key: &str) -> bool {
-        !matches!(self.tolerance, Tolerance::Ratio { .. })
+        self.name != "*"
+            && !matches!(self.tolerance, Tolerance::Ratio { .. })
             && prefixes(key).any(|block| Wildcards::Star.matches(&self.name, block))
     }
 }
@@ -191,6 +192,7 @@ impl Acceptance {
                 Tolerance::Ratio { .. } => {
                     "measurement. A setting or a size takes only `free` or `exact`"
                 }
+                _ if pattern.name == "*" => "measurement, and never applies to settings",
                 _ => "setting, size or measurement",
             };
             notes.push(Note::new(

@@ -109,14 +109,20 @@ pub(super) struct Setting {
 /// A node pool and a node class.
 pub(super) type Placement = (String, Option<String>);
 
+/// What Nomad and AWS call an agent.
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Machine<'a> {
+    pub node: &'a str,
+    pub instance: Option<&'a str>,
+}
+
 #[derive(Default)]
 pub(super) struct Agent<'a> {
     pub index: usize,
     pub name: &'a str,
     /// `None` for the entry that holds what is stored in Raft.
     pub role: Option<Role>,
-    /// What Nomad and AWS call it.
-    pub machine: Option<String>,
+    pub machine: Machine<'a>,
     pub version: String,
     /// `None` if it was not read.
     pub placement: Option<Placement>,
@@ -189,6 +195,10 @@ impl<'a> Cluster<'a> {
                 index,
                 name,
                 role: Some(role),
+                machine: Machine {
+                    node: name,
+                    instance: None,
+                },
                 ..Agent::default()
             });
         }
@@ -274,7 +284,7 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    fn name_machine(&mut self, subjects: &[Subject]) {
+    fn name_machine(&mut self, subjects: &'a [Subject]) {
         if let [
             Subject::Machine(agent),
             Subject::Machine(node),
@@ -282,10 +292,11 @@ impl<'a> Cluster<'a> {
         ] = subjects
             && let Some(index) = self.indexes.get(agent.as_str())
         {
-            self.agents[*index].machine = Some(match instance {
-                [Subject::Machine(id)] => format!("`{node}` on {id}"),
-                _ => format!("`{node}`"),
-            });
+            let instance = match instance {
+                [Subject::Machine(id)] => Some(id.as_str()),
+                _ => None,
+            };
+            self.agents[*index].machine = Machine { node, instance };
         }
     }
 

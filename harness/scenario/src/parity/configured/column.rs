@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::cluster::{Agent, Reading};
+use super::cluster::{Agent, Machine, Reading};
 use crate::lists::{first_few, tally};
 
 pub(super) type Cell<'a> = (&'a Agent<'a>, &'a Reading);
@@ -32,10 +32,15 @@ pub(super) struct Difference {
     pub presence: Option<[&'static str; 2]>,
 }
 
+/// Returns the values in the order of their agents.
 fn summary(cells: &[Cell<'_>]) -> String {
+    let mut seen = BTreeSet::new();
     first_few(
         3,
-        BTreeSet::from_iter(cells.iter().map(|(_, value)| value.text())),
+        cells
+            .iter()
+            .map(|(_, value)| value.text())
+            .filter(|text| seen.insert(*text)),
     )
 }
 
@@ -50,10 +55,6 @@ pub(super) fn is_unset(cells: &[Cell<'_>]) -> bool {
 fn presence(is_unset: [bool; 2]) -> Option<[&'static str; 2]> {
     let words = is_unset.map(|is_unset| if is_unset { "not set" } else { "set" });
     is_unset.contains(&true).then_some(words)
-}
-
-fn machine_of<'a>(agent: &'a Agent<'a>) -> &'a str {
-    agent.machine.as_deref().unwrap_or(agent.name)
 }
 
 impl<'a> Columns<'a> {
@@ -72,11 +73,24 @@ impl<'a> Columns<'a> {
     }
 
     /// Returns the columns of some agents. The values of the others count as unknown.
-    pub fn only(&self, is_kept: impl Fn(&Agent<'_>) -> bool) -> Self {
+    pub fn only(&self, is_kept: impl Fn(&Cell<'a>) -> bool) -> Self {
         let mut columns = self.clone();
         for side in 0..2 {
-            columns.sides[side].retain(|(agent, _)| is_kept(agent));
+            columns.sides[side].retain(&is_kept);
             columns.unknown[side] += self.sides[side].len() - columns.sides[side].len();
+        }
+        columns
+    }
+
+    /// Like [`Self::only`], for a kind of agent that both sides have, e.g. one version of Nomad. Only as many are unknown
+    /// as may have changed their kind.
+    pub fn subset(&self, is_kept: impl Fn(&Cell<'a>) -> bool) -> Self {
+        let mut columns = self.only(is_kept);
+        for side in 0..2 {
+            let fewer = columns.sides[1 - side]
+                .len()
+                .saturating_sub(columns.sides[side].len());
+            columns.unknown[side] = columns.unknown[side].min(self.unknown[side] + fewer);
         }
         columns
     }
@@ -95,22 +109,22 @@ impl<'a> Columns<'a> {
     /// Returns the columns of the machines that are on both sides.
     pub fn same_machines(&self) -> Self {
         let machines = [0, 1].map(|side| self.by_machine(side));
-        self.only(|agent| {
+        self.only(|(agent, _)| {
             machines
                 .iter()
-                .all(|side| side.contains_key(machine_of(agent)))
+                .all(|side| side.contains_key(&agent.machine))
         })
     }
 
-    fn by_machine(&self, side: usize) -> BTreeMap<&'a str, &'a Reading> {
+    fn by_machine(&self, side: usize) -> BTreeMap<Machine<'a>, &'a Reading> {
         // Nomad lets several nodes have one name.
         let counts = self
             .sides
             .each_ref()
-            .map(|cells| tally(cells.iter().map(|(agent, _)| machine_of(agent))));
+            .map(|cells| tally(cells.iter().map(|(agent, _)| agent.machine)));
         let named = self.sides[side]
             .iter()
-            .map(|(agent, value)| (machine_of(agent), *value));
+            .map(|(agent, value)| (agent.machine, *value));
         named
             .filter(|(name, _)| {
                 self.share_names && counts.iter().all(|side| side.get(name) == Some(&1))
@@ -162,7 +176,7 @@ impl<'a> Columns<'a> {
         let counterparts = self.by_machine(other);
         let mut odd = self.sides[side].clone();
         odd.retain(|(agent, value)| {
-            if let Some(counterpart) = counterparts.get(machine_of(agent)) {
+            if let Some(counterpart) = counterparts.get(&agent.machine) {
                 return counterpart != value;
             }
             let (here, there) = (counts[side][value], at_most(other, *value));

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::cluster::Cluster;
+use super::cluster::{Cluster, Machine};
 use super::column::Difference;
 use crate::lists::first_few;
 use crate::parity::outcome::{Area, Kind, Row};
@@ -124,10 +124,15 @@ fn machines(cluster: &Cluster<'_>, indexes: &BTreeSet<usize>) -> Option<String> 
         )
     });
     let names = ranges(agents.iter().map(|agent| agent.name));
-    Some(
-        match first_few(3, agents.iter().filter_map(|agent| agent.machine.as_ref())) {
-            none if none.is_empty() => names,
-            machines => format!("{names} ({machines})"),
-        },
-    )
+    let machines = agents.iter().filter_map(|agent| match agent.machine {
+        Machine {
+            node,
+            instance: Some(id),
+        } => Some(format!("`{node}` on {id}")),
+        Machine { node, .. } => (node != agent.name).then(|| format!("`{node}`")),
+    });
+    Some(match first_few(3, machines) {
+        none if none.is_empty() => names,
+        machines => format!("{names} ({machines})"),
+    })
 }

@@ -63,7 +63,7 @@ impl<'a> Judge<'a> {
     }
 
     pub fn judge(&'a self, peers: &Peers<'a>) -> Judgement {
-        let Some(mut columns) = self.columns(peers) else {
+        let Some(columns) = self.columns(peers) else {
             return Judgement::Skipped;
         };
         if self.is_missing_in_older_format() {
@@ -73,19 +73,22 @@ impl<'a> Judge<'a> {
             );
         }
         let has_unknown = columns.contains(&Reading::Unknown);
-        for (cells, unknown) in columns.sides.iter_mut().zip(&mut columns.unknown) {
-            *unknown += cells.len();
-            cells.retain(|(_, value)| !matches!(value, Reading::Unknown | Reading::NotRead));
-            *unknown -= cells.len();
-        }
-        let is_redacted = columns.contains(&Reading::Redacted);
-        if is_redacted {
-            columns = columns.presence();
-        }
+        let columns =
+            columns.only(|(_, value)| !matches!(value, Reading::Unknown | Reading::NotRead));
         if let Some(judgement) = self.without_local_value(&columns) {
             return judgement;
         }
-        match columns.difference() {
+        let is_redacted = columns.contains(&Reading::Redacted);
+        let difference = if is_redacted {
+            let readable = columns.subset(|(_, value)| **value != Reading::Redacted);
+            columns
+                .presence()
+                .difference()
+                .or_else(|| readable.difference())
+        } else {
+            columns.difference()
+        };
+        match difference {
             Some(difference) => self.explain(&columns, difference),
             None if has_unknown => {
                 Judgement::NotComparable("`--from` could not find out your value", None)
@@ -121,11 +124,12 @@ impl<'a> Judge<'a> {
             .clusters
             .iter()
             .all(|cluster| !cluster.is_live || cluster.details.is_some());
+        let is_placed_by_scheduler = self.setting.path.is_in("node.CSIControllerPlugins");
         is_reported.then_some(Columns {
             sides,
             unknown: peers.unplaced,
             lacking: peers.lacking,
-            share_names: here.is_live == there.is_live && have_names,
+            share_names: here.is_live == there.is_live && have_names && !is_placed_by_scheduler,
             preferred: usize::from(there.is_live || !here.is_live),
         })
     }
@@ -214,7 +218,7 @@ impl<'a> Judge<'a> {
             None if versions.len() > 1 && self.depends_on_version(columns) => {
                 let mut by_version = versions
                     .iter()
-                    .map(|version| columns.only(|agent| agent.version == **version));
+                    .map(|version| columns.subset(|(agent, _)| agent.version == **version));
                 (
                     "these may be the defaults of two versions of Nomad",
                     by_version.find_map(|columns| columns.difference()),
@@ -250,12 +254,24 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// Returns whether each live machine has its own value, and a side has at least this many.
+    /// Returns whether each live machine has its own value, also within a pool and class, and a side has this many.
     fn differs_on_all_of(&self, machines: usize) -> bool {
-        let live = self.clusters.iter().filter(|cluster| cluster.is_live);
-        let sides = Vec::from_iter(live.filter_map(|cluster| cluster.settings.get(self.key)));
-        sides.iter().any(|own| own.values.len() >= machines)
-            && sides.iter().all(|own| are_distinct(own))
+        let mut has_enough = false;
+        for cluster in self.clusters.iter().filter(|cluster| cluster.is_live) {
+            let Some(own) = cluster.settings.get(self.key) else {
+                continue;
+            };
+            if !are_distinct(own) {
+                return false;
+            }
+            let placements = BTreeSet::from_iter(
+                own.values
+                    .keys()
+                    .map(|index| &cluster.agents[*index].placement),
+            );
+            has_enough |= own.values.len() >= machines.max(placements.len() + 1);
+        }
+        has_enough
     }
 
     /// Simulated agents and older reports lack keys that the other side reports with their defaults.
@@ -289,10 +305,22 @@ impl<'a> Judge<'a> {
             .clusters
             .iter()
             .filter(|cluster| cluster.restored.contains(self.key));
+        // Patch releases add keys, but rarely change a default. On a live cluster, such a change is worth a look.
+        let releases = BTreeSet::from_iter(
+            columns
+                .cells()
+                .map(|(agent, _)| prefixes(&agent.version).nth(1)),
+        );
+        let is_patch = releases.len() == 1 && self.clusters.iter().any(|cluster| cluster.is_live);
         match self.setting.source {
-            _ if path.is_in_any(&["client.meta.connect", "*.Attributes", "node.CgroupParent"]) => {
-                true
+            _ if path.is_in("client.meta.connect") => true,
+            _ if is_patch
+                && (!columns.contains(&Reading::Unset)
+                    || path.is_in("node.Attributes.plugins.cni")) =>
+            {
+                false
             }
+            _ if path.is_in_any(&["*.Attributes", "node.CgroupParent"]) => true,
             _ if is_users_own || self.setting.is_object || self.key == "version" => false,
             Source::OtherConfig if restored.next().is_none() => true,
             _ => {

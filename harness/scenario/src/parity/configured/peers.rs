@@ -1,6 +1,6 @@
 //! Groups the agents of two clusters by role, node pool and class.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::cluster::{Agent, Cluster, Placement};
 use crate::spec::Role;
@@ -52,6 +52,13 @@ pub(super) fn groups<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<Peers<'a>> {
                 });
             }
         }
+        if rest[1].is_empty() && unplaced[0] == 0 && clusters.iter().all(|cluster| cluster.is_live)
+        {
+            // A group that has scaled to zero differs only in its size.
+            let machines =
+                BTreeSet::from_iter(clusters[1].agents.iter().map(|agent| agent.machine));
+            rest[0].retain(|agent| machines.contains(&agent.machine));
+        }
         // A wrong class must not take an agent out of the comparison.
         if rest.iter().any(|agents| !agents.is_empty()) {
             let lacking = rest.iter().position(Vec::is_empty);
@@ -77,20 +84,33 @@ pub(super) fn sizes<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<(String, [usize; 
             .keys()
             .flatten()
             .all(|(pool, class)| pool == "default" && class.is_none());
-        if role == Role::Server || is_plain || groups.contains_key(&None) {
-            let counts = clusters
-                .each_ref()
-                .map(|cluster| with_role(cluster, Some(role)).len());
-            sizes.push((format!("{role}s"), counts));
+        let totals = clusters
+            .each_ref()
+            .map(|cluster| with_role(cluster, Some(role)).len());
+        if role == Role::Server || is_plain {
+            sizes.push((format!("{role}s"), totals));
             continue;
         }
+        let unplaced = groups
+            .get(&None)
+            .map_or([0; 2], |sides| sides.each_ref().map(Vec::len));
         for (placement, sides) in groups {
             let key = match placement {
                 Some((pool, Some(class))) => format!("{role}s.{pool}.{class}"),
                 Some((pool, None)) => format!("{role}s.{pool}"),
                 None => continue,
             };
-            sizes.push((key, sides.each_ref().map(Vec::len)));
+            // An agent that was not read may be the one that a group lacks.
+            let counts = sides.each_ref().map(Vec::len);
+            sizes.push((
+                key,
+                [0, 1].map(|side| {
+                    counts[1 - side].clamp(counts[side], counts[side] + unplaced[side])
+                }),
+            ));
+        }
+        if totals[0] != totals[1] && sizes.iter().all(|(_, counts)| counts[0] == counts[1]) {
+            sizes.push((format!("{role}s"), totals));
         }
     }
     sizes

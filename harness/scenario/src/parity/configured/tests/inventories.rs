@@ -370,6 +370,81 @@ fn a_new_machine_may_have_its_own_interface_but_a_common_one_must_not_change() {
 }
 
 #[test]
+fn an_excuse_for_one_agent_does_not_cover_its_peers() {
+    let proxy = |url: &str| client(&[("/node/Meta/proxy", json!(url))]);
+    let login = proxy("http://me:hush@proxy");
+    let runs = |version: &str, path: &str| {
+        client(&[
+            ("/agent/Version/Version", json!(version)),
+            ("/agent/Client/CNIPath", json!(path)),
+        ])
+    };
+    let in_pool = |pool: &str, role: &str| {
+        client(&[
+            ("/node/NodePool", json!(pool)),
+            ("/node/Meta/role", json!(role)),
+        ])
+    };
+    for (before, last, key) in [
+        (
+            [login, proxy("a"), proxy("a")],
+            proxy("b"),
+            "client.meta.proxy",
+        ),
+        (
+            [
+                runs("1.11.3", "/new"),
+                runs("1.9.7", "/old"),
+                runs("1.9.7", "/old"),
+            ],
+            runs("1.9.7", "/typo"),
+            "client.cni_path",
+        ),
+        (
+            [(); 3].map(|()| runs("1.11.2", "/new")),
+            runs("1.11.3", "/typo"),
+            "client.cni_path",
+        ),
+        (
+            ["a", "b", "c"].map(|name| in_pool(name, name)),
+            in_pool("c", "typo"),
+            "client.meta.role",
+        ),
+    ] {
+        let after = replaced(&[before[0].clone(), before[1].clone(), last]);
+        let outcome = against_live(&inventory(LIVE, &before), &after);
+        assert!(
+            keys(&outcome, Kind::Drift).contains(&key.to_owned()),
+            "{key}: {}",
+            outcome.to_detailed_text()
+        );
+    }
+}
+
+#[test]
+fn a_controller_may_move_and_a_pool_scale_to_zero() {
+    let controller = client(&[("/node/CSIControllerPlugins/ebs", json!({ "Healthy": true }))]);
+    let batch = client(&[("/node/NodePool", json!("batch"))]);
+    let before = inventory(LIVE, &[controller.clone(), client(&[]), batch]);
+    let after = [client(&[]), controller, client(&[])];
+    assert_eq!(against_live(&before, &after[..2]).exit(), Exit::Passed);
+    assert_eq!(
+        keys(&against_live(&before, &after), Kind::Drift),
+        ["client.node_pool"]
+    );
+}
+
+#[test]
+fn a_bare_wildcard_accepts_no_setting() {
+    let mut runs = runs_with(Kind::Drift);
+    runs.iter_mut().for_each(|run| run.report.measures.clear());
+    assert_eq!(
+        outcome(runs.each_ref(), &["*=free"], None).exit(),
+        Exit::Findings
+    );
+}
+
+#[test]
 fn one_cause_is_one_difference_from_a_local_cluster() {
     let local = inventory(LOCAL, &[client(&[])]);
     let older = json!({ "Version": { "Version": "1.9.7" }, "Client": { "Enabled": true, "CNIPath": "/old" } });
@@ -503,7 +578,7 @@ fn no_secret_is_stored() {
     let config = json!({
         "ACL": { "ReplicationToken": "hunter2" },
         "Consuls": [{ "Name": "default", "Token": "hunter2", "Auth": "me:hunter2" }],
-        "Vaults": [{ "Name": "default", "Token": "hunter2", "Addr": "https://me:hunter2@example.org" }],
+        "Vaults": [{ "Name": "default", "Token": "hunter2", "Addr": "https://hunter2@example.org" }],
         "Server": { "EncryptKey": "hunter2", "LicenseEnv": "hunter2", "LicensePath": "hunter2", "RetryJoin": ["secret_access_key=hunter2"] },
         "Client": { "IntroToken": "hunter2", "Options": { "mine": "hunter2" } },
         "KEKProviders": [{ "Name": "", "Provider": "awskms", "Config": { "secret_key": "hunter2", "pin": "hunter2" } }],
