@@ -95,9 +95,11 @@ async fn our_terraform_gives_the_same_results_here_and_live_on_nomad_itself() {
     machines.remove().await;
 
     the_local_copy_has_no_drift(&machines, run).await;
-    // Only the test machines are limited to one driver, and have another team's namespace.
+    // Only the test machines have `tests/machines/guest/client.hcl`, and another team's namespace.
     let expected = [
-        "verdicts agree; 3 differences",
+        "verdicts agree; 5 differences",
+        "drift: client.cpu_total_compute",
+        "drift: client.options.fingerprint.denylist",
         "drift: namespace.team",
         "drift: node.Drivers.docker of client-1..3",
         "drift: client.options.driver.allowlist",
@@ -141,9 +143,10 @@ async fn the_local_copy_has_no_drift(machines: &Machines, run: &str) {
         .expect(&format!("rehearse down {name}"), 0, &[])
         .await;
     // These differences are real: see `tests/machines/guest/client.hcl`, and `team.rs`.
-    let compare = "rehearse compare local-inventory live-inventory --gate all --tolerance namespace.team*=free \
-                   --tolerance node.Drivers.docker*=free --tolerance client.options.driver.allowlist=free";
-    machines.expect(compare, 0, &[]).await;
+    let compare = "rehearse compare local-inventory live-inventory --gate all --tolerance namespace.team=free \
+                   --tolerance node.Drivers.docker=free --tolerance client.options=free \
+                   --tolerance client.cpu_total_compute=free";
+    machines.expect(compare, 0, &["5 accepted"]).await;
 }
 
 async fn a_private_cluster_is_tested_and_healed_through_ssh_on_nomad_itself() {
