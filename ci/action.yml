@@ -4,10 +4,13 @@ description: Installs rehearse, and tests your jobs, or lists, runs or merges th
 inputs:
   command:
     description: >-
-      `test` your jobs; `list` the cells, `run` one of them, or `merge` their reports; or only `install` rehearse
+      `test` your jobs; `list` the cells, `run` one of them, or `merge` their reports; or only `install` rehearse,
+      and after your own steps `save` the releases that they downloaded
     default: list
   jobs:
-    description: For `test`, the file or the folder with your jobs. In a pull request, only what it changes is tested
+    description: >-
+      For `test`, the file or the folder with your jobs. In a pull request or a merge queue, only what
+      changes is tested
     default: jobs
   fail-on:
     description: For `test`, `untested` also fails if a changed job was not tested
@@ -30,7 +33,8 @@ outputs:
 runs:
   using: composite
   steps:
-    - id: version
+    - if: ${{ inputs.command != 'save' }}
+      id: version
       shell: bash
       env:
         ARCHIVE: ${{ inputs.archive }}
@@ -38,19 +42,21 @@ runs:
         key=$("$GITHUB_ACTION_PATH/install.sh" --key "$ARCHIVE")
         echo "key=$key" >>"$GITHUB_OUTPUT"
     # `actions/cache` would save only if the whole job succeeds.
-    - id: program
+    - if: ${{ inputs.command != 'save' }}
+      id: program
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/program
         key: rehearse-${{ steps.version.outputs.key }}
-    - shell: bash
+    - if: ${{ inputs.command != 'save' }}
+      shell: bash
       env:
         ARCHIVE: ${{ inputs.archive }}
         REF: ${{ github.action_ref }}
       run: |
         "$GITHUB_ACTION_PATH/install.sh" ~/.cache/rehearse/program "$ARCHIVE" "$REF"
         echo ~/.cache/rehearse/program >>"$GITHUB_PATH"
-    - if: ${{ steps.program.outputs['cache-hit'] != 'true' }}
+    - if: ${{ inputs.command != 'save' && steps.program.outputs['cache-hit'] != 'true' }}
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/program
@@ -88,11 +94,22 @@ runs:
         path: target/rehearsals
         pattern: rehearse-run-*
         merge-multiple: true
-    - id: releases
+    # GitHub never changes an entry, so the key ends with a hash of the releases in it. They are not known yet, so this
+    # takes the newest entry. Another `rehearse` starts with none, which drops the versions that are no longer used.
+    - if: ${{ inputs.command != 'save' }}
+      id: releases
       uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/releases
-        key: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}
+        key: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}-
+        restore-keys: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}-
+    # `save` is another use of this action, which cannot see the outputs of this one.
+    - if: ${{ inputs.command != 'save' }}
+      shell: bash
+      env:
+        PREFIX: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}-
+        RESTORED: ${{ steps.releases.outputs['cache-matched-key'] }}
+      run: printf '%s\n' "$PREFIX" "$RESTORED" >"$RUNNER_TEMP/rehearse-releases"
     - id: rehearse
       shell: bash
       env:
@@ -100,12 +117,14 @@ runs:
         CELL: ${{ fromJSON(inputs.cell).name }}
         FAIL_ON: ${{ inputs['fail-on'] }}
         JOBS: ${{ inputs.jobs }}
+        QUEUE_BASE: ${{ github.event.merge_group.base_sha }}
         WHEN: ${{ inputs.when }}
       run: |
         case $COMMAND in
-          install) ;;
+          install | save) ;;
           test)
-            rehearse job test ${GITHUB_BASE_REF:+"--since=origin/$GITHUB_BASE_REF"} ${FAIL_ON:+"--fail-on=$FAIL_ON"} \
+            since=${QUEUE_BASE:-${GITHUB_BASE_REF:+origin/$GITHUB_BASE_REF}}
+            rehearse job test ${since:+"--since=$since"} ${FAIL_ON:+"--fail-on=$FAIL_ON"} \
               --report target/rehearsals -- "$JOBS"
             ;;
           list)
@@ -114,11 +133,25 @@ runs:
             ;;
           *) rehearse matrix "$COMMAND" ${CELL:+"$CELL"} ${WHEN:+"--when=$WHEN"} --report target/rehearsals ;;
         esac
-    - if: ${{ !cancelled() && (inputs.command == 'test' || inputs.command == 'run') && steps.releases.outputs['cache-hit'] != 'true' }}
+    # An entry belongs to its branch, so no later run could read one from the temporary branch of a merge queue.
+    - if: ${{ !cancelled() && (inputs.command == 'test' || inputs.command == 'run' || inputs.command == 'save') && github.event_name != 'merge_group' }}
+      id: downloads
+      shell: bash
+      run: |
+        if [ ! -f "$RUNNER_TEMP/rehearse-releases" ]; then
+          echo "::warning::No releases are saved, because this job has not installed rehearse."
+          exit 0
+        fi
+        { read -r prefix; read -r restored; } <"$RUNNER_TEMP/rehearse-releases"
+        hash=$("$GITHUB_ACTION_PATH/releases-key.sh" ~/.cache/rehearse/releases)
+        if [ -n "$hash" ] && [ "$prefix$hash" != "$restored" ]; then
+          echo "key=$prefix$hash" >>"$GITHUB_OUTPUT"
+        fi
+    - if: ${{ !cancelled() && steps.downloads.outputs.key }}
       uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
       with:
         path: ~/.cache/rehearse/releases
-        key: rehearse-releases-${{ fromJSON(inputs.cell).name || inputs.command }}-${{ steps.version.outputs.key }}
+        key: ${{ steps.downloads.outputs.key }}
     - if: ${{ !cancelled() && (inputs.command == 'test' || inputs.command == 'run' || inputs.command == 'merge') }}
       uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with:
