@@ -54,6 +54,10 @@ pub fn complete(source: &str, values: &Values) -> Result<String, Vec<JobspecErro
     }
 }
 
+pub(super) fn has_file_calls(expression: &Expression) -> bool {
+    FileCallFinder::finds_in(|finder| finder.visit_expr(expression))
+}
+
 /// Visits only `dynamic` blocks.
 fn visit_dynamic_blocks(finder: &mut FileCallFinder, body: &Body) {
     for block in body.blocks() {
@@ -111,9 +115,8 @@ fn set_defaults(body: &mut Body, given: &Values, known: &hcl::Map<String, Value>
 fn replace_file_calls(reader: &Reader<'_>, body: &mut Body, is_expanded: bool) {
     for mut attribute in body.attributes_mut() {
         let value = attribute.value_mut();
-        let has_file_calls = FileCallFinder::finds_in(|finder| finder.visit_expr(value));
         let uses_element = is_expanded && reader.evaluator.uses_element(value);
-        if !has_file_calls && !uses_element {
+        if !has_file_calls(value) && !uses_element {
             continue;
         }
         match reader.evaluator.eval(value) {

@@ -6,7 +6,7 @@
 //! replace them. A `node.class` without braces becomes `${node.class}`.
 
 use std::cell::{OnceCell, RefCell};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -19,6 +19,7 @@ use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value::{Value, Why};
 
 use super::Problem;
+use super::complete::has_file_calls;
 use super::reader::start_of;
 use super::values::{from_hcl, to_hcl};
 
@@ -66,7 +67,8 @@ impl From<EvalError> for EvalFailure {
 pub(super) struct Evaluator {
     known: KnownValues,
     origin: Origin,
-    /// Where functions look for files. The first folder with which an expression has a value counts.
+    /// Where functions look for files: the working directory, the job's own, and then any others. The first one with
+    /// which an expression has a value counts.
     pub(super) folders: Vec<PathBuf>,
     /// Variables for the elements of `dynamic` blocks.
     elements: HashSet<String>,
@@ -88,6 +90,7 @@ struct KnownValues {
     unset: HashSet<String>,
     /// Set if the last expression needed a value that is too large.
     too_large: RefCell<Option<String>>,
+    read_files: RefCell<BTreeSet<PathBuf>>,
 }
 
 impl Evaluator {
@@ -169,7 +172,13 @@ impl Evaluator {
             )
         });
         let first = results.next().expect("there is always a folder");
-        let value = first.or_else(|error| results.find_map(Result::ok).ok_or(error))?;
+        let value = match first {
+            // In the wrong directory, `fileset` gives no error, but no files.
+            Ok(value) if is_empty(&value) && has_file_calls(expression) => {
+                results.next().and_then(Result::ok).unwrap_or(value)
+            }
+            first => first.or_else(|error| results.find_map(Result::ok).ok_or(error))?,
+        };
         if let Some(unknown) = value.unknown("") {
             let cause = unknown.causes.first();
             let what = cause.map_or("it", |cause| cause.what.as_str());
@@ -204,10 +213,23 @@ impl Evaluator {
         })
     }
 
+    /// Returns the files that functions have read, or have tried to.
+    pub(super) fn take_read_files(&self) -> BTreeSet<PathBuf> {
+        self.known.read_files.take()
+    }
+
     /// Records that the job exceeds a limit.
     pub(super) fn exceed(&self, at: usize, message: &str) {
         self.exceeded
             .get_or_init(|| (at, format!("the job is too large to be read: {message}")));
+    }
+}
+
+fn is_empty(value: &Value) -> bool {
+    match value {
+        Value::Tuple(items) | Value::List(items) | Value::Set(items) => items.is_empty(),
+        Value::Object(members) | Value::Map(members) => members.is_empty(),
+        _ => false,
     }
 }
 
@@ -262,7 +284,9 @@ impl Names for KnownValues {
         !self.roots.contains_key(root)
     }
 
-    fn note_file(&self, _: &Path) {}
+    fn note_file(&self, path: &Path) {
+        self.read_files.borrow_mut().insert(path.to_owned());
+    }
 
     fn note_too_large(&self, error: &EvalError) {
         self.too_large.replace(Some(error.message.clone()));

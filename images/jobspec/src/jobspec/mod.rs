@@ -157,7 +157,9 @@ pub fn read_blocks(
     let mut reader = Reader::on_client(source);
     variables::declare(&mut reader, body, values);
     let expanded = dynamic::expand(&mut reader, body);
-    validate::read_blocks(&reader, &expanded)
+    let mut file = validate::read_blocks(&reader, &expanded);
+    file.read_files = reader.evaluator.take_read_files();
+    file
 }
 
 fn read_body(

@@ -3,7 +3,8 @@
 //! This contains all blocks, including those that the simulated agent ignores. It does not know the
 //! types of values. The methods that read a value choose its type.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use hcl_edit::structure::{Body, Structure};
 
@@ -24,6 +25,9 @@ pub struct JobFileBlock {
     attributes: Vec<Attribute>,
     /// Nested blocks by type, because they are searched once for each group.
     blocks: BTreeMap<String, Vec<JobFileBlock>>,
+    /// For the whole file: the files that its functions have read, or have tried to.
+    #[doc(hidden)]
+    pub read_files: BTreeSet<PathBuf>,
 }
 
 #[derive(Clone, Debug)]
@@ -99,6 +103,14 @@ impl JobFileBlock {
         self.attributes
             .iter()
             .map(|attribute| (attribute.name.as_str(), attribute.at))
+    }
+
+    /// Returns the name and the value of each attribute; `None` for a value that is unknown.
+    #[doc(hidden)]
+    pub fn attribute_values(&self) -> impl Iterator<Item = (&str, Option<&hcl::Value>)> {
+        self.attributes
+            .iter()
+            .map(|attribute| (attribute.name.as_str(), attribute.value.as_ref()))
     }
 
     fn attribute(&self, name: &str) -> Option<&Attribute> {
