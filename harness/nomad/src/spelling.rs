@@ -16,7 +16,7 @@ pub fn suggest<'k>(word: &str, known: impl IntoIterator<Item = &'k str> + Clone)
 }
 
 /// Returns a name in lower case, with `_` between its words: `CNIPath` and `cni-path` become `cni_path`.
-pub(crate) fn snake_case(name: &str) -> String {
+pub fn snake_case(name: &str) -> String {
     let mut snake = String::with_capacity(name.len());
     let mut letters = name.chars().peekable();
     let mut previous = '_';

@@ -60,7 +60,7 @@ pub fn read(path: &Path) -> Result<String, FileError> {
 
 /// Like [`read`], for a file that must not stop the others of its folder. A text in UTF-16 keeps its zeros, for which
 /// the check refuses it.
-pub(crate) fn read_in_any_encoding(path: &Path) -> Result<String, FileError> {
+pub fn read_in_any_encoding(path: &Path) -> Result<String, FileError> {
     let bytes = bytes_of(path)?;
     let ([0xff, 0xfe, text @ ..] | [0xfe, 0xff, text @ ..] | text) = &bytes[..];
     Ok(String::from_utf8_lossy(text).into_owned())

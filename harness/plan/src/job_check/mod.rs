@@ -32,8 +32,11 @@ use crate::spelling::suggest;
 use crate::terraform::aws::AwsCluster;
 use crate::{advisories, escape};
 
-pub(crate) use self::file::read_in_any_encoding;
+#[doc(hidden)]
+pub use self::file::read_in_any_encoding;
 pub use self::file::{FileError, SIZE_MAX, read};
+#[doc(hidden)]
+pub use self::json::api_job_as_hcl;
 #[doc(hidden)]
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobText, SourceError};

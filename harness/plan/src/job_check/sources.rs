@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::Arc;
 
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, Depth, Reason};
@@ -27,6 +28,9 @@ pub struct JobText {
     written: Option<(Site, Option<LineSites>)>,
     /// For the first file of a folder: the folder, and lines that name what was left out of it.
     listed: Option<(PathBuf, Vec<String>)>,
+    /// The files of Terraform, or the directory of the pack, from which it was rendered.
+    #[doc(hidden)]
+    pub rendered_from: Arc<[PathBuf]>,
 }
 
 /// Why there are no jobs at a path.
@@ -114,6 +118,7 @@ impl JobText {
             values: None,
             written: None,
             listed: None,
+            rendered_from: Arc::default(),
         }
     }
 
@@ -252,9 +257,16 @@ fn of_terraform_folder(
     if !inputs.vars.is_empty() {
         configuration = terraform::read(folder, &inputs)?;
     }
-    let jobs = JobText::of_resources(&configuration).into_iter();
-    jobs.map(|job| job.map_err(|(site, why)| SourceError::Unknown { site, why }))
-        .collect()
+    let sources = configuration.sources.iter();
+    let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
+    let mut jobs = Vec::new();
+    for job in JobText::of_resources(&configuration) {
+        jobs.push(JobText {
+            rendered_from: Arc::clone(&files),
+            ..job.map_err(|(site, why)| SourceError::Unknown { site, why })?
+        });
+    }
+    Ok(jobs)
 }
 
 fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> {
@@ -292,6 +304,7 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
             let name = path.strip_prefix(rendered.path()).unwrap_or(&path);
             jobs.push(JobText {
                 values: Some(Values::default()),
+                rendered_from: [folder.to_owned()].into(),
                 ..JobText::of_file(&format!("rendered {}", name.display()), text)
             });
         }

@@ -19,7 +19,7 @@ use semver::Version;
 use self::names::{Meaning, Name};
 use self::node::{Node, quoted};
 use super::versions::version;
-use super::{About, FindingLog, Severity, check_body, parse};
+use super::{About, CheckOptions, FindingLog, Severity, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
@@ -57,18 +57,7 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
         let message = "Nomad ignores everything after the end of the job";
         log.warn(log.text.len() - rest.len(), About::Names, message);
     }
-    let mut translation = Translation {
-        log,
-        path: vec!["file"],
-        text: String::new(),
-        sources: Vec::new(),
-        is_complete: true,
-    };
-    translation.block(("Job", "job"), Label::Inside, unwrapped(whole));
-    if !translation.is_complete {
-        return None;
-    }
-    let Translation { text, sources, .. } = translation;
+    let Translation { text, sources, .. } = Translation::of(whole, log)?;
     let mut inner = FindingLog::new(log.file, &text, log.options);
     inner.from = log.from.clone();
     let job = parse(&mut inner).and_then(|body| check_body(&body, values, &mut inner));
@@ -86,6 +75,17 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
         }
     }
     job
+}
+
+/// Translates a job in the API's format to HCL. Also returns for each line from which one of the JSON it comes.
+#[must_use]
+pub fn api_job_as_hcl(json: &str) -> Option<(String, Vec<usize>)> {
+    let options = CheckOptions::default();
+    let mut log = FindingLog::new("", json, &options);
+    let Translation { text, sources, .. } = Translation::of(Node::first(json)?, &mut log)?;
+    let starts = sources.iter().map(|(source, _)| source.span(json).start);
+    let lines = starts.map(|start| log.lines.position(start).0).collect();
+    Some((text, lines))
 }
 
 /// Where the label of a block comes from.
@@ -112,7 +112,20 @@ struct Translation<'l, 'a> {
     is_complete: bool,
 }
 
-impl<'a> Translation<'_, 'a> {
+impl<'l, 'a> Translation<'l, 'a> {
+    /// Returns `None` if a value has the wrong type.
+    fn of(whole: Node<'a>, log: &'l mut FindingLog<'a>) -> Option<Self> {
+        let mut translation = Self {
+            log,
+            path: vec!["file"],
+            text: String::new(),
+            sources: Vec::new(),
+            is_complete: true,
+        };
+        translation.block(("Job", "job"), Label::Inside, unwrapped(whole));
+        translation.is_complete.then_some(translation)
+    }
+
     fn line(&mut self, source: Node<'a>, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
