@@ -3,7 +3,7 @@
 # no source. Then runs the set-up of our own workflows there. Needs root on amd64, Docker, micromamba, and the
 # archive of `ci/release.sh amd64`.
 #
-#   ci/checks/recipes.sh REPORTS [RECIPE...]   RECIPE: laptop, github, gitlab, pytest, workflows; all by default
+#   ci/checks/recipes.sh REPORTS [RECIPE...]   RECIPE: laptop, github, action, gitlab, pytest, workflows; all by default
 set -euo pipefail
 reports=$(realpath "${1:?usage: ci/checks/recipes.sh REPORTS [RECIPE...]}")
 shift

@@ -441,8 +441,10 @@ fn the_action_saves_its_caches_whatever_the_verdict() {
             .as_str()
             .and_then(|uses| uses.split('@').next())
         {
-            Some("actions/cache" | "actions/cache/restore") => restored.push(step["with"].take()),
-            Some("actions/cache/save") => saved.push(step["with"].take()),
+            Some("actions/cache" | "actions/cache/restore") => {
+                restored.push(step["with"]["path"].take())
+            }
+            Some("actions/cache/save") => saved.push(step["with"]["path"].take()),
             _ => {}
         }
     }
