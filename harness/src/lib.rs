@@ -95,7 +95,7 @@ pub use {
     rehearse_live::aws,
     rehearse_nomad::{
         advisories, agent_config, causes, directory, environment, escape, files, finding, poll,
-        slowness, spent, time_scale, timeline, tls,
+        setting, slowness, spent, time_scale, timeline, tls,
     },
     rehearse_plan::{job_check, lint},
     rehearse_scenario::{

@@ -1,6 +1,6 @@
 //! The ways in which a run can fail, and which of them a busy machine can explain.
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FailureKind {
     /// Something did not happen in time, or was not there yet.
     TooLate,

@@ -9,7 +9,7 @@ use super::test_host::{TestHost, for_test, print};
 use crate::cluster::{disclose, folder_for_test};
 use crate::finding::Kind;
 use crate::jobs::Watched;
-use crate::own_job::{Application, UserRequest};
+use crate::own_job::{Application, Mode, UserRequest};
 use crate::report::{self, Report, Verdict};
 use crate::runner::AgentFiles;
 use crate::runs::{
@@ -195,7 +195,11 @@ impl Rehearsal {
             inputs.agent_files =
                 Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
         }
-        if let Some(watched) = inputs.watched.as_ref().filter(|watched| watched.is_app) {
+        if let Some(watched) = inputs
+            .watched
+            .as_ref()
+            .filter(|watched| watched.mode.is_app())
+        {
             watched.files.add_companions(&new.request);
         }
         let weak_boot = new.weak_boot();
@@ -245,8 +249,8 @@ impl Rehearsal {
 
     fn read(&self, is_cluster_new: bool) -> Result<RehearsalInputs, Failure> {
         let scenarios = self.selection.scenarios(&self.selection.parse()?, &[])?;
-        let is_app = self.selection.has_app();
-        if scenarios.len() != 1 && !is_app {
+        let mode = self.selection.mode();
+        if scenarios.len() != 1 && !mode.is_app() {
             return Err(Failure::input(format!(
                 "`{}` names several scenarios, and a rehearsal runs one",
                 self.selection.patterns[0]
@@ -262,11 +266,11 @@ impl Rehearsal {
             }
             runs.push(ScenarioRun::alone(scenario, argument, seed));
         }
-        let mut watched = self.read_jobs(is_app)?;
+        let mut watched = self.read_jobs(mode)?;
         if let Some(watched) = &mut watched {
             watched.changes_templates =
                 is_cluster_new && runs.iter().any(|run| run.argument == JOB_TEMPLATE);
-            if is_app {
+            if mode.is_app() {
                 runs = runs::plan_app(runs, watched, false);
             }
         }
@@ -277,14 +281,14 @@ impl Rehearsal {
         })
     }
 
-    fn read_jobs(&self, is_app: bool) -> Result<Option<Watched>, Failure> {
+    fn read_jobs(&self, mode: Mode) -> Result<Option<Watched>, Failure> {
         if self.requests.is_empty() && (!self.headers.is_empty() || self.expected_text.is_some()) {
             return Err(Failure::input(
                 "`header` and `expect_text` need a `request`",
             ));
         }
         if self.jobs.is_empty() {
-            let needs_job = is_app || self.aim.is_some() || self.check.is_some();
+            let needs_job = mode.is_app() || self.aim.is_some() || self.check.is_some();
             if self.requests.is_empty() && self.new_versions.is_empty() && !needs_job {
                 return Ok(None);
             }
@@ -311,8 +315,8 @@ impl Rehearsal {
             files,
             next_versions,
             tests,
-            must_run: !is_app,
-            is_app,
+            must_run: !mode.is_app(),
+            mode,
             ..Watched::default()
         }))
     }

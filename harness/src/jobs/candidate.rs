@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::UserJob;
 use super::launch::{JobCluster, JobInputs};
-use crate::adapt::{self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, ParsedJob};
+use crate::adapt::{
+    self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, JobDiff, ParsedJob,
+};
 use crate::escape;
 use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
@@ -16,7 +18,7 @@ use crate::runner::{self, RunRequest};
 pub struct Candidate {
     pub fitted: FittedJob,
     pub(super) lines: Lines,
-    /// The warnings of `job check`.
+    /// The warnings of `job check`, and those about the change of `--since`.
     pub(super) remarks: Vec<Finding>,
 }
 
@@ -88,6 +90,23 @@ impl Candidate {
             }
         }
         findings
+    }
+
+    /// Adds a warning for each assumption that its old version did not need. That one shows what production has.
+    pub(super) fn warn_of_new_assumptions(
+        &mut self,
+        old: Option<&Self>,
+        diff: &JobDiff,
+        given: &JobInputs,
+    ) {
+        let old = old.map(|old| &old.fitted);
+        for (spot, fact) in self.fitted.new_assumptions(old, diff) {
+            if !fact.is_confirmed_by(&given.production.facts) {
+                let mut warning = fact.finding(diff.place_near(&spot));
+                warning.kind = Kind::Warning;
+                self.remarks.push(warning.after("the change assumes that "));
+            }
+        }
     }
 
     /// A value that was made up for a variable is not the user's mistake.

@@ -53,15 +53,16 @@ impl Files {
             .collect()
     }
 
-    /// Keeps some of the jobs, and forgets what was given only for the others.
-    pub(super) fn retain(&mut self, keep: impl Fn(&str) -> bool) {
+    /// Keeps some of the jobs, and forgets what was given only for the others. Returns those.
+    pub(super) fn retain(&mut self, keep: impl Fn(&str) -> bool) -> Vec<UserJob> {
         let (mut kept, mut left_out) = (Vec::new(), Vec::new());
-        self.jobs.retain(|job| {
+        let others = self.jobs.extract_if(.., |job| {
             let profile = job.profile();
             let is_kept = keep(&profile.id);
             if is_kept { &mut kept } else { &mut left_out }.push(profile);
-            is_kept
+            !is_kept
         });
+        let others = others.collect();
         let production = &mut self.given.production;
         production
             .policies
@@ -70,12 +71,17 @@ impl Files {
             let uses_it = |job: &adapt::Profile| job.volumes.contains(volume);
             kept.iter().any(uses_it) || !left_out.iter().any(uses_it)
         });
+        others
     }
 
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
     pub fn adapt_cluster(&self, request: &mut ClusterRequest) {
         let may_grow = request.fixed_count(Role::Client).is_none();
         Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(&mut request.spec, may_grow);
+        if !request.companions.secrets.is_empty() {
+            let jobs = Vec::from_iter(self.jobs.iter().filter_map(|job| job.file.to_json()));
+            adapt::place_secrets(&mut request.companions.secrets, &jobs);
+        }
     }
 
     /// Asks for real Consul and Vault, if the jobs use them.

@@ -1,30 +1,28 @@
-//! Reads the user's jobs as they were at a commit of git. The repository is not changed.
+//! The files of a commit of git, and those that have changed since. The repository is not changed.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use agent::jobspec::{self, Values};
-
 use super::files::files;
-use super::launch::JobInputs;
-use super::{UserJob, ValuesFor, read_values};
 use crate::escape;
 use crate::failure::Failure;
-use crate::job_check::JobText;
 
 /// The files of a commit, in a temporary folder.
-pub(super) struct OldTree {
+pub struct OldTree {
     folder: tempfile::TempDir,
-    repository: PathBuf,
+    pub(super) repository: PathBuf,
     /// How the user has named the commit.
-    name: String,
+    pub(super) name: String,
     /// Whether the commit is not the one from which the current branch has started, because git does not know that.
     pub(super) lacks_merge_base: bool,
+    /// The absolute paths of the files that git tracks, and that were added, changed or deleted since.
+    pub(super) changed: BTreeSet<PathBuf>,
 }
 
 impl OldTree {
     /// Gets the commit at which the current branch has left `name`. `patterns` are those that have found today's jobs.
-    pub(super) fn of(name: &str, patterns: &[String]) -> Result<Self, Failure> {
+    pub fn of(name: &str, patterns: &[String]) -> Result<Self, Failure> {
         let first = files(patterns)?[0]
             .canonicalize()
             .map_err(|_| Failure::input("`--since` needs jobs in files"))?;
@@ -34,23 +32,50 @@ impl OldTree {
             repository: inside.unwrap_or(&first).to_owned(),
             name: name.to_owned(),
             lacks_merge_base: false,
+            changed: BTreeSet::new(),
         };
         tree.repository = tree.git(&["rev-parse", "--show-toplevel"])?.into();
         let base = tree.git(&["merge-base", "--", name, "HEAD"]).ok();
         tree.lacks_merge_base = base.is_none();
-        tree.git(&["read-tree", "--", base.as_deref().unwrap_or(name)])
+        tree.check_out(Path::new(""), base.as_deref().unwrap_or(name))
             .map_err(|failure| failure.hint(tree.how_to_fetch()))?;
-        let prefix = format!("--prefix={}/", tree.root().display());
-        tree.git(&["checkout-index", "--all", &prefix])?;
         Ok(tree)
     }
 
+    /// Copies a commit of the repository, or of the submodule at this path, and notes what has changed since.
+    fn check_out(&mut self, module: &Path, commit: &str) -> Result<(), Failure> {
+        let directory = self.repository.join(module);
+        let with_own_index = |arguments: &[&str]| {
+            let mut command = git(&directory, arguments);
+            self.output(command.env("GIT_INDEX_FILE", self.folder.path().join("index")))
+        };
+        with_own_index(&["read-tree", "--", commit])?;
+        let prefix = format!("--prefix={}/", self.root().join(module).display());
+        with_own_index(&["checkout-index", "--all", &prefix])?;
+        let entries = with_own_index(&["ls-files", "--stage", "-z"])?;
+        let diff = ["diff", "--name-only", "--no-renames", "-z", commit, "--"];
+        let changed = self.output(&mut git(&directory, &diff))?;
+        let names = changed.split_terminator('\0');
+        self.changed.extend(names.map(|name| directory.join(name)));
+        for entry in entries.split_terminator('\0') {
+            let submodule = regex::regex!(r"(?s)^160000 (\w+) \d\t(.*)").captures(entry);
+            // Without its old commit, the submodule stays among the changed files, so all that is in it is new.
+            if let Some((_, [commit, path])) = submodule.map(|found| found.extract())
+                && directory.join(path).join(".git").exists()
+                && self.check_out(&module.join(path), commit).is_ok()
+            {
+                self.changed.remove(&directory.join(path));
+            }
+        }
+        Ok(())
+    }
+
     fn git(&self, arguments: &[&str]) -> Result<String, Failure> {
-        let output = Command::new("git")
-            .current_dir(&self.repository)
-            .env("GIT_INDEX_FILE", self.folder.path().join("index"))
-            .env("GIT_LFS_SKIP_SMUDGE", "1")
-            .args(arguments)
+        self.output(&mut git(&self.repository, arguments))
+    }
+
+    fn output(&self, git: &mut Command) -> Result<String, Failure> {
+        let output = git
             .output()
             .map_err(|error| Failure::environment(format!("`--since` needs `git`: {error}")))?;
         if !output.status.success() {
@@ -79,112 +104,58 @@ impl OldTree {
         command
     }
 
-    /// Returns the jobs that the patterns would have found.
-    pub(super) fn jobs(
-        &self,
-        patterns: &[String],
-        given: &JobInputs,
-    ) -> Result<Vec<UserJob>, Failure> {
-        let mut values = given.values.clone();
-        for file in &mut values.files {
-            if let Some(old) = self.find(Path::new(&file.name))
-                && let Ok(mut old) = read_values(Default::default(), &[old])
-            {
-                *file = old.files.remove(0);
-            }
-        }
-        let today = files(patterns)?;
-        let mut paths = Vec::from_iter(today.iter().filter_map(|path| self.find(path)));
-        for path in patterns.iter().flat_map(|pattern| self.matches(pattern)) {
-            if !paths.contains(&path) {
-                paths.push(path);
-            }
-        }
-        let mut jobs: Vec<UserJob> = Vec::new();
-        for path in paths {
-            // If there were no jobs to read, all are new.
-            let sources = JobText::read_all(&path, &values, &given.terraform_environment);
-            for source in sources.unwrap_or_default() {
-                let file = PathBuf::from(&source.name);
-                let mut job = self.detach(source, &values);
-                // A file without an ID is known by its name, so both versions need the same.
-                if job.profile().id == job.name()
-                    && let Some(name) = self.name_today(&file, &today)
-                {
-                    job.source.name = name.display().to_string();
-                }
-                // A file may be named, and also be in a folder.
-                if jobs
-                    .iter()
-                    .all(|other| other.name() != job.name() || other.source.text != job.source.text)
-                {
-                    jobs.push(job);
-                }
-            }
-        }
-        Ok(jobs)
-    }
-
-    /// Returns the files that match a pattern, also those that are deleted now.
-    fn matches(&self, pattern: &str) -> Vec<PathBuf> {
-        let mut folders = Path::new(pattern).ancestors().skip(1);
-        let folder = folders.find(|path| path.is_dir()).unwrap_or(Path::new(""));
-        let rest = Path::new(pattern).strip_prefix(folder).ok();
-        let (Some(old), Some(rest)) = (self.find(&Path::new(".").join(folder)), rest) else {
-            return Vec::new();
-        };
-        let old = glob::Pattern::escape(&old.to_string_lossy());
-        let found = files(&[format!("{}/{}", old.trim_end_matches('/'), rest.display())]);
-        found.unwrap_or_default()
-    }
-
-    fn root(&self) -> PathBuf {
+    pub(super) fn root(&self) -> PathBuf {
         self.folder.path().join("files")
     }
 
-    /// Returns where a path of today is in this tree, if it existed.
-    fn find(&self, path: &Path) -> Option<PathBuf> {
-        let old = self.root().join(
-            path.canonicalize()
-                .ok()?
-                .strip_prefix(&self.repository)
-                .ok()?,
-        );
+    /// Returns where a path of today is in this tree, if it existed. It need not exist any more.
+    pub fn find(&self, path: &Path) -> Option<PathBuf> {
+        let path = resolved(path);
+        let old = self.root().join(path.strip_prefix(&self.repository).ok()?);
         old.exists().then_some(old)
     }
 
-    /// Returns the name that a file of this tree gets if it is found through one of today's paths.
-    fn name_today(&self, old: &Path, today: &[PathBuf]) -> Option<PathBuf> {
-        today.iter().find_map(|path| {
-            let mut name = path.clone();
-            name.extend(old.strip_prefix(self.find(path)?).ok()?);
-            Some(name)
-        })
+    /// Returns the path of today that a path of this tree has.
+    pub(super) fn today(&self, old: &Path) -> Option<PathBuf> {
+        Some(self.repository.join(old.strip_prefix(self.root()).ok()?))
     }
 
-    /// Returns a job that no longer needs this tree.
-    fn detach(&self, source: JobText, values: &Values) -> UserJob {
-        let name = Path::new(&source.name);
-        let name = name.strip_prefix(self.root()).unwrap_or(name).to_owned();
-        // Files that git ignores exist only in today's folders.
-        let mut folders = Vec::from_iter(self.find(Path::new(".")));
-        folders.extend([".".into(), self.repository.join(&name).with_file_name("")]);
-        let job = UserJob::of(
-            source,
-            &values.clone().with_folders(&folders),
-            ValuesFor::SeveralJobs,
-        );
-        let text = whole_text(&job).replace(
-            &*self.root().to_string_lossy(),
-            &self.repository.to_string_lossy(),
-        );
-        let source = JobText::of_file(&format!("{}:{}", self.name, name.display()), text);
-        job.with_values_in(source)
+    /// Returns whether a file has changed, or any in a directory.
+    pub fn has_changed(&self, path: &Path) -> bool {
+        let path = resolved(path);
+        let mut later = self.changed.range(path.clone()..);
+        later.next().is_some_and(|file| file.starts_with(&path))
+            || path.ancestors().any(|outer| self.changed.contains(outer))
+    }
+
+    /// Returns the old version of an input; `None` if the change has added it. One that git does not track, such as a
+    /// generated file, is the same on both sides.
+    pub(super) fn old_input(&self, path: &Path) -> Option<PathBuf> {
+        if self.has_changed(path) {
+            self.find(path)
+        } else {
+            Some(path.to_owned())
+        }
     }
 }
 
-/// Returns a job's text with its values, and with the content of the files that it reads.
-pub(super) fn whole_text(job: &UserJob) -> String {
-    let prepared = &job.file.prepared;
-    jobspec::complete(&prepared.text, &prepared.values).unwrap_or_else(|_| job.source.text.clone())
+fn git(directory: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new("git");
+    command
+        .current_dir(directory)
+        .env("GIT_LFS_SKIP_SMUDGE", "1")
+        .env("GIT_OPTIONAL_LOCKS", "0")
+        .args(arguments);
+    command
+}
+
+/// Returns the absolute path without links, also of a file that does not exist.
+pub(super) fn resolved(path: &Path) -> PathBuf {
+    let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    let found = absolute.ancestors().find_map(|outer| {
+        let mut whole = outer.canonicalize().ok()?;
+        whole.extend(absolute.strip_prefix(outer).ok()?);
+        Some(whole)
+    });
+    found.unwrap_or(absolute)
 }

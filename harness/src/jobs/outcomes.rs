@@ -1,5 +1,7 @@
 //! Creates the outcome of each job for `job test`, and decides those that need no run.
 
+use std::sync::Arc;
+
 use rehearse_nomad::secrets::RunSecrets;
 use semver::Version;
 
@@ -7,18 +9,49 @@ use super::Watched;
 use crate::failure::Failure;
 use crate::finding::Finding;
 use crate::host::lock;
-use crate::report::app::JobOutcomes;
+use crate::report::app::{Change, JobOutcomes};
 
 impl Watched {
-    /// Returns an open outcome for each job.
-    pub fn outcomes(&self) -> JobOutcomes {
+    /// Returns an open outcome for each job that runs.
+    pub fn outcomes(&self, secrets: &RunSecrets) -> JobOutcomes {
         let mut outcomes = JobOutcomes::default();
-        outcomes.decide_exit = true;
+        (outcomes.mode, outcomes.secrets) = (self.mode, secrets.clone());
+        outcomes
+            .facts
+            .clone_from(&self.files.given.production.facts);
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
-            let is_changed = self.changed().is_some_and(|ids| ids.contains(&profile.id));
-            outcomes.add_job(&profile.id, job.name(), is_changed);
+            let change = match self.change_of(&profile.id) {
+                Some(changed) => Change::Diff(Arc::clone(&changed.diff)),
+                None => Change::None,
+            };
+            outcomes.add_job(&profile.id, job.name(), change);
         }
         outcomes
+    }
+
+    /// Adds the changes that get no run: those of skipped jobs, which are only checked, and of files that no job reads.
+    pub fn add_changes_without_run(
+        &self,
+        version: &Version,
+        reads_hcl1: bool,
+        outcomes: &mut JobOutcomes,
+    ) {
+        let Some(since) = &self.since else { return };
+        let secrets = &outcomes.secrets.clone();
+        for job in since
+            .changed_skipped
+            .iter()
+            .map(|index| &self.skipped[*index])
+        {
+            let id = job.profile().id;
+            let rejection = job.check(version, reads_hcl1).err();
+            let rejection = rejection
+                .map(|failure| hidden(job.refusal(version, &failure).of_job(&id), secrets));
+            outcomes.add_job(&id, job.name(), Change::Skipped(rejection));
+        }
+        for (name, untested) in &since.unread.unfollowed {
+            outcomes.add_job(name, name, Change::Unfollowed(untested.clone()));
+        }
     }
 
     /// Decides the jobs that `job check` rejects for this version of Nomad. Fails if that leaves none to run.
@@ -27,16 +60,19 @@ impl Watched {
         version: &Version,
         reads_hcl1: bool,
         outcomes: &mut JobOutcomes,
-        secrets: &RunSecrets,
     ) -> Result<(), Failure> {
+        let secrets = &outcomes.secrets.clone();
         let mut failures = Vec::new();
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {
                 continue;
             };
-            outcomes.reject(&hidden(job.refusal(version, &failure).of_job(id), secrets));
+            let rejection = hidden(job.refusal(version, &failure).of_job(id), secrets);
+            outcomes.reject(&rejection);
             failures.push(failure);
-            if let Some(old) = self.old_version_of(id) {
+            if self.has_since() && self.change_of(id).is_none() {
+                outcomes.record_old_check(id, Some(rejection));
+            } else if let Some(old) = self.old_version_of(id) {
                 let failure = old.check(version, reads_hcl1).err();
                 let rejection = failure
                     .map(|failure| hidden(old.refusal(version, &failure).of_job(id), secrets));

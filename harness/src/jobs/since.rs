@@ -1,26 +1,75 @@
 //! `--since`: finds the jobs that a change has touched, and what they were before it.
 
-use super::old_tree::{OldTree, whole_text};
-use super::{Files, UserJob, Watched};
-use crate::adapt::{Profile, Substitute};
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use super::old_jobs::{OldJob, OldOptions};
+use super::old_tree::{OldTree, resolved};
+use super::unfollowed::UnreadFiles;
+use super::{Files, UserJob, ValuesFor, Watched};
+use crate::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
 use crate::failure::Failure;
-use crate::own_job::Application;
+use crate::job_check::{JobText, is_job_file, read_in_any_encoding};
+use crate::own_job::{Application, Mode};
+use crate::setting::checksum;
 
 /// What a change has done to the jobs.
-#[derive(Default)]
 pub(crate) struct Since {
-    pub(super) changed: Vec<String>,
+    tree: OldTree,
+    pub(super) changed: Vec<ChangedJob>,
     deleted: Vec<String>,
-    /// The old versions of the changed jobs that are services, and their IDs.
+    /// The old versions of the changed jobs, as far as they had one.
     pub(super) old: Vec<UserJob>,
-    pub(super) old_ids: Vec<String>,
+    /// The positions of the skipped jobs that have changed.
+    pub(super) changed_skipped: Vec<usize>,
+    pub(super) unread: UnreadFiles,
     /// All jobs before the change.
     before: Vec<UserJob>,
     pub(super) old_profiles: Vec<Profile>,
 }
 
+pub(super) struct ChangedJob {
+    pub(super) id: String,
+    pub(super) diff: Arc<JobDiff>,
+    /// Its position in [`Since::old`].
+    pub(super) old: Option<usize>,
+    /// Whether the runs start its old version, and then roll out the new one.
+    pub(super) rolls_out: bool,
+}
+
+impl Since {
+    fn changed_ids(&self) -> impl Iterator<Item = &String> {
+        self.changed.iter().map(|job| &job.id)
+    }
+}
+
 fn copy(old: &UserJob) -> UserJob {
     old.with_values_in(old.source.clone())
+}
+
+/// Returns the old version of each job. Several files may have the same ID, so equal jobs are paired first, then those
+/// in the same file, and then the others.
+fn pair(jobs: &[(&UserJob, JobSettings)], before: &[OldJob]) -> Vec<Option<usize>> {
+    let ids = Vec::from_iter(jobs.iter().map(|(job, _)| job.profile().id));
+    let mut partners = vec![None; jobs.len()];
+    let mut free = BTreeSet::from_iter(0..before.len());
+    let rules: [fn(&OldJob, &UserJob, &JobSettings) -> bool; 3] = [
+        |old, _, settings| old.settings.as_ref() == Some(settings),
+        |old, job, _| old.name_today.as_deref() == Some(Path::new(job.name())),
+        |_, _, _| true,
+    ];
+    for is_same in rules {
+        for (index, (job, settings)) in jobs.iter().enumerate() {
+            if partners[index].is_none() {
+                partners[index] = free.iter().copied().find(|old| {
+                    before[*old].profile.id == ids[index] && is_same(&before[*old], job, settings)
+                });
+                free.retain(|old| Some(*old) != partners[index]);
+            }
+        }
+    }
+    partners
 }
 
 /// Returns these IDs, and those of the jobs that they need.
@@ -32,62 +81,184 @@ fn with_needed(mut ids: Vec<String>, all: &[Profile]) -> Vec<String> {
 }
 
 impl Watched {
-    /// Aims the runs at the jobs that have changed since the current branch has left a commit. `patterns` are those that
-    /// have found the jobs. Returns warnings.
+    /// Aims the runs at the jobs that have changed since the commit of `tree`. `patterns` are those that have found
+    /// the jobs. Returns warnings.
     pub fn compare_with(
         &mut self,
-        commit: &str,
+        tree: OldTree,
+        options: &OldOptions,
         patterns: &[String],
     ) -> Result<Vec<String>, Failure> {
-        let tree = OldTree::of(commit, patterns)?;
-        let mut since = Since::default();
-        for job in tree.jobs(patterns, &self.files.given)? {
-            let profile = job.profile();
-            if !self.skipped.contains(&profile.id) {
-                since.before.push(job);
-                since.old_profiles.push(profile);
+        let values = tree.values(options)?;
+        let mut before = tree.jobs(patterns, &values, &self.files.given)?;
+        self.add_broken_files(&before)?;
+        let jobs = Vec::from_iter(self.files.jobs.iter().chain(&self.skipped));
+        let ids = BTreeSet::from_iter(jobs.iter().map(|job| job.profile().id));
+        for moved in tree.moved_jobs(patterns, &values) {
+            if ids.contains(&moved.profile.id) && before.iter().all(|old| old.path != moved.path) {
+                before.push(moved);
             }
         }
-        let profiles = self.profiles();
-        let mut old = Vec::from_iter(&since.before);
-        let mut changed = Vec::from_iter(self.files.jobs.iter().zip(&profiles));
-        changed.retain(|(job, _)| {
-            let text = whole_text(job);
-            let same = old
-                .iter()
-                .position(|old| old.source.text.lines().eq(text.lines()));
-            same.map(|at| old.remove(at)).is_none()
+        // A job that is no longer skipped has never been tested.
+        before.retain(|old| {
+            !options.skipped.contains(&old.profile.id) || self.skipped_ids.contains(&old.profile.id)
         });
-        for (job, profile) in changed {
-            if profile.is_service
-                && let Some(at) = old
-                    .iter()
-                    .position(|old| old.file.service_id() == job.file.id())
-            {
-                since.old.push(copy(old.remove(at)));
-                since.old_ids.push(profile.id.clone());
-            }
-            since.changed.push(profile.id.clone());
-        }
-        for Profile { id, .. } in &since.old_profiles {
-            if profiles.iter().all(|job| job.id != *id) {
-                since.deleted.push(id.clone());
-            }
-        }
-        self.since = Some(since);
+        let old_files = before.iter().filter_map(|old| old.path.clone()).collect();
+        let mut unread = UnreadFiles::find(&tree, patterns, &jobs, &self.files.given, old_files);
+        unread.add_overridden(&tree, &self.files.given.values, &values);
+        unread.add_versions(&options.changed);
         let mut warnings = Vec::new();
         if tree.lacks_merge_base {
             warnings.push(format!(
-                "warning: git does not know where this branch has left `{commit}`, so later changes there count as yours; try: {}",
+                "warning: git does not know where this branch has left `{}`, so later changes there count as yours; try: {}",
+                tree.name,
                 tree.how_to_fetch()
             ));
         }
+        self.since = Some(self.changes(tree, before, unread));
         Ok(warnings)
     }
 
-    /// Returns the IDs of the jobs that have changed, if they were compared.
-    pub fn changed(&self) -> Option<&[String]> {
-        Some(&self.since.as_ref()?.changed)
+    /// A file that had a job, and that still exists, is not deleted. If it is no job any more, it must be rejected.
+    fn add_broken_files(&mut self, before: &[OldJob]) -> Result<(), Failure> {
+        for old in before {
+            let Some(name) = old.name_today.as_ref().filter(|name| name.is_file()) else {
+                continue;
+            };
+            let mut jobs = self.files.jobs.iter_mut().chain(&mut self.skipped);
+            let former_id = Some(old.profile.id.clone());
+            if let Some(job) = jobs.find(|job| Path::new(job.name()) == name) {
+                job.former_id = former_id;
+            } else if is_job_file(name) != Ok(true) {
+                let text = read_in_any_encoding(name).map_err(Failure::input)?;
+                let source = JobText::of_file(&name.display().to_string(), text);
+                let job = UserJob::of(source, &self.files.given.values, ValuesFor::SeveralJobs);
+                self.files.jobs.push(UserJob { former_id, ..job });
+            }
+        }
+        self.leave_out_skipped();
+        Ok(())
+    }
+
+    fn changes(&self, tree: OldTree, before: Vec<OldJob>, unread: UnreadFiles) -> Since {
+        let jobs = self.files.jobs.iter().chain(&self.skipped);
+        let jobs = Vec::from_iter(jobs.map(|job| (job, job.settings(&|text| text))));
+        let profiles = self.profiles();
+        let (mut changed, mut old_jobs, mut changed_skipped) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, partner) in pair(&jobs, &before).into_iter().enumerate() {
+            let ((job, settings), old) = (&jobs[index], partner.map(|partner| &before[partner]));
+            let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
+            let has_same_inputs = !self.add_changed_inputs(&mut diff, &tree, job, settings);
+            if diff.is_empty() {
+                continue;
+            }
+            let Some(profile) = profiles.get(index) else {
+                changed_skipped.push(index - profiles.len());
+                continue;
+            };
+            // A cluster has only one version of the inputs.
+            let can_start =
+                |old: &OldJob| old.profile.has_service_instance() && old.settings.is_some();
+            changed.push(ChangedJob {
+                id: profile.id.clone(),
+                diff: Arc::new(diff.with_outline(job.outline())),
+                old: old.map(|_| old_jobs.len()),
+                rolls_out: profile.is_service && has_same_inputs && old.is_some_and(can_start),
+            });
+            old_jobs.extend(old.map(|old| copy(&old.job)));
+        }
+        let mut since = Since {
+            tree,
+            changed,
+            deleted: Vec::new(),
+            old: old_jobs,
+            changed_skipped,
+            unread,
+            before: Vec::new(),
+            old_profiles: Vec::new(),
+        };
+        for OldJob { job, profile, .. } in before {
+            if self.skipped_ids.contains(&profile.id) {
+                continue;
+            }
+            if profiles.iter().all(|job| job.id != profile.id) {
+                since.deleted.push(profile.id.clone());
+            }
+            since.before.push(job);
+            since.old_profiles.push(profile);
+        }
+        since
+    }
+
+    /// Adds the changed files of `--client-files` and `--acl-policy` that a job gets. Returns whether there are any.
+    fn add_changed_inputs(
+        &self,
+        diff: &mut JobDiff,
+        tree: &OldTree,
+        job: &UserJob,
+        settings: &JobSettings,
+    ) -> bool {
+        let (production, mut has_any) = (&self.files.given.production, false);
+        for (target, local) in &production.files {
+            let (local, mut digests) = (resolved(local), Vec::new());
+            for path in tree.changed.iter().filter(|path| path.starts_with(&local)) {
+                digests.push(checksum(&read_in_any_encoding(path).unwrap_or_default()));
+            }
+            has_any |= !digests.is_empty()
+                && diff.add_readers_of(target, &format!("{digests:?}"), settings);
+        }
+        for [id, file, rules] in &production.policies {
+            if tree.has_changed(Path::new(file)) && *id == job.profile().id {
+                diff.add_input(Spot::default(), rules);
+                has_any = true;
+            }
+        }
+        has_any
+    }
+
+    pub fn has_since(&self) -> bool {
+        self.since.is_some()
+    }
+
+    /// Returns the IDs of the jobs that have changed.
+    pub fn changed(&self) -> Vec<String> {
+        self.since
+            .iter()
+            .flat_map(Since::changed_ids)
+            .cloned()
+            .collect()
+    }
+
+    /// Returns the IDs of the skipped jobs that have changed.
+    pub fn changed_but_skipped(&self) -> Vec<String> {
+        let positions = self.since.iter().flat_map(|since| &since.changed_skipped);
+        positions
+            .map(|index| self.skipped[*index].profile().id)
+            .collect()
+    }
+
+    /// Returns the changed sources and inputs of jobs that no run reads.
+    pub fn unfollowed(&self) -> Vec<String> {
+        let names = self
+            .since
+            .iter()
+            .flat_map(|since| since.unread.unfollowed.keys());
+        names.cloned().collect()
+    }
+
+    pub fn has_changes_without_run(&self) -> bool {
+        !self.changed_but_skipped().is_empty() || !self.unfollowed().is_empty()
+    }
+
+    /// Returns the other changed files in the jobs' directories.
+    pub fn other_changed_files(&self) -> &[String] {
+        self.since
+            .as_ref()
+            .map_or(&[], |since| &since.unread.others)
+    }
+
+    pub(super) fn change_of(&self, id: &str) -> Option<&ChangedJob> {
+        self.since.as_ref()?.changed.iter().find(|job| job.id == id)
     }
 
     /// Returns the IDs of the jobs that the change has removed.
@@ -106,7 +277,7 @@ impl Watched {
                 .filter(|old| since.deleted.contains(&old.id))
                 .cloned(),
         );
-        let is_touched = |id: &String| since.changed.contains(id) || since.deleted.contains(id);
+        let is_touched = |id: &String| self.change_of(id).is_some() || since.deleted.contains(id);
         let affected = all[..count]
             .iter()
             .filter(|job| is_touched(&job.id) || job.needs(&all).iter().any(is_touched));
@@ -115,17 +286,22 @@ impl Watched {
 
     /// Leaves out the jobs that have nothing to do with the change. The user's own tests may use any job.
     pub fn keep_affected(&mut self) {
-        let Some(mut ids) = self.affected().filter(|_| !self.tests.has_tests()) else {
+        let Some(mut ids) = self.affected() else {
             return;
         };
-        ids.extend(self.tests.aim.clone());
+        if !ids.is_empty() {
+            if self.tests.has_tests() {
+                return;
+            }
+            ids.extend(self.tests.aim.clone());
+        }
         let profiles = self.profiles();
         let ids = with_needed(ids, &profiles);
         // Jobs with the same ID stay together, so that they keep their numbers.
         let jobs = self.files.jobs.iter().zip(&profiles);
         let kept = jobs.filter(|(_, profile)| ids.contains(&profile.id));
         let kept = Vec::from_iter(kept.map(|(job, _)| job.profile().id));
-        self.files.retain(|id| kept.iter().any(|own| own == id));
+        drop(self.files.retain(|id| kept.iter().any(|own| own == id)));
     }
 
     pub(super) fn old_version_of(&self, id: &str) -> Option<&UserJob> {
@@ -150,7 +326,7 @@ impl Watched {
             }
             return;
         };
-        let mut differing = Vec::from_iter(since.changed.iter().chain(&since.deleted));
+        let mut differing = Vec::from_iter(since.changed_ids().chain(&since.deleted));
         differing.retain(|id| {
             !application
                 .jobs
@@ -167,6 +343,7 @@ impl Watched {
                 .iter()
                 .any(|id| self.tests.has_tests() || **id == job.id || needed.contains(id));
             if job.has_next() {
+                job.is_changed = true;
                 job.hurry_old_version();
             }
         }
@@ -184,16 +361,25 @@ impl Watched {
             jobs: since.before.iter().map(copy).collect(),
             given: self.files.given.clone(),
         };
-        files.retain(|id| ids.iter().any(|own| own == id));
-        let policies = &mut files.given.production.policies;
-        policies.retain(|[job, ..]| since.old_profiles.iter().any(|old| old.id == *job));
+        drop(files.retain(|id| ids.iter().any(|own| own == id)));
+        let production = &mut files.given.production;
+        production.policies.retain_mut(|[job, file, rules]| {
+            let old = since.tree.old_input(Path::new(file));
+            let old = old.and_then(|path| read_in_any_encoding(&path).ok());
+            *rules = agent::without_mark(old.as_deref().unwrap_or_default()).to_owned();
+            old.is_some() && since.old_profiles.iter().any(|old| old.id == *job)
+        });
+        let inputs = std::mem::take(&mut production.files).into_iter();
+        production.files = inputs
+            .filter_map(|(target, local)| Some((target, since.tree.old_input(&local)?)))
+            .collect();
         Some(Self {
             files,
             tests: Application {
                 aim: None,
                 ..self.tests.clone()
             },
-            is_app: true,
+            mode: Mode::App,
             is_baseline: true,
             changes_templates: self.changes_templates,
             ..Self::default()
@@ -203,8 +389,6 @@ impl Watched {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
     use crate::jobs::launch::JobInputs;
 
@@ -244,7 +428,9 @@ mod tests {
             files: Files::find(&patterns, JobInputs::default())?,
             ..Watched::default()
         };
-        assert_eq!(watched.compare_with(commit, &patterns)?, [""; 0]);
+        let tree = OldTree::of(commit, &patterns)?;
+        let warnings = watched.compare_with(tree, &OldOptions::default(), &patterns)?;
+        assert_eq!(warnings, [""; 0]);
         Ok(watched)
     }
 

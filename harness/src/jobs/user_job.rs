@@ -7,7 +7,7 @@ use agent::jobspec::{Values, ValuesFile};
 use semver::Version;
 
 use super::launch::JobInputs;
-use crate::adapt::{JobFile, Profile};
+use crate::adapt::{JobFile, JobSettings, Outline, Profile};
 use crate::advisories;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
@@ -22,6 +22,8 @@ pub struct UserJob {
     pub(crate) file: JobFile,
     /// The programs that a test has built, by the names of their tasks.
     pub(crate) programs: BTreeMap<String, PathBuf>,
+    /// The ID of the job that its file had before the change of `--since`.
+    pub(super) former_id: Option<String>,
 }
 
 /// Whom the values of variables are for.
@@ -68,6 +70,7 @@ impl UserJob {
             source,
             file,
             programs: BTreeMap::new(),
+            former_id: None,
         }
     }
 
@@ -96,9 +99,37 @@ impl UserJob {
                 .text
                 .lines()
                 .find_map(|line| line.strip_prefix("job \"")?.split('"').next());
-            label.unwrap_or(self.name()).clone_into(&mut profile.id);
+            let known = label.or(self.former_id.as_deref());
+            known.unwrap_or(self.name()).clone_into(&mut profile.id);
         }
         profile
+    }
+
+    /// For a job in the API's format, returns it as HCL, with the line of its file that each line comes from.
+    fn translated(&self) -> Option<(JobFile, Vec<usize>)> {
+        self.file.prepared.job.as_ref()?;
+        let (text, lines) = job_check::api_job_as_hcl(&self.file.prepared.text)?;
+        Some((JobFile::read(&text, |_| Values::default()), lines))
+    }
+
+    /// Returns what `--since` compares. See [`JobSettings::of`] for `rewrite`.
+    pub(super) fn settings(&self, rewrite: &dyn Fn(String) -> String) -> JobSettings {
+        match self.translated() {
+            Some((hcl, _)) => JobSettings::of(&self.file, &hcl, rewrite),
+            None => JobSettings::of(&self.file, &self.file, rewrite),
+        }
+    }
+
+    /// Returns the places of [`Self::settings`].
+    pub(super) fn outline(&self) -> Outline {
+        let Some((hcl, lines)) = self.translated() else {
+            return self.lines().outline;
+        };
+        let place = |line: usize| {
+            let in_file = lines.get(line - 1).copied().unwrap_or(1);
+            self.source.site(in_file).to_string()
+        };
+        Lines::read(self.name(), &hcl, &place).outline
     }
 
     /// Turns the refusal of its file into a finding.
@@ -112,8 +143,8 @@ impl UserJob {
         }
         if self.file.prepared.values.arguments != self.file.given.arguments {
             finding = finding.with_remedy(
-                "; some of its variables have placeholder values: ",
-                "set them with `--job-var`",
+                "; ",
+                "some of its variables have placeholder values: set them with `--job-var`",
             );
         }
         finding
@@ -147,7 +178,7 @@ impl UserJob {
             ..version.clone()
         };
         let is_known = advisories::newer_than_known(&version).is_none();
-        let text = if reads_hcl1 || version < Version::new(1, 9, 0) {
+        let text = if self.file.is_hcl1 && (reads_hcl1 || version < Version::new(1, 9, 0)) {
             &self.file.prepared.text
         } else {
             &self.source.text

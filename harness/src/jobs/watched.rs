@@ -16,7 +16,7 @@ use crate::finding::{Finding, Kind};
 use crate::grammar::suggest;
 use crate::host::lock;
 use crate::nomad::Api;
-use crate::own_job::{Application, Lines, OwnJob};
+use crate::own_job::{Application, Lines, Mode, OwnJob};
 use crate::runner::RunRequest;
 use crate::scenario::{JOB_START, Scenario};
 use crate::spec::Pull;
@@ -40,8 +40,7 @@ pub struct Watched {
     pub(crate) tests: Application,
     /// Whether a scenario that has no place for them is an error.
     pub(crate) must_run: bool,
-    /// Whether the other jobs run if the file of one is refused.
-    pub is_app: bool,
+    pub mode: Mode,
     /// Why a cluster has rejected some of the files.
     pub(crate) rejections: Mutex<Vec<Finding>>,
     /// Whether these are the jobs from before the change of `--since`.
@@ -49,8 +48,9 @@ pub struct Watched {
     /// Whether a run will change their templates.
     pub changes_templates: bool,
     pub(crate) since: Option<Since>,
-    /// The IDs of the jobs that the user has left out.
-    pub(crate) skipped: Vec<String>,
+    /// The jobs that the user has left out, and the IDs that name them.
+    pub(crate) skipped: Vec<UserJob>,
+    pub(crate) skipped_ids: Vec<String>,
 }
 
 /// A scenario with the user's jobs.
@@ -73,8 +73,7 @@ impl WithJobs {
             ..RunRequest::default()
         };
         if let Some(mut application) = application {
-            application.judges_each |= scenario.name == JOB_START;
-            application.judges_each &= application.jobs.len() > 1;
+            application.only_starts = scenario.name == JOB_START;
             match application.put_into(&scenario) {
                 Ok(changed) => (scenario, request.application) = (changed, Some(application)),
                 Err(why) => {
@@ -206,10 +205,15 @@ impl Watched {
                 "warning: `--skip-job`: there is no job `{id}`{hint}"
             ));
         }
-        self.files
-            .retain(|id| ids.iter().all(|skipped| skipped != id));
-        self.skipped = ids.to_vec();
+        self.skipped_ids = ids.to_vec();
+        self.leave_out_skipped();
         warnings
+    }
+
+    pub(super) fn leave_out_skipped(&mut self) {
+        let ids = &self.skipped_ids;
+        let skipped = self.files.retain(|id| ids.iter().all(|other| other != id));
+        self.skipped.extend(skipped);
     }
 
     /// Returns whether the user has given a command that tests the jobs.
@@ -221,7 +225,7 @@ impl Watched {
     pub async fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
         let mut results = self.files.check_each(request, &self.next_versions).await;
         let count = self.files.jobs.len();
-        if self.is_app && results[..count].iter().any(Result::is_ok) {
+        if self.mode.is_app() && results[..count].iter().any(Result::is_ok) {
             results.drain(..count);
         }
         results.into_iter().collect()
@@ -261,13 +265,13 @@ impl Watched {
     pub(crate) fn is_aimed_at(&self, job: &Profile) -> bool {
         job.is_service
             && self.tests.aim.iter().all(|aim| *aim == job.id)
-            && self.changed().is_none_or(|ids| ids.contains(&job.id))
+            && (self.since.is_none() || self.change_of(&job.id).is_some())
     }
 
     pub(crate) fn has_next(&self, id: &str) -> bool {
-        self.other_versions()
-            .iter()
-            .any(|job| job.file.service_id().as_deref() == Some(id))
+        let mut given = self.next_versions.iter();
+        self.change_of(id).is_some_and(|job| job.rolls_out)
+            || given.any(|job| job.file.service_id().as_deref() == Some(id))
     }
 
     /// Returns the old versions of `--since`, or the next ones of `--new-version`.
@@ -290,7 +294,7 @@ impl Watched {
         let (mut tests, mut findings) = (self.tests.clone(), Vec::new());
         let mut first = self.despite_refusals(results, &profiles, version, &mut tests.mistakes)?;
         let mut next = match &self.since {
-            Some(since) => start_with_old(&mut first, since.old_ids.iter().zip(others)),
+            Some(since) => start_with_old(since, &mut first, others, &self.files.given),
             None => others.into_iter().collect::<Result<_, _>>()?,
         };
         for new in next.iter_mut().filter(|_| self.since.is_none()) {
@@ -326,6 +330,7 @@ impl Watched {
             job.lines
                 .substitutes
                 .retain(|substitute| !self.has_removed(substitute));
+            job.lines.replaced.clone_from(&job.fitted.changes.replaced);
         }
         let mut versions = Versions::default();
         versions
@@ -342,6 +347,10 @@ impl Watched {
         let mut application = versions.into_application(&tests, cluster)?;
         for (job, profile) in application.jobs.iter_mut().zip(&profiles) {
             job.needs = profile.needs(&profiles);
+            // Nobody expects it to run without being asked, so it must not reach anything.
+            if site.offer.is_closed {
+                job.allow_dispatch();
+            }
             job.template_changes = changes.remove(&job.id).unwrap_or_default();
         }
         self.mark_old_versions(&mut application);
@@ -358,14 +367,14 @@ impl Watched {
     ) -> Result<Vec<Candidate>, Failure> {
         for ((result, file), profile) in results.iter().zip(&self.files.jobs).zip(profiles) {
             if let Err(failure) = result
-                && self.is_app
+                && self.mode.is_app()
                 && failure.code() == Exit::WrongInput
             {
                 mistakes.push(file.refusal(version, failure).of_job(&profile.id));
             }
         }
         lock(&self.rejections).clone_from(mistakes);
-        if !self.is_app || results.iter().all(Result::is_err) {
+        if !self.mode.is_app() || results.iter().all(Result::is_err) {
             return results.into_iter().collect();
         }
         let mut jobs = Vec::new();
@@ -416,24 +425,29 @@ fn add_needed_stand_ins(jobs: &mut [Candidate], all: &[Profile]) {
     }
 }
 
-/// Puts the old versions that can run in place of today's, and returns those.
-fn start_with_old<'i>(
+/// Compares the changed jobs with their old versions. Puts those that can run in place of today's, and returns these.
+fn start_with_old(
+    since: &Since,
     jobs: &mut [Candidate],
-    old: impl Iterator<Item = (&'i String, Result<Candidate, Failure>)>,
+    old: Vec<Result<Candidate, Failure>>,
+    given: &JobInputs,
 ) -> Vec<Candidate> {
+    let mut old_jobs = Vec::from_iter(old.into_iter().map(Result::ok));
     let mut next = Vec::new();
-    for (id, old) in old {
-        if let Ok(mut old) = old
-            && let Some(new) = jobs.iter_mut().find(|job| job.fitted.id() == id)
+    for changed in &since.changed {
+        let Some(new) = jobs.iter_mut().find(|job| job.fitted.id() == changed.id) else {
+            continue;
+        };
+        let old = changed.old.and_then(|index| old_jobs[index].take());
+        new.warn_of_new_assumptions(old.as_ref(), &changed.diff, given);
+        if let Some(mut old) = old
+            && changed.rolls_out
             && old.mistakes().is_empty()
             && new.mistakes().is_empty()
             && !new.fitted.written.is_null()
         {
-            old.fitted.job["ID"] = json!(id);
-            // After a change of a comment, Nomad would have nothing to roll out.
-            if old.fitted.job != new.fitted.job {
-                next.push(std::mem::replace(new, old));
-            }
+            old.fitted.job["ID"] = json!(changed.id);
+            next.push(std::mem::replace(new, old));
         }
     }
     next

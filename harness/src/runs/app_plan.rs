@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::ScenarioRun;
 use crate::adapt::Profile;
 use crate::jobs::Watched;
-use crate::own_job::Application;
+use crate::own_job::{Application, Mode};
 use crate::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
 use crate::target::Target;
 
@@ -61,9 +61,11 @@ impl Part {
         }
         let clients = crate::jobs::nodes(target).len();
         (application.aim, application.aims) = (None, self.aims().to_vec());
-        application.is_app = true;
-        // The user's tests judge all jobs together. On a live cluster, a run ends at its first failure.
-        application.judges_each = !application.has_tests() && !target.is_live();
+        application.mode = if target.is_live() {
+            Mode::LiveApp
+        } else {
+            Mode::App
+        };
         for job in &mut application.jobs {
             let keeps_next = *self == Self::Start
                 || matches!(self, Self::Rollout(jobs) if jobs.contains(&job.id));

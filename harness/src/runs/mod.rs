@@ -34,6 +34,7 @@ use crate::companion::Product;
 use crate::escape;
 use crate::failure::Failure;
 use crate::fault::AnyFault;
+use crate::own_job::Mode;
 use crate::progress::Progress;
 use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::Folder;
@@ -114,7 +115,7 @@ impl ScenarioRun {
     pub fn folder(&self, reporter: &Reporter, options: &str) -> Result<Folder, Failure> {
         let folder = Folder::create(&reporter.folder, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        let command = if reporter.judges_jobs() {
+        let command = if reporter.mode() == Mode::JobTest {
             format!("rehearse job test{options} --seed {}", self.seed)
         } else {
             repeat_command(self.name_in_command(), self.seed, options)

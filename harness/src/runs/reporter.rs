@@ -17,6 +17,7 @@ use crate::escape;
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
 use crate::host::lock;
+use crate::own_job::Mode;
 use crate::report::app::{AppTable, JobOutcomes};
 use crate::report::{self, FullReport, Report, Verdict};
 use crate::runner::{self, PAGE};
@@ -189,9 +190,8 @@ impl Reporter {
         lock(&self.outcomes)
     }
 
-    /// Returns whether the results of the jobs count, and not those of the runs, as in `job test`.
-    pub(super) fn judges_jobs(&self) -> bool {
-        self.outcomes().decide_exit
+    pub(super) fn mode(&self) -> Mode {
+        self.outcomes().mode
     }
 
     /// Plans one more run, and returns its number.
@@ -299,7 +299,7 @@ impl Reporter {
             .iter()
             .all(|report| report.not_run || report.evidence.is_some());
         let is_written = each_written && page.is_ok();
-        let exit = if jobs.decide_exit {
+        let exit = if jobs.mode == Mode::JobTest {
             super::exit_code_of_jobs(&jobs, &reports, is_written)
         } else {
             super::exit_code(&reports, left.is_empty(), is_written)
@@ -332,7 +332,7 @@ impl Reporter {
 
     fn junit(&self, reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
         match jobs {
-            Some(table) if self.judges_jobs() => table.junit(),
+            Some(table) if self.mode() == Mode::JobTest => table.junit(),
             _ => report::junit_suite(reports),
         }
     }

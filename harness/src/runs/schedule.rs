@@ -4,48 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::{Part, ScenarioRun};
 use crate::jobs::Watched;
-use crate::own_job::Application;
-use crate::report::{FullReport, Verdict};
-
-/// What the runs of `app` have shown so far, on whichever cluster.
-#[derive(Clone, Default)]
-pub(super) struct JobResults {
-    /// The jobs that are not disturbed again.
-    failed: BTreeSet<String>,
-    /// Those of them that are not started again.
-    not_started: BTreeSet<String>,
-    pub(super) rolled_out: BTreeSet<String>,
-}
-
-impl JobResults {
-    fn add(&mut self, part: &Part, report: &FullReport) {
-        let jobs = report.jobs();
-        for job in &jobs {
-            let is_blamed = report.cause_in(job).is_some() || jobs.len() == 1;
-            if report.has_passed(job) {
-                if let Part::Rollout(_) = part {
-                    self.rolled_out.insert((*job).to_owned());
-                }
-            } else if *part == Part::Start {
-                self.not_started.insert((*job).to_owned());
-                self.failed.insert((*job).to_owned());
-            } else if report.verdict == Verdict::Failed && is_blamed
-                || report.blames_substitute(job)
-            {
-                self.failed.insert((*job).to_owned());
-            }
-        }
-    }
-
-    pub(super) fn leave_out_broken(&self, application: &mut Application) {
-        application
-            .jobs
-            .retain(|job| !self.not_started.contains(&job.id));
-        application
-            .mistakes
-            .retain(|mistake| !mistake.jobs().any(|job| self.not_started.contains(job)));
-    }
-}
+use crate::own_job::{Application, Mode};
+use crate::report::FullReport;
+use crate::report::app::JobOutcomes;
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
@@ -54,11 +15,14 @@ pub(crate) struct Schedule {
     /// The IDs of the jobs that run all the time.
     services: Vec<String>,
     /// By the seed of each repetition of `app`.
-    results: BTreeMap<u64, JobResults>,
+    outcomes: BTreeMap<u64, JobOutcomes>,
+    /// The jobs that run in their next version, by the same seed.
+    rolled_out: BTreeMap<u64, BTreeSet<String>>,
+    /// The jobs that this cluster does not start, because they wait on another one.
+    elsewhere: BTreeSet<String>,
     /// The IDs of the jobs that each job needs.
     needs: BTreeMap<String, Vec<String>>,
-    /// Whether it ends after the start if only stand-ins run.
-    pub(super) skips_stand_ins: bool,
+    mode: Mode,
     /// Whether some of its runs may move to a second cluster.
     pub(super) may_split: bool,
     is_closed: bool,
@@ -76,6 +40,7 @@ impl Schedule {
             runs: runs.into_iter().enumerate().collect(),
             services: services.map(|job| job.id).collect(),
             needs,
+            mode: watched.map(|watched| watched.mode).unwrap_or_default(),
             ..Self::default()
         }
     }
@@ -105,21 +70,26 @@ impl Schedule {
         if run.part == Part::Alone {
             return cancelled;
         }
-        let results = self.results.entry(run.seed).or_default();
-        results.add(&run.part, report);
+        if let Part::Rollout(_) = run.part {
+            let passed = report
+                .jobs()
+                .into_iter()
+                .filter(|job| report.has_passed(job));
+            self.rolled_out(run).extend(passed.map(str::to_owned));
+        }
+        let outcomes = self.outcomes.entry(run.seed).or_default();
+        outcomes.record(report);
         if run.part == Part::Start && !report.jobs().iter().any(|job| report.has_passed(job)) {
             self.close();
             return cancelled;
         }
         let mut observed = report.observed.iter();
-        let has_only_stand_ins = self.skips_stand_ins
+        // In `run app`, a stand-in can pass.
+        let has_only_stand_ins = self.mode == Mode::JobTest
             && run.part == Part::Start
             && observed.all(|(job, seen)| !seen.has_own_program || !report.has_passed(job));
-        let has_service = !has_only_stand_ins
-            && self
-                .services
-                .iter()
-                .any(|job| !results.failed.contains(job));
+        let has_service =
+            !has_only_stand_ins && self.services.iter().any(|job| !outcomes.is_decided(job));
         self.runs.retain_mut(|(number, later)| {
             let is_same = later.argument == run.argument;
             let is_rollout = matches!(later.part, Part::Rollout(_));
@@ -127,7 +97,7 @@ impl Schedule {
                 // Nomad may still reject the new version, or stop all allocations for it.
                 let starts_next =
                     is_rollout && report.observed.get(job).is_some_and(|seen| seen.has_next);
-                results.failed.contains(job)
+                outcomes.is_decided(job)
                     || has_only_stand_ins && !starts_next
                     || is_same && run.part.aims().contains(job) && report.has_passed(job)
             };
@@ -150,19 +120,18 @@ impl Schedule {
         stragglers: &[String],
         plan: impl Fn(&ScenarioRun) -> usize,
     ) -> Self {
-        let mut results = self.results(current).clone();
-        results
-            .rolled_out
-            .extend(current.part.aims().iter().cloned());
+        let outcomes = self.outcomes.entry(current.seed).or_default().clone();
+        let mut others = Self::default();
+        let rolled_out = self.rolled_out(current).iter().chain(current.part.aims());
+        others.rolled_out(current).extend(rolled_out.cloned());
         let mut staying = BTreeSet::new();
         for (job, needs) in &self.needs {
             if stragglers.contains(job) || needs.iter().any(|other| stragglers.contains(other)) {
-                results.not_started.insert(job.clone());
+                others.elsewhere.insert(job.clone());
                 staying.extend(needs.iter().chain([job]));
             }
         }
-        let moves = |job: &String| !staying.contains(job) && !results.failed.contains(job);
-        let mut others = Self::default();
+        let moves = |job: &String| !staying.contains(job) && !outcomes.is_decided(job);
         (others.services, self.services) = self.services.iter().cloned().partition(moves);
         self.runs.retain_mut(|(number, run)| {
             let mut moved = run.clone();
@@ -175,12 +144,25 @@ impl Schedule {
                 .push_back((if stays { plan(&moved) } else { *number }, moved));
             stays
         });
-        others.results.insert(current.seed, results);
+        others.outcomes.insert(current.seed, outcomes);
         others
     }
 
-    pub(super) fn results(&mut self, run: &ScenarioRun) -> &mut JobResults {
-        self.results.entry(run.seed).or_default()
+    /// Returns the jobs that have their next version when this run begins.
+    pub(super) fn rolled_out(&mut self, run: &ScenarioRun) -> &mut BTreeSet<String> {
+        self.rolled_out.entry(run.seed).or_default()
+    }
+
+    /// Removes the jobs that a run must not start again.
+    pub(super) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut Application) {
+        let outcomes = self.outcomes.get(&run.seed);
+        let is_absent = |job: &str| {
+            self.elsewhere.contains(job) || outcomes.is_some_and(|all| all.has_failed_to_start(job))
+        };
+        application.jobs.retain(|job| !is_absent(&job.id));
+        application
+            .mistakes
+            .retain(|mistake| !mistake.jobs().any(is_absent));
     }
 
     /// Returns the jobs that still wait for the scenario of a run.
@@ -210,7 +192,8 @@ impl Schedule {
 mod tests {
     use super::*;
     use crate::finding::Kind;
-    use crate::report::Report;
+    use crate::report::{Report, Verdict};
+    use crate::scenario::JOB_START;
 
     /// Plays the runs of two jobs, of which each fails in the run that is named. Returns the runs that take place.
     fn played(failures: &[(&str, &str)]) -> String {
@@ -236,7 +219,10 @@ mod tests {
                 aims => aims,
             };
             let mut report = FullReport::from(Report::not_started(&scenario, 1, "", None));
-            report.verdict = Verdict::Passed;
+            (report.verdict, report.not_run) = (Verdict::Passed, false);
+            if run.part == Part::Start {
+                JOB_START.clone_into(&mut report.scenario);
+            }
             report.findings.push(Kind::Jobs.listing(aims));
             for job in aims {
                 let mut kind = Kind::PassedJobs;
@@ -279,7 +265,7 @@ mod tests {
                 .insert(job.to_owned(), Vec::from_iter(needed.map(str::to_owned)));
         }
         let (_, start) = schedule.next_run(|_| true).unwrap();
-        let mut others = schedule.split_off(&start, &["slow".to_owned()], |_| 3);
+        let others = schedule.split_off(&start, &["slow".to_owned()], |_| 3);
         let planned = |schedule: &Schedule| {
             Vec::from_iter(
                 schedule
@@ -290,13 +276,7 @@ mod tests {
         };
         assert_eq!(planned(&schedule), ["1: db proxy slow"]);
         assert_eq!(planned(&others), ["3: web", "2: web"]);
-        assert!(
-            others
-                .results(&start)
-                .not_started
-                .iter()
-                .eq(["proxy", "slow"])
-        );
+        assert!(others.elsewhere.iter().eq(["proxy", "slow"]));
     }
 
     #[test]

@@ -8,6 +8,7 @@ use crate::causes::with_causes;
 use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::Watched;
+use crate::own_job::Mode;
 use crate::scenario::{self, ParsedScript, Problem, Scenario, Script};
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
@@ -139,12 +140,14 @@ impl Selection {
         Ok(arguments.zip(scenarios).collect())
     }
 
-    /// Returns whether the group `app` is named, and not a scenario of the user's with that name.
-    pub fn has_app(&self) -> bool {
-        self.patterns.iter().any(|pattern| pattern == scenario::APP)
-            && !Path::new(SCENARIO_FOLDER)
-                .join(format!("{}{}", scenario::APP, scenario::ENDING))
-                .exists()
+    /// Returns [`Mode::App`] if the group `app` is named, and not a scenario of the user's with that name.
+    pub fn mode(&self) -> Mode {
+        let own = Path::new(SCENARIO_FOLDER).join(format!("{}{}", scenario::APP, scenario::ENDING));
+        if self.patterns.iter().any(|pattern| pattern == scenario::APP) && !own.exists() {
+            Mode::App
+        } else {
+            Mode::Scenario
+        }
     }
 
     fn add_request_rate(&self, scenarios: &mut [Scenario]) -> Result<(), Failure> {

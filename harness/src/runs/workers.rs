@@ -19,6 +19,7 @@ use crate::failure::Failure;
 use crate::finding::Kind;
 use crate::host::{Host, lock};
 use crate::jobs::{Watched, WithJobs};
+use crate::own_job::Mode;
 use crate::process;
 use crate::runner::{self, Folder, Interrupt, RunRequest};
 use crate::scenario::Scenario;
@@ -107,7 +108,10 @@ impl<'o> RunOptions<'o> {
             None => Folder::create(reports, &run.scenario.name).map_err(Failure::environment)?,
         };
         // The command of `job test` repeats the earlier runs anyway.
-        let Some(note) = history.note().filter(|_| !self.reporter.judges_jobs()) else {
+        let Some(note) = history
+            .note()
+            .filter(|_| self.reporter.mode() != Mode::JobTest)
+        else {
             return Ok(folder);
         };
         let options = self.repeat_options;
@@ -149,8 +153,7 @@ pub async fn run_all(
         }
     };
     let mut schedule = Schedule::new(runs, options.watched);
-    schedule.skips_stand_ins = options.reporter.judges_jobs();
-    schedule.may_split = options.reporter.judges_jobs() && has_spare_cluster;
+    schedule.may_split = options.reporter.mode() == Mode::JobTest && has_spare_cluster;
     let queue = Mutex::new(schedule);
     for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
         outcome?;
@@ -293,7 +296,7 @@ async fn run_one(
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
     let broken = before::broken_old_versions(options, &run, &report);
     if !broken.is_empty() {
-        lock(queue).results(&run).rolled_out.extend(broken);
+        lock(queue).rolled_out(&run).extend(broken);
         lock(queue).put_back(number, run);
         return slot.remove().await.map(|()| false);
     }
@@ -347,7 +350,7 @@ async fn fit_jobs(
     }
     let progress = |line: &str| options.reporter.printer().progress(line);
     let fitted = watched.application(cluster, &progress).await;
-    if options.reporter.judges_jobs() {
+    if options.reporter.mode() == Mode::JobTest {
         watched.add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
     }
     Ok(RunningJobs::new(fitted?))
@@ -361,8 +364,8 @@ async fn aim(
     cluster: &DockerCluster,
 ) -> bool {
     let application = &mut jobs.application;
-    let results = lock(queue).results(run).clone();
-    results.leave_out_broken(application);
+    lock(queue).leave_out_absent(run, application);
+    let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {
         Part::NodeFault(aims) => app::choose_node(application, aims, &waiting, cluster)
@@ -380,7 +383,7 @@ async fn aim(
         }),
         _ => true,
     };
-    run.part.apply(application, &results.rolled_out, cluster);
+    run.part.apply(application, &rolled_out, cluster);
     app::note_lone_instances(application, cluster).await;
     is_needed
 }

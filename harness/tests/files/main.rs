@@ -21,6 +21,7 @@ mod rewrite;
 mod rewritten;
 mod rust_version;
 mod scripts;
+mod since;
 mod terraform_oracle;
 mod user_terraform;
 mod workflows;
@@ -44,6 +45,7 @@ fn main() {
         rust_version::tests(),
         terraform_oracle::tests(),
         scripts::tests(),
+        since::tests(),
         user_terraform::tests(),
         workflows::tests(),
     ])

@@ -22,13 +22,17 @@ pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
         check_address(group, service, &spot, label, changes);
         if has_inner_address(service) {
             let name = text(service, "Name");
-            changes.assume(
+            changes.replace(
                 spot.join("address_mode"),
                 Fact::Route(name.to_owned()),
                 format!("service `{name}`: has the address of its client, not of its container"),
             );
         }
         for (spot, check) in blocks(service, &spot, "Checks", "check") {
+            if has_inner_address(check) {
+                let what = "the check asks the address of its client";
+                changes.leave_out(spot.join("address_mode"), None, what);
+            }
             let own_label = Some(text(check, "PortLabel")).filter(|own| !own.is_empty());
             if check["Type"] != "script"
                 && (own_label.is_some() || has_inner_address(check) != has_inner_address(service))
@@ -135,7 +139,7 @@ fn check_containers(group: &Value, changes: &mut Changes) {
                 services(group).any(|(_, service)| !list(service, "Checks").is_empty());
             changes.flaw(is_checked, spot.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
         } else {
-            changes.assume(
+            changes.replace(
                 spot.join("network_mode"),
                 Fact::Network(mode.to_owned()),
                 "`network_mode`: replaced by the group's network",

@@ -35,9 +35,22 @@ impl JobChange {
     }
 }
 
+/// Settings that do not run as they are written, so that no run tests a change to them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replaced {
+    /// A setting, with all that is inside of it. With a text, only the elements or lines that have it.
+    pub(super) scope: Spot,
+    pub(super) what: String,
+    /// What is assumed in their place.
+    pub(super) fact: Option<Fact>,
+}
+
 /// All changes to one job.
 #[derive(Clone, Debug, Default)]
-pub struct Changes(Vec<JobChange>);
+pub struct Changes {
+    all: Vec<JobChange>,
+    pub replaced: Vec<Replaced>,
+}
 
 impl Changes {
     pub fn harmless(&mut self, owner: &str, what: impl Into<String>) {
@@ -46,6 +59,35 @@ impl Changes {
 
     pub fn assume(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
         self.add(ChangeKind::Assumption(fact), spot, what, None);
+    }
+
+    /// Adds an assumption because of which a setting does not run as it is written.
+    pub(super) fn replace(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
+        self.replace_within(spot.clone(), spot, fact, what);
+    }
+
+    /// Like [`Self::replace`], if `spot` is only the line to show, and all of `scope` is replaced.
+    pub(super) fn replace_within(
+        &mut self,
+        scope: Spot,
+        spot: Spot,
+        fact: Fact,
+        what: impl Into<String>,
+    ) {
+        let what = what.into();
+        self.leave_out(scope, Some(&fact), &what);
+        self.assume(spot, fact, what);
+    }
+
+    /// Records that a setting does not run as it is written, without an assumption of its own.
+    pub(super) fn leave_out(&mut self, scope: Spot, fact: Option<&Fact>, what: &str) {
+        if self.replaced.iter().all(|other| other.scope != scope) {
+            self.replaced.push(Replaced {
+                scope,
+                what: what.to_owned(),
+                fact: fact.cloned(),
+            });
+        }
     }
 
     pub fn mistake(&mut self, spot: Spot, why: impl Into<String>) {
@@ -82,19 +124,19 @@ impl Changes {
             what: what.into(),
             other_place: other.map(str::to_owned),
         };
-        if !self.0.contains(&change) {
-            self.0.push(change);
+        if !self.all.contains(&change) {
+            self.all.push(change);
         }
     }
 
     pub fn all(&self) -> &[JobChange] {
-        &self.0
+        &self.all
     }
 
     /// Returns how the job on the cluster differs from its file.
     pub fn differences(&self) -> Vec<Difference> {
         let mut differences = Vec::new();
-        for change in &self.0 {
+        for change in &self.all {
             let difference = Difference {
                 place: change.spot.owner.clone(),
                 what: change.what.clone(),

@@ -6,7 +6,7 @@ use super::items::Items;
 use super::json::{all_tasks, list, text};
 use super::queries::{self, Query};
 use super::template_data::made_up_key;
-use super::{Changes, ClusterFeatures, Fact, FittedJob, Production};
+use super::{Changes, ClusterFeatures, Fact, FittedJob, Production, Variables};
 use crate::agent_config::{CLIENT_CONSUL_TOKEN, TEMPLATES_RESTRICTED};
 use crate::companion::{Companion, Product, SecretError, Store};
 use crate::nomad::ApiError;
@@ -32,6 +32,26 @@ pub(super) fn assume_consul_token(job: &Value, features: &ClusterFeatures, chang
         if query.needs_consul_token_of_client() && !(has_default_identity && has_consul_block) {
             changes.assume(query.block, Fact::ConsulToken, "");
         }
+    }
+}
+
+/// Puts the user's secrets into a store of version 2 if the jobs' templates expect that. They may read it without the
+/// `data/` in the path by which the option tells the version.
+pub fn place_secrets(secrets: &mut Variables, jobs: &[Value]) {
+    let queries = Vec::from_iter(jobs.iter().flat_map(queries::of_job));
+    for (path, items) in std::mem::take(secrets) {
+        let (mount, name) = path.split_once('/').unwrap_or_default();
+        let own = queries.iter().filter(|query| {
+            query.call.function == "secret" && query.path().split('/').next() == Some(mount)
+        });
+        let stores = Vec::from_iter(own.filter_map(Query::store));
+        let needs_v2 = stores.contains(&Store::V2) && !stores.contains(&Store::V1);
+        let path = if needs_v2 && !name.is_empty() && !name.starts_with("data/") {
+            format!("{mount}/data/{name}")
+        } else {
+            path
+        };
+        secrets.entry(path).or_default().extend(items);
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn fit(
         if let Some(client) = pin(&constraint, eligible) {
             let machine = &constraint.r_target;
             let what = format!("the machine `{machine}`: `{client}` takes its place");
-            changes.assume(spot, fact(&constraint), what);
+            changes.replace_within(spot.parent(), spot, fact(&constraint), what);
             constraints.push(
                 json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }),
             );
@@ -143,7 +143,8 @@ fn stays(
             ),
         );
     } else {
-        changes.assume(
+        changes.replace_within(
+            spot.parent(),
             spot,
             fact,
             format!("{written}: left out, because no client satisfies it"),

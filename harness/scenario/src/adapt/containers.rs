@@ -215,10 +215,13 @@ impl ConfigChanges<'_> {
         self.all.assume(self.spot.join(key), fact, what);
     }
 
-    /// Records that a setting was not tested, and what happens in its place.
-    fn untested(&mut self, key: &str, what: &str) {
-        let fact = Fact::DockerOption(key.to_owned());
-        self.assume(key, fact, format!("`{key}`: {what}"));
+    /// Records that a setting was not tested, and what happens in its place. With a text, that is only true of the
+    /// element that has it.
+    fn untested(&mut self, key: &str, text: &str, what: &str) {
+        let (spot, fact) = (self.spot.join(key), Fact::DockerOption(key.to_owned()));
+        let what = format!("`{key}`: {what}");
+        self.all
+            .replace_within(spot.with_text(text), spot, fact, what);
     }
 }
 
@@ -243,12 +246,20 @@ pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut C
             continue;
         };
         config.retain(|key, value| {
-            let is_removed = UNSUPPORTED_SETTINGS.contains(&key.as_str()) && !value.is_null();
-            if is_removed {
-                changes.untested(key, "left out, because it depends on the client's machine");
+            let is_unsupported = UNSUPPORTED_SETTINGS.contains(&key.as_str()) && !value.is_null();
+            let is_for_pull =
+                IMAGE_SETTINGS.contains(&key.as_str()) && !(is_pulled_by_client && key == "auth");
+            if is_unsupported {
+                changes.untested(
+                    key,
+                    "",
+                    "left out, because it depends on the client's machine",
+                );
+            } else if is_for_pull {
+                let what = "left out, because clients do not pull the image here";
+                changes.all.leave_out(changes.spot.join(key), None, what);
             }
-            !is_removed
-                && (!IMAGE_SETTINGS.contains(&key.as_str()) || is_pulled_by_client && key == "auth")
+            !is_unsupported && !is_for_pull
         });
         let config = &mut task["Config"];
         remove_rights(config, features, changes);
@@ -273,7 +284,7 @@ fn remove_rights(config: &mut Value, features: &ClusterFeatures, changes: &mut C
                 let what = format!(
                     "`{name}` is left out, because it gives access to the client's machine"
                 );
-                changes.untested(key, &what);
+                changes.untested(key, name, &what);
             }
             is_kept
         });
@@ -291,11 +302,12 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let is_known = matches!(mode.as_str(), "" | "bridge" | "default" | "host" | "none");
     if !is_known && !mode.starts_with("container:") {
         let what = format!("network `{mode}`: replaced by the cluster's network");
-        changes.assume("network_mode", Fact::Network(mode), what);
+        let spot = changes.spot.join("network_mode");
+        changes.all.replace(spot, Fact::Network(mode), what);
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {
-        changes.untested("ipc_mode", "replaced by a separate namespace");
+        changes.untested("ipc_mode", "", "replaced by a separate namespace");
         config["ipc_mode"] = Value::Null;
     }
     let kind = ["type", "driver"]
@@ -304,7 +316,7 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let kind = kind.filter(|kind| !matches!(*kind, "json-file" | "local" | "none"));
     if let Some(kind) = kind {
         let what = format!("its output is stored locally, and not sent with `{kind}`");
-        changes.untested("logging", &what);
+        changes.untested("logging", "", &what);
         config["logging"] = Value::Null;
     }
     if let Value::Object(config) = config {

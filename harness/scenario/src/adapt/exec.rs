@@ -71,17 +71,18 @@ pub(super) fn fit(
     changes: &mut Changes,
 ) {
     if task["Driver"] == "exec" && !features.offers("exec") {
-        changes.assume(
+        changes.replace(
             spot.join("driver"),
             Fact::Exec,
             format!("driver `exec`: its program runs without isolation (`{RAW_EXEC}`)"),
         );
         task["Driver"] = json!(RAW_EXEC);
         // The client refuses any other setting that the two drivers do not share.
-        remove_fields(
-            &mut task["Config"],
-            &["cap_add", "cap_drop", "ipc_mode", "pid_mode"],
-        );
+        for key in ["cap_add", "cap_drop", "ipc_mode", "pid_mode"] {
+            remove_fields(&mut task["Config"], &[key]);
+            let what = "left out, because the program runs without isolation";
+            changes.leave_out(spot.join("config").join(key), None, what);
+        }
         change_texts(&mut task["Config"], &replace_in_value);
         change_texts(&mut task["Env"], &replace_in_value);
         list_mut(task, "Templates")
@@ -90,7 +91,7 @@ pub(super) fn fit(
     }
     let user = text(task, "User").to_owned();
     if task["Driver"] == RAW_EXEC && !user.is_empty() {
-        changes.assume(
+        changes.replace(
             spot.join("user"),
             Fact::User(user),
             "`user`: it runs as the user of its client",
@@ -104,11 +105,12 @@ pub(super) fn fit(
                 "template `{}`: everybody may read it, because only root can give a file away",
                 text(template, "DestPath")
             );
-            changes.assume(
-                spot.join(&format!("template[{index}].uid")),
-                Fact::Owner(id),
-                what,
-            );
+            let block = spot.join(&format!("template[{index}]"));
+            changes.leave_out(block.join("gid"), None, &what);
+            if is_container {
+                changes.leave_out(block.join("perms"), None, &what);
+            }
+            changes.replace(block.join("uid"), Fact::Owner(id), what);
             remove_fields(template, &["Uid", "Gid"]);
             if is_container {
                 template["Perms"] = json!("0755");

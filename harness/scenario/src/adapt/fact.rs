@@ -71,6 +71,20 @@ enum Supply {
     Confirm(String),
 }
 
+/// Returns an option as it must be typed.
+fn option(name: &str, value: &str) -> String {
+    format!("--{name} {}", escape::shell(value))
+}
+
+fn vault_secret(path: &str) -> String {
+    option("vault-secret", &format!("{path}:KEY=VALUE"))
+}
+
+/// Returns the option that fills a path or a host volume of the clients.
+pub(super) fn client_files(target: &str) -> String {
+    option("client-files", &format!("{target}=PATH"))
+}
+
 /// Returns a constraint as a value of `--fact`, with `gap` around its operator.
 fn constraint_fact([attribute, operator, value]: [&String; 3], gap: &str) -> String {
     let mut parts = vec![attribute.trim_matches(['$', '{', '}']), operator, value];
@@ -86,7 +100,7 @@ impl Fact {
             Self::Enterprise => ("production runs Nomad Enterprise".into(), Confirm("enterprise".into())),
             Self::Hcl1 => ("you submit this file with `-hcl1`, to Nomad 1.8 or older".into(), Confirm("hcl1".into())),
             Self::Rendered => ("the `[[ ]]` in this file need no rendering".into(), Confirm("rendered".into())),
-            Self::Region(name) => (format!("production is the region `{name}`"), Option(format!("--region {name}"))),
+            Self::Region(name) => (format!("production is the region `{name}`"), Option(option("region", name))),
             Self::Namespace(name) => (format!("the namespace `{name}` exists"), Confirm(format!("namespace={name}"))),
             Self::Datacenter(name) => (format!("there are clients in the datacenter `{name}`"), Confirm(format!("datacenter={name}"))),
             Self::NodePool(name) => (format!("there are clients in the node pool `{name}`"), Confirm(format!("node-pool={name}"))),
@@ -105,7 +119,7 @@ impl Fact {
             Self::Login(user) => (format!("the registry lets clients log in as `{user}`"), Confirm(format!("login={user}"))),
             Self::ImageArch([image, wanted, ran]) => (format!("`{image}` works on {wanted}, although this engine ran its image for {ran}"), Confirm(format!("image={image}"))),
             Self::HostPath(path) => (format!("clients have `{path}`, and let tasks use it"), Confirm(format!("path={path}"))),
-            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Option(format!("--host-volume {name}=CLIENTS"))),
+            Self::HostVolume(name) => (format!("a client has the host volume `{name}`"), Option(option("host-volume", &format!("{name}=CLIENTS")))),
             Self::Storage(name) => (format!("the volume `{name}` exists, and clients can mount it"), Confirm(format!("volume={name}"))),
             Self::Exec => ("this task also works as `exec` runs it: without root, in a chroot, and within its `memory`".into(), Confirm("exec".into())),
             Self::Chroot(path) => (format!("the clients' `chroot_env` has `{path}`, which `exec` does not see by default"), Confirm(format!("chroot={path}"))),
@@ -120,12 +134,12 @@ impl Fact {
             Self::Vault => ("production has Vault, with the secrets of this task".into(), Option("--vault".into())),
             Self::VaultRole(name) => (format!("Vault has the role `{name}`, which may read the secrets of this task"), Confirm(format!("vault-role={name}"))),
             Self::VaultEngine(path) => (format!("Vault responds to a request to `{path}`"), Confirm(format!("vault-path={path}"))),
-            Self::NotSimulated(what) => (format!("the job also works with {what}"), Option("--nomad-binary PATH".into())),
-            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Option(format!("--job-var {name}=VALUE"))),
-            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Option(format!("--nomad-var {path}:KEY=VALUE"))),
-            Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Option(format!("--vault-secret {path}:KEY=VALUE"))),
-            Self::Key(key) => (format!("Consul has the key `{key}`"), Option(format!("--consul-key {key}=VALUE"))),
-            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Option(format!("--acl-policy {job}=FILE"))),
+            Self::NotSimulated(what) => (format!("the job also works with {what}"), Option("--engine binary --nomad-binary PATH".into())),
+            Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Option(option("job-var", &format!("{name}=VALUE")))),
+            Self::Variable(path) => (format!("the Nomad variable `{path}` has the keys that this template reads"), Option(option("nomad-var", &format!("{path}:KEY=VALUE")))),
+            Self::Secret(path) => (format!("the secret `{path}` has the keys that this template reads"), Option(vault_secret(path))),
+            Self::Key(key) => (format!("Consul has the key `{key}`"), Option(option("consul-key", &format!("{key}=VALUE")))),
+            Self::Policy(job, path) => (format!("an ACL policy lets this task read `{path}`"), Option(option("acl-policy", &format!("{job}=FILE")))),
             Self::Service(name) => (format!("another job registers the service `{name}`"), Confirm(format!("service={name}"))),
         }
     }
@@ -140,7 +154,8 @@ impl Fact {
         match (self, self.describe().1) {
             // A copy cannot replace the client's whole disk.
             (Self::HostPath(path), _) if path == "/" => None,
-            (Self::HostPath(path), _) => Some(format!("--client-files {path}=PATH")),
+            (Self::HostPath(path), _) => Some(client_files(path)),
+            (Self::VaultEngine(path), _) if !path.is_empty() => Some(vault_secret(path)),
             (_, Supply::Option(option)) => Some(option).filter(|option| !option.is_empty()),
             (_, Supply::Confirm(_)) => None,
         }
@@ -162,6 +177,33 @@ impl Fact {
             (Self::HostVolume(name), _) => Some(format!("volume={name}")),
             (_, Supply::Confirm(fact)) => Some(fact),
             (_, Supply::Option(_)) => None,
+        }
+    }
+
+    /// Returns the value of `--fact` that confirms it, if that repeats what the line says. Any other one, such as
+    /// `docker=cap_add`, would also confirm every later typo in that line.
+    #[rustfmt::skip]
+    pub(super) fn confirmation_of_value(&self) -> Option<String> {
+        use Fact::*;
+        match self {
+            Constraint(_) | Size(..) | FreePort(_) | Network(_) | HostPath(_) | Exec | User(_) | Owner(_) => self.confirmation(),
+            _ => None,
+        }
+    }
+
+    /// Returns whether another assumption is true if this one is.
+    pub(super) fn implies(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Size(name, amount), Self::Size(same, less)) => name == same && less <= amount,
+            (Self::Clients(count), Self::Clients(fewer)) => fewer <= count,
+            (Self::Datacenter(names), Self::Datacenter(more)) => {
+                let mut names = names.split(',');
+                names.all(|name| more.split(',').any(|other| other == name))
+            }
+            // The diff tells whether these hide a change.
+            (Self::Program(_), Self::Program(_))
+            | (Self::NotSimulated(_), Self::NotSimulated(_)) => true,
+            _ => self == other,
         }
     }
 

@@ -1,9 +1,12 @@
 //! Parses a job's file once, for all that need it: converts older formats, and sets variables that have no value.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 use std::sync::Arc;
 
+use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
+use hcl_edit::visit_mut::{VisitMut, visit_expr_mut};
 use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
 use rehearse_jobspec::{hcl_text, types, without_mark};
 use serde_json::Value;
@@ -43,6 +46,7 @@ pub struct JobFile {
     pub has_syntax_error: bool,
     /// Whether only Nomad up to 1.8 can read it.
     pub is_hcl1: bool,
+    has_byte_order_mark: bool,
     changes: Changes,
     content: Result<Arc<Content>, JobspecError>,
 }
@@ -112,6 +116,7 @@ impl JobFile {
 
     /// Parses a file as [`prepare`] describes. `values` gets the names of its variables.
     pub fn read(text: &str, values: impl FnOnce(&BTreeSet<String>) -> Values) -> Self {
+        let has_byte_order_mark = text != without_mark(text);
         let text = without_mark(text);
         let body = hcl_text::parse_job(text).map_err(JobspecError::from);
         let declared = body.as_ref().map(declared_variables).unwrap_or_default();
@@ -150,6 +155,7 @@ impl JobFile {
             given,
             has_syntax_error,
             is_hcl1,
+            has_byte_order_mark,
             changes,
             content,
         }
@@ -189,8 +195,50 @@ impl JobFile {
         })
     }
 
+    /// Returns the files that its functions have read, or have tried to.
+    pub fn read_files(&self) -> impl Iterator<Item = &PathBuf> {
+        self.blocks().into_iter().flat_map(|file| &file.read_files)
+    }
+
+    /// Returns the whole file with its values and the files that it reads, if its blocks do not say everything about
+    /// it: it has an error, a value that only Nomad can compute, or another format than HCL 2. Comments and layout
+    /// are left out as far as it can be parsed.
+    pub(super) fn fingerprint(&self) -> Option<String> {
+        let Prepared {
+            text, values, job, ..
+        } = &self.prepared;
+        if let Some(job) = job {
+            return Some(format!("{} {job}", self.has_byte_order_mark));
+        }
+        let is_understood = self.content.as_ref().is_ok_and(|content| {
+            let mut problems = content.problems.iter();
+            problems.all(|problem| problem.kind == Problem::NotSimulated)
+                && !has_unknown_value(&content.blocks)
+        });
+        if is_understood && !self.is_hcl1 {
+            return None;
+        }
+        let whole = jobspec::complete(text, values).unwrap_or_else(|_| text.clone());
+        let body = hcl_text::parse_body(&whole).map(hcl::Body::from);
+        let whole = match body {
+            Ok(body) => format!("{body:?}"),
+            Err(_) => whole.replace("\r\n", "\n"),
+        };
+        Some(format!("{} {whole}", self.is_hcl1))
+    }
+
     pub(crate) fn blocks(&self) -> Option<&JobFileBlock> {
         Some(&self.content.as_ref().ok()?.blocks)
+    }
+
+    /// Returns its blocks with one fixed result for `uuidv4()`; `None` if [`Self::blocks`] are the same each time.
+    pub(super) fn repeatable_blocks(&self) -> Option<JobFileBlock> {
+        let content = self.content.as_ref().ok()?;
+        content.text.contains(RANDOM_FUNCTION).then(|| {
+            let mut body = content.body.clone();
+            FixedUuid.visit_body_mut(&mut body);
+            jobspec::read_blocks(&content.text, &body, &self.prepared.values)
+        })
     }
 
     /// Returns the job with all defaults, even if the file has errors.
@@ -202,6 +250,28 @@ impl JobFile {
         jobspec::canonicalize(&mut job);
         Some(job)
     }
+}
+
+const RANDOM_FUNCTION: &str = "uuidv4";
+
+struct FixedUuid;
+
+impl VisitMut for FixedUuid {
+    fn visit_expr_mut(&mut self, expression: &mut Expression) {
+        match expression {
+            Expression::FuncCall(call) if call.name.name.as_str() == RANDOM_FUNCTION => {
+                *expression = "4c5e0d1a-7b39-4f62-8a04-d3e19b6f27c8".into();
+            }
+            _ => visit_expr_mut(self, expression),
+        }
+    }
+}
+
+fn has_unknown_value(block: &JobFileBlock) -> bool {
+    // The type and the conditions of a variable are no values.
+    let mut inner = block.blocks_by_type().flatten();
+    block.attribute_values().any(|(_, value)| value.is_none())
+        || inner.any(|inner| inner.name != "variable" && has_unknown_value(inner))
 }
 
 fn declared_variables(body: &Body) -> BTreeSet<String> {

@@ -9,6 +9,8 @@ mod change;
 mod companions;
 mod constraints;
 mod containers;
+mod coverage;
+mod diff;
 mod exec;
 mod fact;
 mod features;
@@ -46,9 +48,11 @@ use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub use change::{ChangeKind, Changes, JobChange};
-pub use companions::fill_companions;
+pub use change::{ChangeKind, Changes, JobChange, Replaced};
+pub use companions::{fill_companions, place_secrets};
 pub use containers::{Image, Login, has_containers};
+pub use coverage::Untested;
+pub use diff::{JobDiff, JobSettings};
 pub use fact::Fact;
 pub use features::{ClusterFeatures, Production};
 pub use folders::place_of_copy;
@@ -66,6 +70,7 @@ pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
 pub(crate) use containers::NETWORK_TASK;
+pub(crate) use coverage::{Coverage, TaskRun};
 pub(crate) use fact::{STAND_INS, TASK_WORKS};
 pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
@@ -304,7 +309,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         networks::fit(group, &replaced, features, &mut changes);
         upstreams::fit(group, &replaced, features, &mut changes);
         services::fit(group, &replaced, features, &mut changes);
-        tasks::pass_ports(group, &replaced);
+        tasks::pass_ports(group, &replaced, &mut changes);
         let host_volumes = volumes::fit(group, features, &mut changes);
         places::fit_group(group, &written, &eligible, &mut changes);
         volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut changes);
@@ -319,5 +324,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
     }
 }
 
+#[cfg(test)]
+mod diff_tests;
 #[cfg(test)]
 mod tests;

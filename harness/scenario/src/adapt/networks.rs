@@ -34,6 +34,10 @@ pub(super) fn fit(
     let uses_client_network = modes.is_empty();
     note_dns(group, &place, changes);
     note_host_networks(group, &place, changes);
+    for setting in ["cni", "hostname"] {
+        let what = "left out, because Nomad does not set up the group's network here";
+        changes.leave_out(Spot::new(&place, "network").join(setting), None, what);
+    }
     let mut contained = containers::container_share(group);
     let is_shared = contained == ContainerShare::All
         || contained == ContainerShare::Alone && upstreams::has_upstreams(group);
@@ -49,7 +53,7 @@ pub(super) fn fit(
         .iter()
         .filter(|mode| contained != ContainerShare::Alone || *mode != "bridge")
     {
-        changes.assume(
+        changes.replace(
             Spot::new(&place, "network.mode"),
             Fact::Network(mode.clone()),
             format!("network mode `{mode}`: replaced by the client's network"),
@@ -81,10 +85,17 @@ pub(super) fn fit(
     list_mut(group, "Tasks")
         .iter_mut()
         .for_each(containers::remove_port_map);
-    group["Networks"] = network(
-        &ports,
-        into_containers || uses_client_network && !all_replaced,
-    );
+    let keeps_to = into_containers || uses_client_network && !all_replaced;
+    for Port { label, value, to } in &ports {
+        let spot = Spot::new(&place, "network.port").join(label);
+        let what = "left out, because the ports are assigned again here";
+        changes.leave_out(spot.join("ignore_collision"), None, what);
+        if !keeps_to && to.unsigned_abs() != *value {
+            let what = "left out, because the client's network maps no ports";
+            changes.leave_out(spot.join("to"), None, what);
+        }
+    }
+    group["Networks"] = network(&ports, keeps_to);
 }
 
 /// Returns the ports of a group and its tasks, and removes those of the tasks.
@@ -109,7 +120,7 @@ fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
         let (label, network) = (text(port, "Label"), text(port, "HostNetwork"));
         if !matches!(network, "" | "default") {
             let spot = Spot::new(place, &format!("network.port.{label}.host_network"));
-            changes.assume(
+            changes.replace(
                 spot,
                 Fact::Network(network.to_owned()),
                 format!("port `{label}`: in the client's only network, not in `{network}`"),
@@ -123,7 +134,7 @@ fn note_dns(group: &Value, place: &str, changes: &mut Changes) {
     let owners = of_tasks.chain([group]);
     let mut networks = owners.flat_map(|owner| list(owner, "Networks"));
     if networks.any(|network| network["DNS"].is_object()) {
-        changes.assume(
+        changes.replace(
             Spot::new(place, "network.dns"),
             Fact::Dns,
             "`dns`: left out, so its tasks resolve names as their client does",
@@ -140,11 +151,8 @@ fn free_repeated_ports(ports: &mut [Port], place: &str, changes: &mut Changes) {
                 "port `{}`: {} is used by another port of the group, so it gets a free one",
                 port.label, port.value
             );
-            changes.assume(
-                Spot::new(place, "network.port").join(&port.label),
-                Fact::FreePort(port.value),
-                what,
-            );
+            let spot = Spot::new(place, "network.port").join(&port.label);
+            changes.replace(spot, Fact::FreePort(port.value), what);
             port.value = 0;
         }
     }

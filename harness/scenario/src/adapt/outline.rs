@@ -1,6 +1,7 @@
 //! Finds the line of any setting in a job's file.
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::ops::Range;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
@@ -33,6 +34,40 @@ impl Spot {
         &self.owner
     }
 
+    pub(super) fn path(&self) -> &str {
+        &self.path
+    }
+
+    pub(super) fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// Returns whether another setting is this one, or inside of it. A task is not inside of its group.
+    pub(super) fn contains(&self, other: &Self) -> bool {
+        let rest = other.path.strip_prefix(&self.path);
+        self.owner == other.owner
+            && rest.is_some_and(|rest| {
+                self.path.is_empty() || rest.is_empty() || rest.starts_with('.')
+            })
+    }
+
+    /// Returns the block that contains this setting.
+    pub(super) fn parent(&self) -> Self {
+        let (outer, _) = self.path.rsplit_once('.').unwrap_or_default();
+        Self::new(&self.owner, outer)
+    }
+
+    /// Returns a block inside of this one, whose type is `outer`. `index` counts the blocks of its type.
+    pub(super) fn of_block(&self, outer: &str, kind: &str, label: &str, index: usize) -> Self {
+        match (outer, kind) {
+            ("job", "group") => Self::new(label, ""),
+            ("job", "task") => Self::new(&format!("{label}.{label}"), ""),
+            ("group", "task") => Self::new(&format!("{}.{label}", self.owner), ""),
+            _ if label.is_empty() => self.join(&format!("{kind}[{index}]")),
+            _ => self.join(&format!("{kind}.{label}")),
+        }
+    }
+
     /// Returns a setting inside of this one.
     pub(crate) fn join(&self, path: &str) -> Self {
         Self::new(
@@ -46,6 +81,12 @@ impl Spot {
             text: text.to_owned(),
             ..self.clone()
         }
+    }
+}
+
+impl fmt::Display for Spot {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(format!("{}.{}", self.owner, self.path).trim_matches('.'))
     }
 }
 
@@ -100,16 +141,18 @@ impl Outline {
             .blocks_by_type()
             .flat_map(|blocks| blocks.iter().enumerate())
         {
-            let (name, label) = (inner.name.as_str(), inner.label());
-            let inner_spot = match (block.name.as_str(), name) {
-                ("job", "group") => Spot::new(label, ""),
-                ("job", "task") => Spot::new(&format!("{label}.{label}"), ""),
-                ("group", "task") => Spot::new(&format!("{}.{label}", spot.owner), ""),
-                _ if label.is_empty() => spot.join(&format!("{name}[{index}]")),
-                _ => spot.join(&format!("{name}.{label}")),
-            };
+            let inner_spot = spot.of_block(&block.name, &inner.name, inner.label(), index);
             self.add(&inner_spot, inner, line_ends);
         }
+    }
+
+    /// Returns the innermost setting that begins in a line. The first line is 1.
+    pub(super) fn setting_in(&self, line: usize) -> Option<Spot> {
+        let all = self.settings.iter().flat_map(|(owner, settings)| {
+            let own = settings.iter().filter(|(_, index)| **index + 1 == line);
+            own.map(|(path, _)| Spot::new(owner, path))
+        });
+        all.max_by_key(|spot| spot.path.len())
     }
 
     pub(crate) fn has(&self, spot: &Spot) -> bool {

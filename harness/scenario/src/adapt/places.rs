@@ -29,7 +29,7 @@ pub(super) fn fit_job(
     changes: &mut Changes,
 ) -> ClusterFeatures {
     if job["Multiregion"].is_object() {
-        changes.assume(
+        changes.replace(
             Spot::new("", "multiregion"),
             Fact::Enterprise,
             "`multiregion` needs Nomad Enterprise: it runs in one region",
@@ -235,7 +235,7 @@ fn limit_count(
     let spot = Spot::new(&name, "count");
     match (wanted > nodes, features.has_all_clients() && is_written) {
         (true, true) => changes.mistake(spot, what),
-        (true, false) => changes.assume(spot, Fact::Clients(wanted), what),
+        (true, false) => changes.replace(spot, Fact::Clients(wanted), what),
         (false, false) if wanted > USUAL_CLIENTS && !features.production.has_client_count => {
             changes.assume(spot, Fact::Clients(wanted), "")
         }
@@ -255,7 +255,7 @@ fn limit_disk(group: &mut Value, features: &ClusterFeatures, changes: &mut Chang
     let wanted = group["EphemeralDisk"]["SizeMB"].as_u64().unwrap_or(0);
     if wanted > USUAL_DISK_MIB && wanted > free / DISK_SHARE {
         let spot = Spot::new(text(group, "Name"), "ephemeral_disk.size");
-        changes.assume(spot, Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
+        changes.replace(spot, Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
     }
 }
@@ -272,7 +272,7 @@ fn replace_cores(group: &mut Value, features: &ClusterFeatures, changes: &mut Ch
         if cores > 0 {
             let place = format!("{place}.{}", text(task, "Name"));
             let time = cores.saturating_mul(MHZ_PER_CORE);
-            changes.assume(
+            changes.replace(
                 Spot::new(&place, "resources.cores"),
                 Fact::Size("cores", cores),
                 format!("`cores = {cores}`: clients cannot reserve cores, so it gets {time} MHz"),
@@ -305,11 +305,12 @@ fn limit_resources(
         }
         return;
     }
-    changes.assume(
-        spot,
-        Fact::Size(name, sum),
-        format!("{sum} {unit}: it gets {share} {unit}, half of the largest client"),
-    );
+    let what = format!("{sum} {unit}: it gets {share} {unit}, half of the largest client");
+    let fact = Fact::Size(name, sum);
+    for (task, _) in super::json::tasks(group) {
+        changes.leave_out(task.join("resources").join(name), Some(&fact), &what);
+    }
+    changes.assume(spot, fact, what);
     for task in list_mut(group, "Tasks") {
         let own = u128::from(requested(task)) * u128::from(share) / u128::from(sum);
         let least = if field == "CPU" { 1 } else { 10 };

@@ -83,6 +83,11 @@ impl Profile {
         profile
     }
 
+    /// Returns whether it runs all the time, with at least one instance.
+    pub fn has_service_instance(&self) -> bool {
+        self.is_service && (self.has_single || self.has_several)
+    }
+
     /// Adds what an older version provides and uses. Others may still ask for a service that has a new name.
     pub fn add_services_of(&mut self, old: &Self) {
         self.provides.extend_from_slice(&old.provides);

@@ -1,5 +1,6 @@
 //! What the templates of a job ask Nomad, Consul and Vault for.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use rehearse_jobspec::template::{self, Call};
@@ -45,6 +46,16 @@ pub(crate) fn of_job(job: &Value) -> Vec<Query<'_>> {
         }
     }
     queries
+}
+
+/// Returns the keys that templates read from the variable or the secret that an assumption is about.
+pub(super) fn keys_for(fact: &Fact, queries: &[Query<'_>]) -> BTreeSet<String> {
+    let (Fact::Variable(path) | Fact::Secret(path)) = fact else {
+        return BTreeSet::new();
+    };
+    let own = queries.iter().filter(|query| query.path() == path);
+    own.flat_map(|query| query.items().into_iter().map(|(key, _)| key))
+        .collect()
 }
 
 impl Query<'_> {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::json::{list_mut, network_ports, program_inputs, remove_fields, tasks, text};
 use super::{Changes, ClusterFeatures, Fact, Spot};
+use crate::spelling::snake_case;
 
 /// Settings that only Consul services have.
 const CONSUL_SETTINGS: &[&str] = &[
@@ -96,18 +97,19 @@ fn fit_services(
 
 fn register_with_nomad(service: &mut Value, spot: &Spot, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
-    changes.assume(
-        spot.join("provider"),
-        Fact::Consul,
-        format!("Consul services: registered with Nomad ({name})"),
-    );
+    let what = format!("Consul services: registered with Nomad ({name})");
+    for setting in CONSUL_SETTINGS {
+        changes.leave_out(spot.join(&snake_case(setting)), Some(&Fact::Consul), &what);
+    }
+    changes.replace(spot.join("provider"), Fact::Consul, what);
     service["Provider"] = json!("nomad");
     service["AddressMode"] = json!("auto");
     remove_fields(service, CONSUL_SETTINGS);
-    for check in list_mut(service, "Checks") {
+    for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
         if check["Interval"].as_u64() > Some(MAX_CHECK_INTERVAL) {
             check["Interval"] = json!(MAX_CHECK_INTERVAL);
-            changes.assume(
+            changes.replace_within(
+                spot.join(&format!("check[{index}].interval")),
                 spot.clone(),
                 Fact::Consul,
                 format!("service `{name}`: checked every 10 s"),
@@ -140,11 +142,15 @@ fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &
     let name = text(service, "Name").to_owned();
     if !service["Connect"].is_null() {
         let what = format!("service `{name}`: plain connections in place of Consul Connect");
-        changes.assume(spot.join("connect"), Fact::Connect, what);
+        changes.leave_out(spot.join("kind"), Some(&Fact::Connect), &what);
+        changes.replace(spot.join("connect"), Fact::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
     }
-    for check in list_mut(service, "Checks") {
+    for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
+        let block = spot.join(&format!("check[{index}]"));
         remove_fields(check, &["Expose"]);
+        let what = "left out, because Connect's proxies do not run here";
+        changes.leave_out(block.join("expose"), Some(&Fact::Connect), what);
         // Connect's proxies do not run here, so its own ports do not exist.
         let label = text(check, "PortLabel").to_owned();
         if label.starts_with(CONNECT_PORT)
@@ -153,7 +159,7 @@ fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &
             let what = format!(
                 "service `{name}`: its check of port `{label}` uses the service's own port"
             );
-            changes.assume(spot.join("check"), Fact::Connect, what);
+            changes.replace_within(block.join("port"), spot.join("check"), Fact::Connect, what);
             check["PortLabel"] = json!("");
         }
     }
@@ -170,56 +176,67 @@ fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut
     let Some(Value::Array(checks)) = service.get_mut("Checks") else {
         return;
     };
-    let mut note = |what: &str| {
-        let what = format!("service `{name}`: its {what}");
-        changes.assume(spot.join("check"), Fact::Check(name.clone()), what);
-    };
-    checks.retain(|check| {
-        let script = text(check, "Type").eq_ignore_ascii_case("script");
-        if script {
+    for (index, mut check) in std::mem::take(checks).into_iter().enumerate() {
+        let block = spot.join(&format!("check[{index}]"));
+        let mut note = |what: &str| {
+            let (what, fact) = (
+                format!("service `{name}`: its {what}"),
+                Fact::Check(name.clone()),
+            );
+            changes.replace_within(block.clone(), spot.join("check"), fact, what);
+        };
+        if text(&check, "Type").eq_ignore_ascii_case("script") {
             note(&format!(
                 "script check is left out, because {owner} cannot have one"
             ));
+            continue;
         }
-        !script
-    });
-    for check in checks {
-        let kind = text(check, "Type").to_lowercase();
-        let encrypted = text(check, "Protocol").eq_ignore_ascii_case("https");
-        match kind.as_str() {
-            "http" if encrypted && is_replaced => note("check uses HTTP, not HTTPS"),
-            "http" if !encrypted => {}
-            "tcp" => {}
-            _ => {
-                note(&format!("{kind} check only opens the port"));
-                check["Type"] = json!("tcp");
-                // Nomad ignores the request of a TCP check, but the load of a scenario sends it.
-                if kind != "http" {
-                    remove_fields(check, &["Path", "Method", "Header", "Body"]);
-                }
+        fit_check(&mut check, is_replaced, &mut note);
+        for setting in CONSUL_CHECK_SETTINGS {
+            let what = format!("left out, because {owner} do not have it");
+            changes.leave_out(block.join(&snake_case(setting)), None, &what);
+        }
+        checks.push(check);
+    }
+}
+
+/// `note` gets what a check does in place of what it should.
+fn fit_check(check: &mut Value, is_replaced: bool, note: &mut dyn FnMut(&str)) {
+    let kind = text(check, "Type").to_lowercase();
+    let encrypted = text(check, "Protocol").eq_ignore_ascii_case("https");
+    match kind.as_str() {
+        "http" if encrypted && is_replaced => note("check uses HTTP, not HTTPS"),
+        "http" if !encrypted => {}
+        "tcp" => {}
+        _ => {
+            note(&format!("{kind} check only opens the port"));
+            check["Type"] = json!("tcp");
+            // Nomad ignores the request of a TCP check, but the load of a scenario sends it.
+            if kind != "http" {
+                remove_fields(check, &["Path", "Method", "Header", "Body"]);
             }
         }
-        if !(kind == "http" && encrypted && !is_replaced) {
-            check["Protocol"] = json!("");
-        }
-        if is_replaced && check["Interval"].as_u64() > Some(2 * SECOND) {
-            // A stand-in answers at once, so a longer wait would show nothing.
-            check["Interval"] = json!(2 * SECOND);
-        }
-        for time in ["Interval", "Timeout"] {
-            let given = check[time].as_u64().unwrap_or(0);
-            check[time] = json!(given.max(SECOND));
-        }
-        // Checks of Nomad have no warnings. `ignore` would also ignore failures, which Nomad refuses together with
-        // `check_restart`.
-        if text(check, "OnUpdate") == "ignore_warnings" {
-            check["OnUpdate"] = json!("require_healthy");
-        }
-        if let Some(Value::Object(restart)) = check.get_mut("CheckRestart") {
-            restart.remove("IgnoreWarnings");
-        }
-        remove_fields(check, CONSUL_CHECK_SETTINGS);
     }
+    if !(kind == "http" && encrypted && !is_replaced) {
+        check["Protocol"] = json!("");
+    }
+    if is_replaced && check["Interval"].as_u64() > Some(2 * SECOND) {
+        // A stand-in answers at once, so a longer wait would show nothing.
+        check["Interval"] = json!(2 * SECOND);
+    }
+    for time in ["Interval", "Timeout"] {
+        let given = check[time].as_u64().unwrap_or(0);
+        check[time] = json!(given.max(SECOND));
+    }
+    // Checks of Nomad have no warnings. `ignore` would also ignore failures, which Nomad refuses together with
+    // `check_restart`.
+    if text(check, "OnUpdate") == "ignore_warnings" {
+        check["OnUpdate"] = json!("require_healthy");
+    }
+    if let Some(Value::Object(restart)) = check.get_mut("CheckRestart") {
+        restart.remove("IgnoreWarnings");
+    }
+    remove_fields(check, CONSUL_CHECK_SETTINGS);
 }
 
 #[cfg(test)]

@@ -62,7 +62,7 @@ impl Substitute {
         };
         let remedy = format!(
             "If it needs that host, add `--allow-host {}`",
-            name.unwrap_or("HOST")
+            crate::escape::shell(name.unwrap_or("HOST"))
         );
         Self::for_programs(Kind::Substitute.with(text).with_remedy(". ", remedy))
     }
@@ -121,10 +121,11 @@ impl JobChange {
             _ => self.what.clone(),
         };
         let mut keys = vec![text.clone()];
-        if let ChangeKind::Assumption(Fact::Variable(path) | Fact::Secret(path)) = &self.kind {
-            for query in queries.iter().filter(|query| query.path() == path) {
-                keys.extend(query.items().keys().map(|item| format!("{path}:{item}")));
-            }
+        if let ChangeKind::Assumption(fact @ (Fact::Variable(path) | Fact::Secret(path))) =
+            &self.kind
+        {
+            let items = queries::keys_for(fact, queries);
+            keys.extend(items.iter().map(|item| format!("{path}:{item}")));
         }
         let mut finding = Kind::Substitute
             .with(text)

@@ -8,7 +8,8 @@ use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
 use super::json::{
-    all_tasks, field_texts, list, list_mut, network_ports, remove_fields, strings, text,
+    all_tasks, blocks, field_texts, list, list_mut, network_ports, remove_fields, services,
+    strings, text,
 };
 use super::volumes::exists_on_client;
 use super::{Changes, ClusterFeatures, Fact, Spot, containers, exec, programs, template_data};
@@ -166,6 +167,10 @@ pub(super) fn replace_unavailable_tasks(
         let place = format!("{of}.{name}");
         let spot = Spot::new(&place, "");
         check_task(task, &spot, features, changes);
+        for action in field_texts(task, "Actions", "Name") {
+            let what = "no run invokes an action";
+            changes.leave_out(spot.join("action").join(action), None, what);
+        }
         let Some((setting, why)) = obstacle(task, &written, features) else {
             template_data::fit(task, (job, &of), features, changes);
             exec::fit(task, &spot, features, changes);
@@ -174,7 +179,7 @@ pub(super) fn replace_unavailable_tasks(
         };
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
-        changes.assume(spot.join(setting), Fact::Program(why), what);
+        changes.replace_within(spot.clone(), spot.join(setting), Fact::Program(why), what);
         replace_with_workload(task, kind, has_main_task);
         keep_templates(task);
         template_data::fit(task, (job, &of), features, changes);
@@ -228,11 +233,10 @@ fn remove_unavailable_files(
     changes: &mut Changes,
 ) {
     if features.never_downloads() && !list(task, "Artifacts").is_empty() {
-        changes.assume(
-            spot.join("artifact"),
-            Fact::Download,
-            "artifacts: left out, because downloads are off",
-        );
+        let what = "artifacts: left out, because downloads are off";
+        for (artifact, _) in blocks(task, spot, "Artifacts", "artifact") {
+            changes.replace_within(artifact, spot.join("artifact"), Fact::Download, what);
+        }
         remove_fields(task, &["Artifacts"]);
     }
     let written =
@@ -240,7 +244,9 @@ fn remove_unavailable_files(
     let Some(Value::Array(all)) = task.get_mut("Templates") else {
         return;
     };
+    let mut blocks = (0..).map(|index| spot.join(&format!("template[{index}]")));
     all.retain(|entry| {
+        let block = blocks.next().unwrap_or_default();
         let source = text(entry, "SourcePath");
         let needs_download = !source.is_empty() && !written.contains(source);
         let in_allocation = ["/alloc/", "/local/", "/secrets/"];
@@ -265,7 +271,8 @@ fn remove_unavailable_files(
             return true;
         };
         let to = text(entry, "DestPath");
-        changes.assume(
+        changes.replace_within(
+            block,
             spot.with_text(to),
             fact,
             format!("template `{to}`: left out: {why}"),
@@ -341,7 +348,7 @@ pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g V
 }
 
 /// Tells each replaced task the ports of its group on which it must listen.
-pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
+pub(super) fn pass_ports(group: &mut Value, replaced: &[String], changes: &mut Changes) {
     let mut owners = port_owners(group, replaced);
     let labels: Vec<String> = network_ports(&group["Networks"][0])
         .map(|port| text(port, "Label").to_owned())
@@ -355,6 +362,16 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String]) {
     if let Some(first) = first.filter(|name| replaced.contains(name)) {
         for label in &labels {
             owners.entry(label.clone()).or_insert(first.clone());
+        }
+    }
+    for (label, task) in owners.iter().filter(|(_, task)| replaced.contains(task)) {
+        let what = format!("the stand-in for `{task}` responds at port `{label}`");
+        let port = Spot::new(text(group, "Name"), "network.port").join(label);
+        changes.leave_out(port, None, &what);
+        for (spot, service) in services(group) {
+            if ports_of_service(service).any(|port| port == label) {
+                changes.leave_out(spot, None, &what);
+            }
         }
     }
     for task in list_mut(group, "Tasks") {

@@ -67,8 +67,8 @@ pub(super) fn fit(
         let block = spot.join(&format!("template[{index}]"));
         // Start with the last call, so that the positions of the others stay valid.
         for call in calls.iter().rev() {
-            if lacks_token && may_need_no_token(call) {
-                let new = unauthenticated_response(call, &block, features, changes);
+            if lacks_token && may_need_no_token(call) || has_given_response(call, features) {
+                let new = response_without_vault(call, &block, features, changes);
                 template
                     .embedded_tmpl
                     .replace_range(call.span.clone(), &new);
@@ -94,16 +94,24 @@ pub(super) fn fit(
                 _ if features.has_consul() => Fact::Connect,
                 _ => Fact::Consul,
             };
-            changes.assume(block.with_text(function), fact, what);
+            let scope = block.join("data").with_text(function);
+            changes.replace_within(scope, block.with_text(function), fact, what);
         }
         written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
-    replace_vault(task, features, &spot, changes);
+    replace_vault(task, features, (group, &spot), changes);
 }
 
-/// Returns the text that replaces a call without a token. Vault would deny it here, where all paths are in key/value
-/// stores.
-fn unauthenticated_response(
+/// Returns whether the user has given the response to a call that only another of Vault's engines could answer.
+fn has_given_response(call: &Call, features: &ClusterFeatures) -> bool {
+    let is_write =
+        call.function == "pkiCert" || call.function == "secret" && call.arguments.len() > 1;
+    let mut paths = call.arguments.iter().take(1);
+    is_write && paths.any(|path| features.production.secrets.contains_key(path))
+}
+
+/// Returns the text that replaces a call that Vault would deny here, where all paths are in key/value stores.
+fn response_without_vault(
     call: &Call,
     block: &Spot,
     features: &ClusterFeatures,
@@ -113,7 +121,10 @@ fn unauthenticated_response(
     let what = format!("`secret \"{path}\"` in a template");
     if let Some(given) = features.production.secrets.get(&path) {
         changes.harmless(&block.owner, format!("{what}: gets your values"));
-        return parse_json_call(&json!({ "Data": given }));
+        // `pkiCert` also has its fields at the top.
+        let mut response = json!(given);
+        response["Data"] = json!(given);
+        return parse_json_call(&response);
     }
     let what = format!("{what}: gets a mock response");
     changes.assume(block.with_text("secret"), Fact::Secret(path), what);
@@ -219,15 +230,21 @@ pub(super) fn service_name(query: &str) -> &str {
 }
 
 /// Adds a made-up Vault token to a task that needs one.
-fn replace_vault(task: &mut Value, features: &ClusterFeatures, spot: &Spot, changes: &mut Changes) {
+fn replace_vault(
+    task: &mut Value,
+    features: &ClusterFeatures,
+    (group, spot): (&str, &Spot),
+    changes: &mut Changes,
+) {
     if task["Vault"].is_null() || features.has_vault() {
         return;
     }
-    changes.assume(
-        spot.join("vault"),
-        Fact::Vault,
-        "Vault: its token is a placeholder",
-    );
+    let what = "Vault: its token is a placeholder";
+    changes.replace(spot.join("vault"), Fact::Vault, what);
+    // The task may have inherited the block.
+    for owner in [group, ""] {
+        changes.leave_out(Spot::new(owner, "vault"), Some(&Fact::Vault), what);
+    }
     if task["Vault"]["Env"] != false {
         if !task["Env"].is_object() {
             task["Env"] = json!({});

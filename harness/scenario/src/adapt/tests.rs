@@ -8,7 +8,7 @@ use super::*;
 use crate::spec::{AgentName, Arch, ClusterSpec, Role};
 
 /// Returns three clients in `dc1` with the driver `raw_exec`.
-fn features() -> ClusterFeatures {
+pub(super) fn features() -> ClusterFeatures {
     let node = |number: usize| Node {
         name: format!("client-{number}"),
         datacenter: "dc1".to_owned(),

@@ -43,6 +43,15 @@ pub(super) fn fit(
         let Some(Value::Array(mounts)) = task.get_mut("VolumeMounts") else {
             continue;
         };
+        for (index, mount) in mounts.iter().enumerate() {
+            if missing.contains_key(text(mount, "Volume")) {
+                let spot = Spot::new(&of_task, &format!("volume_mount[{index}]"));
+                for setting in ["propagation_mode", "selinux_label"] {
+                    let what = "left out, because a Docker volume replaces the volume";
+                    changes.leave_out(spot.join(setting), None, what);
+                }
+            }
+        }
         let is_missing = |mount: &mut Value| missing.contains_key(text(mount, "Volume"));
         let others: Vec<Value> = mounts.extract_if(.., is_missing).collect();
         // Tasks without a container that need a volume were already replaced, and the replacement does not
@@ -73,6 +82,14 @@ fn note_missing(
     let count = count(group);
     let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let source = text(volume, "Source").to_owned();
+    let fact = match text(volume, "Type") {
+        "host" => Fact::HostVolume(source.clone()),
+        _ => Fact::Storage(source.clone()),
+    };
+    for setting in ["access_mode", "attachment_mode", "mount_options", "sticky"] {
+        let what = format!("no client has the volume `{source}`, so Nomad does not claim it");
+        changes.leave_out(spot.join(setting), Some(&fact), &what);
+    }
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
             changes.mistake(spot.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
@@ -81,7 +98,7 @@ fn note_missing(
         {
             changes.mistake(spot.join("access_mode"), format!("a `canary` cannot claim the volume `{source}` while the old instance has it, so no rollout ends"));
         }
-        changes.assume(spot.join("source"), Fact::Storage(source), "");
+        changes.assume(spot.join("source"), fact, "");
     } else if !features.production.volume_clients.contains_key(&source)
         && !features.production.files.contains_key(&source)
     {
@@ -90,7 +107,7 @@ fn note_missing(
                 crate::spelling::suggest(&source, features.volumes.iter().map(String::as_str));
             changes.mistake(spot.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
         } else {
-            changes.assume(spot.join("source"), Fact::HostVolume(source), "");
+            changes.assume(spot.join("source"), fact, "");
         }
     }
 }
@@ -216,7 +233,7 @@ fn docker_mount(
     new["source"] = json!(format!("{prefix}{plain}{index}"));
     changes.empty_volume(
         Spot::new(owner, "volume_mount"),
-        can_be_filled.then(|| format!("--client-files {source}=PATH")),
+        can_be_filled.then(|| super::fact::client_files(source)),
         format!("volume `{name}`: replaced by an empty one, {sharing}"),
     );
     new

@@ -2,25 +2,92 @@
 
 use std::collections::BTreeMap;
 
+use serde_json::Value;
+
 use super::instance::{Instance, InstanceTask};
-use super::{Group, Seen, output, untested};
-use crate::adapt::json::{field_texts, list};
-use crate::adapt::writable_volumes;
-use crate::job::OwnJob;
-use crate::job::observed::{Observed, signature};
+use super::{Group, Seen, diagnose, output, untested};
+use crate::adapt::json::{count, field_texts, list, text};
+use crate::adapt::{Coverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes};
+use crate::finding::Kind;
+use crate::job::observed::{Observed, Symptom, signature};
+use crate::job::{OwnJob, is_poststop};
+use crate::step::Step;
 use crate::timeline::millis;
 
 impl Seen {
-    pub(crate) fn observed(&self) -> BTreeMap<String, Observed> {
-        let mut all = BTreeMap::from_iter(
-            self.jobs
-                .iter()
-                .map(|job| (job.id.clone(), of_job(self, job))),
-        );
-        for group in &self.groups() {
-            add_group(all.entry(group.job.id.clone()).or_default(), self, group);
+    /// `failed` is the step at which the run has ended.
+    pub(crate) fn observed(&self, failed: Option<&Step>) -> BTreeMap<String, Observed> {
+        let (groups, diagnoses) = (self.groups(), diagnose(self));
+        let mut all = BTreeMap::new();
+        for job in &self.jobs {
+            let mut observed = of_job(self, job);
+            let own = Vec::from_iter(groups.iter().filter(|group| group.job.id == job.id));
+            for group in &own {
+                add_group(&mut observed, self, group);
+            }
+            for found in &diagnoses {
+                if found.finding.is_about(&job.id)
+                    && matches!(found.finding.kind, Kind::Problem | Kind::Doubt)
+                {
+                    observed.symptoms.extend(found.symptom.clone());
+                }
+            }
+            if observed.symptoms.is_empty() {
+                observed.symptoms.extend(failed.map(symptom_of));
+            }
+            observed.coverage = coverage(job, &own);
+            all.insert(job.id.clone(), observed);
         }
         all
+    }
+}
+
+fn symptom_of(failed: &Step) -> Symptom {
+    match failed {
+        Step::Measure { name, .. } => Symptom::Measure(name.clone()),
+        Step::Check { .. } => Symptom::Check,
+        Step::StopAll => Symptom::Workload,
+        _ => Symptom::Wait,
+    }
+}
+
+fn coverage(job: &OwnJob, groups: &[&Group<'_>]) -> Coverage {
+    let mut tasks = BTreeMap::new();
+    for written in job.last().groups() {
+        let name = text(written, "Name");
+        let group = groups.iter().find(|group| group.name == name);
+        for task in list(written, "Tasks") {
+            let run = match group {
+                _ if [NETWORK_TASK, PROXY_TASK].contains(&text(task, "Name")) => continue,
+                _ if is_stand_in(task) => TaskRun::Never("a stand-in replaces it"),
+                _ if count(written) == 0 => TaskRun::Never("its group has `count = 0`"),
+                None => TaskRun::Never("its job was only registered"),
+                Some(group) => run_of(group, task),
+            };
+            tasks.insert((name.to_owned(), text(task, "Name").to_owned()), run);
+        }
+    }
+    Coverage {
+        tasks,
+        replaced: job.last().lines.replaced.clone(),
+    }
+}
+
+/// A rollout leaves the allocations alone whose tasks have not changed. So those of the old version count, except for
+/// what they run when they stop.
+fn run_of(group: &Group<'_>, task: &Value) -> TaskRun {
+    let must_end = !group.job.is_service() || is_poststop(task);
+    let allocations = group
+        .iter()
+        .filter(|alloc| !is_poststop(task) || !group.job.has_next() || group.is_updated(alloc));
+    let seen = allocations.filter_map(|alloc| alloc.tasks.get(text(task, "Name")));
+    let mut lives = seen.flat_map(|task| task.lives()).peekable();
+    if lives.peek().is_none() {
+        TaskRun::Never("its task never started")
+    } else if must_end && lives.all(|life| life.end.is_none()) {
+        TaskRun::Never("its task had not ended when the run did")
+    } else {
+        TaskRun::Ran
     }
 }
 

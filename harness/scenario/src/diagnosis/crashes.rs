@@ -7,7 +7,8 @@ use super::requests::{Cause, Incident, Weight};
 use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
 use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
-use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting};
+use crate::job::observed::Symptom;
+use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting, is_poststop};
 use crate::report::allocations::{Allocation, Life, TaskEvent};
 
 /// Restarts that begin within this time of each other count as one event.
@@ -99,6 +100,10 @@ fn weigh_crash(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Weight {
         group
             .iter()
             .all(|other| other.status != "complete" || other.name != alloc.name)
+    } else if is_poststop(group.version(alloc).task(group.name, task)) {
+        // The new version may be the one that mends it.
+        (!group.job.has_next() || group.is_updated(alloc))
+            && seen.hits.iter().all(|hit| hit.at_ms > end.at_ms)
     } else if was_healthy {
         seen.hits.iter().all(|hit| hit.at_ms > end.at_ms)
             && (has_failed || !misses_single(instance, task, end.at_ms))
@@ -307,6 +312,7 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
         );
         found.push(Diagnosis {
             kind: FailureKind::GivenUp,
+            symptom: Some(Symptom::FailedDeployment),
             ..Diagnosis::new(id, problem(text), true)
         });
     }

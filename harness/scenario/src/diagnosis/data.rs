@@ -10,6 +10,7 @@ use super::{Diagnosis, Finding, Group, Seen, fixable, problem};
 use crate::adapt::json::{field_texts, list, text};
 use crate::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
 use crate::job::Setting;
+use crate::job::observed::Symptom;
 use crate::nomad::{Api, ApiError, Query, segment};
 use crate::report::allocations::Allocation;
 use crate::spec::AgentName;
@@ -162,11 +163,8 @@ pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         .into_iter()
         .chain(in_container)
         .max_by_key(|(_, fails)| *fails)?;
-    Some(Diagnosis::new(
-        &group.job.id,
-        finding,
-        fails || seen.has_failed_check,
-    ))
+    let lost = Diagnosis::new(&group.job.id, finding, fails || seen.has_failed_check);
+    Some(lost.showing(Symptom::LostData(group.name.to_owned())))
 }
 
 fn lost_with_container(instance: &Instance<'_>) -> Option<(Finding, bool)> {

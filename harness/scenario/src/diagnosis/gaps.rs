@@ -7,6 +7,7 @@ use super::requests::{Cause, Incident, LATE_MS, Weight};
 use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
 use crate::adapt::Spot;
 use crate::adapt::json::{field_texts, group_and_tasks, list};
+use crate::job::observed::Symptom;
 use crate::job::{JobKind, OwnJob, Setting};
 use crate::nomad::cause;
 use crate::report::allocations::Allocation;
@@ -188,7 +189,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         && !seen.may_be_away(group.job, group.name);
     let weight = if is_cause {
         Weight::Fails
-    } else if seen.is_app && before.len() > 1 {
+    } else if seen.mode.is_app() && before.len() > 1 {
         // Its requests may have been excused, because a single instance that it needs was away, too.
         Weight::Warns
     } else {
@@ -296,7 +297,7 @@ pub(super) fn unplaced(seen: &Seen) -> impl Iterator<Item = Diagnosis> {
         let finding = limiting_settings(job, group, &why)
             .after(start)
             .followed_by(format!("): {why}"));
-        Some(Diagnosis::new(&job.id, finding, true))
+        Some(Diagnosis::new(&job.id, finding, true).showing(Symptom::Unplaced))
     })
 }
 

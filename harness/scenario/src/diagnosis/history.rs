@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 
 use super::data;
 use crate::directory::Directory;
-use crate::job::{JobKind, JobsAtStart, OwnJob};
+use crate::job::{JobsAtStart, OwnJob};
 use crate::nomad::types::AllocStub;
 use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
@@ -163,7 +163,7 @@ impl Reader {
 
     async fn read_own_jobs(&self) {
         let reads = self.own_jobs().map(|job| async move {
-            if job.kind != JobKind::Periodic {
+            if !job.kind.has_children() {
                 return self.read_job(&job.id, &job.id).await;
             }
             let prefix = &format!("{}/", job.id);

@@ -44,7 +44,7 @@ impl Lookout {
         let mut seen = Seen::default();
         if let Some(application) = &scene.inputs.application {
             (seen.jobs, seen.mistakes) = (application.jobs.clone(), application.mistakes.clone());
-            seen.is_app = application.is_app;
+            seen.mode = application.mode;
             seen.were_running = application.at_start == JobsAtStart::Running;
         }
         for mistake in &seen.mistakes {

@@ -33,6 +33,7 @@ use crate::adapt::json::{list, text};
 use crate::adapt::{NETWORK_TASK, Spot};
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
+use crate::job::observed::{Symptom, signature};
 use crate::job::{OwnJob, Setting, Version};
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
@@ -45,6 +46,8 @@ pub(crate) struct Diagnosis {
     pub(crate) kind: FailureKind,
     /// What was seen of the instance, and what it has printed.
     pub(crate) details: Vec<Finding>,
+    /// What identifies it in another version of the job, if it can fail a run.
+    symptom: Option<Symptom>,
 }
 
 impl Diagnosis {
@@ -60,6 +63,14 @@ impl Diagnosis {
             finding: finding.about(Subject::Job(job.to_owned())),
             kind: FailureKind::MistakeInJob,
             details: Vec::new(),
+            symptom: None,
+        }
+    }
+
+    fn showing(self, symptom: Symptom) -> Self {
+        Self {
+            symptom: Some(symptom),
+            ..self
         }
     }
 
@@ -181,8 +192,8 @@ impl<'s> Group<'s> {
             return alloc.ended_ms().filter(|_| alloc.status == "complete");
         }
         // Nomad judges only the instances of a deployment, and an earlier run may have made others.
-        let is_deployed =
-            self.job.has_deployments() && self.written(alloc)["Update"]["MaxParallel"] != 0;
+        let is_deployed = self.job.has_deployment(self.is_updated(alloc))
+            && self.written(alloc)["Update"]["MaxParallel"] != 0;
         let is_judged = is_deployed && alloc.created_ms > 0.0 || alloc.is_unhealthy;
         if alloc.healthy_ms.is_some() || is_judged || !self.runs_main_tasks(alloc) {
             return alloc.healthy_ms;
@@ -291,7 +302,8 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     let mut findings = Vec::new();
     for mistake in &seen.mistakes {
         for job in mistake.jobs() {
-            findings.push(Diagnosis::note(job, mistake.clone()));
+            let symptom = Symptom::Error(signature(&mistake.text));
+            findings.push(Diagnosis::note(job, mistake.clone()).showing(symptom));
         }
     }
     findings.extend(causes);
@@ -309,9 +321,10 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     findings.extend(unplaced().filter(|_| !seen.hits.is_empty()));
     findings.extend(lost);
     for group in &groups {
-        findings.extend(
-            crashes::failed_reload(group).map(|why| Diagnosis::new(&group.job.id, why, true)),
-        );
+        if let Some(why) = crashes::failed_reload(group) {
+            let symptom = Symptom::FailedReload(group.name.to_owned());
+            findings.push(Diagnosis::new(&group.job.id, why, true).showing(symptom));
+        }
         findings.extend(crashes::killed_at_timeout(seen, group));
         if !seen.has_failed_for(&group.job.id) {
             findings.extend(unready::closed_ports(seen, group));
@@ -349,7 +362,12 @@ fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
             if dropped.timed {
                 found.kind = FailureKind::TooLate;
             }
-            findings.push(found);
+            let symptom = if dropped.has_waited {
+                Symptom::Wait
+            } else {
+                Symptom::Workload
+            };
+            findings.push(found.showing(symptom));
         }
         if let Some(needed) = job
             .needs

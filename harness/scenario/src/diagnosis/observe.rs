@@ -10,7 +10,7 @@ use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::directory::Directory;
 use crate::fault::Fault;
 use crate::job::request::Question;
-use crate::job::{Application, Endpoint, OwnJob};
+use crate::job::{Application, Endpoint, Mode, OwnJob};
 use crate::nomad::Query;
 use crate::nomad::types::{Deployment, Evaluation};
 use crate::probe::http::{Port, Refusal};
@@ -58,7 +58,7 @@ pub(crate) struct Seen {
     #[serde(default)]
     pub(super) mistakes: Vec<super::Finding>,
     #[serde(default)]
-    pub(super) is_app: bool,
+    pub(super) mode: Mode,
     /// Whether an earlier run has started the jobs.
     #[serde(default)]
     pub(super) were_running: bool,
@@ -182,7 +182,10 @@ impl Seen {
 
     /// Returns whether a group need not run while its client has a fault.
     pub(super) fn may_be_away(&self, job: &OwnJob, group: &str) -> bool {
-        self.is_app && !self.hits.is_empty() && job.is_single(group) && !job.has_canary(group)
+        self.mode.is_app()
+            && !self.hits.is_empty()
+            && job.is_single(group)
+            && !job.has_canary(group)
     }
     pub(super) async fn read_evaluations(&mut self, scene: &Scene<'_>, only: Option<&str>) {
         self.evaluations.clear();

@@ -26,7 +26,7 @@ pub(crate) fn begin(
                 .iter()
                 .any(|mistake| mistake.is_about(job))
         };
-        if !application.judges_each || !application.jobs.iter().any(|job| is_sound(&job.id)) {
+        if !application.judges_each() || !application.jobs.iter().any(|job| is_sound(&job.id)) {
             mistakes.extend_from_slice(&application.mistakes);
         }
     }
@@ -54,7 +54,7 @@ pub(crate) fn add_lines_of_cause(
     };
     let mut causes: Vec<Finding> = Vec::new();
     for finding in &*findings {
-        let is_first = application.judges_each
+        let is_first = application.judges_each()
             && causes
                 .iter()
                 .all(|cause| cause.subjects != finding.subjects);

@@ -7,6 +7,8 @@ use super::observe::WrongAnswer;
 use super::{Diagnosis, Group, Seen, problem};
 use crate::failure_kind::FailureKind;
 use crate::finding::{Finding, Kind, Subject};
+pub(super) use crate::job::observed::Cause;
+use crate::job::observed::Symptom;
 use crate::job::request::Question;
 use crate::job::{Endpoint, Setting};
 use crate::plural::counted;
@@ -19,23 +21,6 @@ use crate::workload::{Failure, Sent};
 const EARLY_MS: f64 = 1_000.0;
 /// How long programs may take to start, and others to find them.
 pub(super) const LATE_MS: f64 = 15_000.0;
-
-/// What makes requests fail. If several things happen at the same time, the first in this order gets the blame.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Cause {
-    Crash,
-    Restart,
-    /// No instance runs.
-    Outage,
-    /// An instance passes its check, but answers with this status.
-    WrongAnswer(u16),
-    Stop,
-    /// A new instance passes its check before it can serve requests.
-    EarlyCheck,
-    Start,
-    /// A stop after a `shutdown_delay`.
-    DelayedStop,
-}
 
 impl Cause {
     fn kind(self) -> FailureKind {
@@ -222,6 +207,7 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagno
         Diagnosis {
             details: first.details,
             kind: first.cause.kind(),
+            symptom: Some(Symptom::Incident(first.group.1.clone(), first.cause)),
             ..Diagnosis::new(&first.group.0, finding, total.weight == Weight::Fails)
         }
     });

@@ -6,11 +6,12 @@ use serde_json::Value;
 
 use super::inspect::{Answer, Inspection};
 use super::instance::Instance;
-use super::{Diagnosis, Finding, Group, Seen, problem, seconds};
+use super::{Allocation, Diagnosis, Finding, Group, Seen, problem, seconds};
 use crate::adapt::json::{blocks, list, services, strings, text};
 use crate::adapt::{Spot, has_word, queries};
 use crate::failure_kind::FailureKind;
 use crate::job::healthy_deadline;
+use crate::job::observed::Symptom;
 use crate::probe::http::{GetError, Refusal};
 use crate::spelling::nearest;
 use crate::timeline::millis;
@@ -24,6 +25,10 @@ const AGENT_PORTS: [u16; 13] = [
 pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     let alloc = group.troubled(seen)?;
     let instance = Instance { seen, group, alloc };
+    let replaces_crashed = |other: &Allocation| {
+        let is_same = (&other.name, other.version) == (&alloc.name, alloc.version);
+        is_same && other.id != alloc.id && other.lives().any(|life| life.has_crashed)
+    };
     let (finding, kind) = if let Some(why) = instance
         .start_error()
         .or_else(|| instance.missing_data())
@@ -38,7 +43,7 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
             .allocations
             .iter()
             .filter(|other| other.job == alloc.job || !seen.dropped.contains_key(&alloc.job))
-            .any(|other| other.is_unhealthy || other.status == "failed")
+            .any(|other| other.is_unhealthy || other.status == "failed" || replaces_crashed(other))
     {
         // The run has ended because of another instance, while this one was still starting.
         return None;
@@ -48,6 +53,7 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     Some(Diagnosis {
         kind,
         details: instance.details(kind.load_can_explain()),
+        symptom: Some(Symptom::Unready(group.name.to_owned(), kind)),
         ..Diagnosis::new(&group.job.id, finding, true)
     })
 }

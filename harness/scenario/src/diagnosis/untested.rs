@@ -169,7 +169,7 @@ fn has_never_worked(seen: &Seen, group: &Group<'_>, alloc: &Allocation) -> bool 
 /// Returns what the table of `app` must know about each job, besides the cause of its failure.
 pub(crate) fn states(seen: &Seen, diagnoses: &[Diagnosis]) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for job in seen.jobs.iter().filter(|_| seen.is_app) {
+    for job in seen.jobs.iter().filter(|_| seen.mode.is_app()) {
         let id = &job.id;
         let own = Vec::from_iter(seen.allocations.iter().filter(|alloc| alloc.job == *id));
         let has_failed = diagnoses

@@ -20,18 +20,39 @@ pub struct Application {
     pub at_start: JobsAtStart,
     /// What is wrong with the jobs before they run. A job with a mistake is not registered.
     pub mistakes: Vec<Finding>,
-    /// Whether the run is a part of `app`, which asks of each job only what its file promises.
-    pub is_app: bool,
-    /// The jobs that such a run disturbs, in place of `aim`.
+    pub mode: Mode,
+    /// Whether its scenario only starts the jobs.
+    pub only_starts: bool,
+    /// The jobs that a run of `app` disturbs, in place of `aim`.
     pub aims: Vec<String>,
     /// The client that gets its fault, if that is known already.
     pub node: Option<String>,
     /// The jobs that have their only instance of a group on that client.
     pub singles_on_node: Vec<String>,
-    /// Whether the other jobs go on if one fails.
-    pub judges_each: bool,
     /// Is told which jobs are not ready, when the run only waits for their distant `healthy_deadline`.
     pub stragglers: Option<tokio::sync::mpsc::Sender<Vec<String>>>,
+}
+
+/// How the user's jobs are tested.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Mode {
+    /// By scenarios that the user has named, each of which asks what its script says.
+    #[default]
+    Scenario,
+    /// By `run app`, which asks of each job only what its file promises. The runs decide the exit code.
+    App,
+    /// The same on a live cluster, where a run ends at its first failure.
+    LiveApp,
+    /// By `job test`: like `app`, but the jobs decide the exit code.
+    JobTest,
+}
+
+impl Mode {
+    /// Returns whether it runs the scenarios of `app`.
+    pub fn is_app(self) -> bool {
+        self != Self::Scenario
+    }
 }
 
 /// Whether a run starts the jobs itself.
@@ -126,6 +147,12 @@ impl Application {
         }
     }
 
+    /// Returns whether the other jobs go on if one fails. The user's tests judge all jobs together.
+    pub(crate) fn judges_each(&self) -> bool {
+        let is_local_app = matches!(self.mode, Mode::App | Mode::JobTest);
+        self.jobs.len() > 1 && (self.only_starts || is_local_app && !self.has_tests())
+    }
+
     /// Returns the jobs that a report is about.
     pub(crate) fn names(&self) -> Finding {
         let aimed = self.jobs.iter().filter(|job| self.is_aimed_at(job));
@@ -141,7 +168,9 @@ impl Application {
 
     /// Returns whether a run watches a job while it disturbs the jobs that it is aimed at.
     pub(crate) fn watches(&self, job: &OwnJob) -> bool {
-        !self.is_app || self.is_aimed_at(job) || job.needs.iter().any(|id| self.aims.contains(id))
+        !self.mode.is_app()
+            || self.is_aimed_at(job)
+            || job.needs.iter().any(|id| self.aims.contains(id))
     }
 
     /// Returns whether the user has given a request or a check.
@@ -196,7 +225,7 @@ impl Application {
     pub(crate) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
         let has_next = self.services().any(|job| job.next.is_some());
         self.services().filter(move |job| {
-            if has_next && !self.is_app {
+            if has_next && !self.mode.is_app() {
                 job.next.is_some()
             } else {
                 self.is_aimed_at(job)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::jobspec::JobFileBlock;
 use serde::{Deserialize, Serialize};
 
-use crate::adapt::{JobFile, Outline, Substitute};
+use crate::adapt::{JobFile, Outline, Replaced, Substitute};
 use crate::finding::Place;
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
@@ -38,6 +38,9 @@ pub struct Lines {
     /// What its tasks get in place of the real thing.
     #[serde(default)]
     pub substitutes: Vec<Substitute>,
+    /// The settings that do not run as they are written.
+    #[serde(skip)]
+    pub replaced: Vec<Replaced>,
     /// The file and its variables, as `nomad job run` sends them beside the job. They may contain secrets.
     #[serde(skip)]
     pub submission: serde_json::Value,

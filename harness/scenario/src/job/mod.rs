@@ -12,7 +12,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::application::{Application, JobsAtStart, UserRequest};
+pub use self::application::{Application, JobsAtStart, Mode, UserRequest};
 pub use self::endpoint::Endpoint;
 pub(crate) use self::endpoint::request_of;
 pub use self::lines::Lines;
@@ -71,6 +71,15 @@ pub(crate) enum JobKind {
     Periodic,
     /// It is only registered. So is a periodic job that is disabled.
     Parameterized,
+    /// A parameterized job that the run dispatches once.
+    Dispatched,
+}
+
+impl JobKind {
+    /// Returns whether its tasks run in jobs that it starts.
+    pub(crate) fn has_children(self) -> bool {
+        matches!(self, Self::Periodic | Self::Dispatched)
+    }
 }
 
 /// What must run of a job.
@@ -113,6 +122,12 @@ impl Version {
 
     pub(crate) fn groups(&self) -> &[Value] {
         list(&self.job, "TaskGroups")
+    }
+
+    /// Returns the `update` blocks of the groups that have instances.
+    fn updates(&self) -> impl Iterator<Item = &Value> {
+        let groups = self.groups().iter().filter(|group| count(group) > 0);
+        groups.map(|group| &group["Update"])
     }
 
     pub(crate) fn stand_ins(&self) -> usize {
@@ -167,6 +182,9 @@ pub struct OwnJob {
     /// With `--since`: whether its first version, and those of the jobs that it needs, are from before the change.
     #[serde(default)]
     pub is_baseline: bool,
+    /// With `--since`: whether its next version differs from its first one.
+    #[serde(default)]
+    pub is_changed: bool,
     /// With `--since`: whether one crash decides. Either the old version is skipped, or it has started without any.
     #[serde(default)]
     pub ends_at_first_crash: bool,
@@ -208,6 +226,7 @@ impl OwnJob {
             template_changes: Vec::new(),
             on_one_client: Vec::new(),
             is_baseline: false,
+            is_changed: false,
             ends_at_first_crash: false,
             worked_with: BTreeSet::new(),
             next: next.map(Version::without_lines),
@@ -335,19 +354,45 @@ impl OwnJob {
             .saturating_mul(u32::try_from(self.instances).unwrap_or(u32::MAX))
     }
 
-    /// Returns the `update` blocks of the groups of the last version.
-    fn updates(&self) -> impl Iterator<Item = &Value> {
-        self.last().groups().iter().map(|group| &group["Update"])
+    /// Returns its version before or after its rollout.
+    fn version(&self, is_updated: bool) -> &Version {
+        if is_updated { self.last() } else { &self.first }
     }
 
-    /// Returns whether Nomad creates deployments for it.
-    pub(crate) fn has_deployments(&self) -> bool {
-        self.kind == JobKind::Service && self.updates().any(|update| update["MaxParallel"] != 0)
+    /// Returns whether Nomad creates a deployment for it, before or after its rollout.
+    pub(crate) fn has_deployment(&self, is_updated: bool) -> bool {
+        let mut updates = self.version(is_updated).updates();
+        self.kind == JobKind::Service && updates.any(|update| update["MaxParallel"] != 0)
+    }
+
+    /// Lets the run dispatch a parameterized job, if that requires no input.
+    pub fn allow_dispatch(&mut self) {
+        let parameters = &self.first.job["ParameterizedJob"];
+        if parameters.is_object()
+            && parameters["Payload"] != "required"
+            && list(parameters, "MetaRequired").is_empty()
+            && self.first.job["Periodic"].is_null()
+        {
+            self.kind = JobKind::Dispatched;
+        }
+    }
+
+    /// Returns the groups of its next version in which a program of the user runs when an allocation stops.
+    pub(crate) fn groups_with_poststop(&self) -> Vec<String> {
+        let mut names = Vec::new();
+        for group in self.next.iter().flat_map(Version::groups) {
+            let mut tasks = list(group, "Tasks").iter();
+            if count(group) > 0 && tasks.any(|task| is_poststop(task) && !is_stand_in(task)) {
+                names.push(text(group, "Name").to_owned());
+            }
+        }
+        names
     }
 
     /// Returns the highest number of instances that can be replaced at the same time, according to its file.
     pub(crate) fn max_parallel(&self) -> u64 {
         let all = self
+            .last()
             .updates()
             .filter_map(|update| update["MaxParallel"].as_u64());
         all.max().unwrap_or(1).max(1)
@@ -374,13 +419,14 @@ impl OwnJob {
     }
 
     pub(crate) fn has_canaries_to_promote(&self) -> bool {
-        self.updates()
+        self.last()
+            .updates()
             .any(|update| update["Canary"].as_u64() > Some(0) && update["AutoPromote"] != true)
     }
 
     /// Returns what must run before or after its rollout. With `answering`, its checks must pass, too.
     pub(crate) fn expected(&self, is_updated: bool, answering: bool) -> Expected {
-        let version = if is_updated { self.last() } else { &self.first };
+        let version = self.version(is_updated);
         let groups = version.groups().iter();
         let endpoints = if !answering {
             Vec::new()
@@ -394,12 +440,16 @@ impl OwnJob {
             counts: groups
                 .map(|group| (text(group, "Name").to_owned(), count(group)))
                 .collect(),
-            has_deployments: self.has_deployments(),
+            has_deployments: self.has_deployment(is_updated),
             must_end: false,
             grace: Duration::ZERO,
             endpoints,
         }
     }
+}
+
+pub(crate) fn is_poststop(task: &Value) -> bool {
+    task["Lifecycle"]["Hook"] == "poststop"
 }
 
 /// Gives the checks of a group or a task the shortest `interval` that Nomad allows, unless their failures restart it.

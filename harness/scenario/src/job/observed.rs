@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use crate::adapt::Coverage;
+use crate::failure_kind::FailureKind;
+
 /// It is neither stored nor printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observed {
@@ -19,11 +22,57 @@ pub struct Observed {
     pub(crate) suspects: BTreeSet<String>,
     /// The [`signature`] of each error with which a task has stopped.
     pub(crate) errors: BTreeSet<String>,
+    /// Each way in which it has failed.
+    pub(crate) symptoms: BTreeSet<Symptom>,
+    /// How much of its last version has run.
+    pub(crate) coverage: Coverage,
     pub has_crashed: bool,
     /// Whether its old version has crashed within the `min_healthy_time` that it was spared.
     pub has_old_version_crashed: bool,
     /// Whether its next version has failed in a way that the start of the old one rules out for that.
     pub(crate) fails_where_old_started: bool,
+}
+
+/// A way in which a job fails. It is the same for the same mistake in two versions.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Symptom {
+    /// The [`signature`] of an error of its file, or of one with which a task has stopped.
+    Error(String),
+    /// What has happened to a group.
+    Incident(String, Cause),
+    /// The instances of a group do not become healthy.
+    Unready(String, FailureKind),
+    Unplaced,
+    FailedDeployment,
+    /// In a group.
+    FailedReload(String),
+    /// Of a group.
+    LostData(String),
+    /// A measurement has exceeded its limit.
+    Measure(String),
+    /// The user's own test has failed.
+    Check,
+    /// A step has waited for it in vain.
+    Wait,
+    /// Its requests or its rollout have broken a promise, for no known reason.
+    Workload,
+}
+
+/// What makes requests fail. If several things happen at the same time, the first in this order gets the blame.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cause {
+    Crash,
+    Restart,
+    /// No instance runs.
+    Outage,
+    /// An instance passes its check, but answers with this status.
+    WrongAnswer(u16),
+    Stop,
+    /// A new instance passes its check before it can serve requests.
+    EarlyCheck,
+    Start,
+    /// A stop after a `shutdown_delay`.
+    DelayedStop,
 }
 
 /// Removes from a message what differs each time: times, IDs, addresses, and file names with line numbers.

@@ -1,15 +1,16 @@
 //! Adds to a scenario what every test of an application needs: its batch jobs, requests, and the user's own check.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
-use super::{Application, JobKind, JobsAtStart, OwnJob};
+use super::{Application, JobKind, JobsAtStart, Mode, OwnJob};
 use crate::fault::{AnyFault, Fault};
 use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
 use crate::spec::Role;
-use crate::step::{Disturbance, Phase, Step, all_steps};
+use crate::step::{Disturbance, Phase, Poststop, Step, all_steps};
 use crate::workload::Workload;
 use crate::workload::load::Loss;
 
@@ -57,7 +58,7 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     }
     let needs_load = !all_steps(all).any(is_sample_load)
         && (loss > Loss::Nothing || disturbances.is_some() || !application.requests.is_empty());
-    let is_tested = application.has_tests() || application.is_app || disturbances.is_some();
+    let is_tested = application.has_tests() || application.mode.is_app() || disturbances.is_some();
     if needs_load || is_tested || is_running {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
@@ -94,6 +95,28 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
         steps.push(Step::StopAll);
     }
     steps.extend(replacement.steps(judgement));
+    let stops = run_poststop_tasks(application);
+    if replacement.impact == Impact::Rollout && !stops.is_empty() {
+        steps.push(Step::Parallel { steps: stops });
+        steps.extend(replacement.all_answer(STARTS_WITHIN));
+    }
+    steps
+}
+
+/// A rollout has run only the `poststop` tasks of the old version. Returns the steps that run those of the new one.
+fn run_poststop_tasks(application: &Application) -> Vec<Step> {
+    let mut steps = Vec::new();
+    for job in application.updated() {
+        let stopped_groups = job.groups_with_poststop();
+        if application.mode == Mode::App && !stopped_groups.is_empty() {
+            let stop = Poststop {
+                job: job.id.clone(),
+                groups: stopped_groups,
+                within: 2 * STARTS_WITHIN + job.replacement_time,
+            };
+            steps.push(stop.into_step());
+        }
+    }
     steps
 }
 
@@ -177,13 +200,13 @@ fn start_only(
     if !has_services {
         steps = register_batch_jobs(application);
     }
-    let grace = if application.is_app && has_services {
+    let grace = if application.mode.is_app() && has_services {
         MAY_RUN
     } else {
         Duration::ZERO
     };
     steps.extend(run_batch_jobs(application, !has_services, grace));
-    if has_services && !application.jobs.iter().all(OwnJob::has_deployments) {
+    if has_services && !application.jobs.iter().all(|job| job.has_deployment(false)) {
         steps.push(Step::Hold {
             that: None,
             lasting: WATCHED,
@@ -206,6 +229,12 @@ fn run_batch_jobs(application: &Application, must_end: bool, grace: Duration) ->
         let job = own.id.clone();
         match own.kind {
             JobKind::Periodic => steps.push(Step::Launch { job: job.clone() }),
+            JobKind::Dispatched => steps.push(Step::Dispatch {
+                job: job.clone(),
+                meta: BTreeMap::new(),
+                payload: None,
+                times: 1,
+            }),
             JobKind::Batch => {}
             _ => continue,
         }
@@ -219,7 +248,7 @@ fn run_batch_jobs(application: &Application, must_end: bool, grace: Duration) ->
 
 /// If each job is judged by itself, none has to wait until the wait for another one is over.
 pub(super) fn side_by_side(application: &Application, waits: Vec<Step>) -> Vec<Step> {
-    if application.judges_each && waits.len() > 1 {
+    if application.judges_each() && waits.len() > 1 {
         return vec![Step::Parallel { steps: waits }];
     }
     waits

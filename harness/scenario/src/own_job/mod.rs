@@ -10,7 +10,7 @@ use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
 pub use crate::job::{
-    Application, Endpoint, Expected, JobsAtStart, Lines, OwnJob, OwnService, UserRequest,
+    Application, Endpoint, Expected, JobsAtStart, Lines, Mode, OwnJob, OwnService, UserRequest,
 };
 use crate::job::{JobKind, as_word};
 use crate::scenario::Scenario;

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::additions::{expect, side_by_side};
 use super::{Application, Endpoint, OwnJob, as_word};
-use crate::adapt::json::field_texts;
+use crate::adapt::json::{count, field_texts};
 use crate::job::request::Question;
 use crate::nomad;
 use crate::pick::{CompanionPick, Pick};
@@ -222,12 +222,12 @@ impl<'a> Replacement<'a> {
         let own = self
             .jobs
             .iter()
-            .find(|job| self.application.judges_each && Some(job.id.as_str()) == awaited);
+            .find(|job| self.application.judges_each() && Some(job.id.as_str()) == awaited);
         for job in &self.jobs {
             if own.is_some_and(|own| own.id != job.id && !own.needs.contains(&job.id)) {
                 continue;
             }
-            if are_starting || !job.has_deployments() {
+            if are_starting || !job.has_deployment(self.has_updated(job)) {
                 to_start = to_start.max(job.time_to_start());
             }
             to_replace += job.replacement_time;
@@ -354,7 +354,7 @@ impl<'a> Replacement<'a> {
     /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
     fn survives(&self, job: &OwnJob, answering: bool) -> Condition {
         let mut that = self.runs(job, answering);
-        if self.application.is_app
+        if self.application.mode.is_app()
             && self.is_disturbed
             && self.impact == Impact::Clients
             && let Condition::OwnJob { expected, .. } = &mut that
@@ -377,7 +377,11 @@ impl<'a> Replacement<'a> {
     fn pauses(&self, job: &OwnJob, group: &str) -> bool {
         match self.impact {
             Impact::None => false,
-            Impact::Rollout => job.runs_alone(group) && !job.has_canary(group) && self.updates(job),
+            Impact::Rollout => {
+                let is_scaled_to_zero = count(job.last().group(group)) == 0;
+                self.updates(job)
+                    && (is_scaled_to_zero || job.runs_alone(group) && !job.has_canary(group))
+            }
             Impact::Tasks => self.application.is_aimed_at(job),
             Impact::Clients => job.is_single(group),
         }
@@ -389,7 +393,7 @@ impl<'a> Replacement<'a> {
         let Some(own) = self.jobs.iter().find(|job| job.id == to.service.job) else {
             return false;
         };
-        if !application.is_app {
+        if !application.mode.is_app() {
             return is_check && self.pauses(own, &to.group);
         }
         let mut needed = self.jobs.iter().filter(|job| {
@@ -421,7 +425,9 @@ impl<'a> Replacement<'a> {
         let mut endpoints = Vec::new();
         for job in self.jobs.iter().filter(|job| self.application.watches(job)) {
             let (single, others): (Vec<_>, Vec<_>) = job.endpoints.iter().partition(|to| {
-                self.application.is_app && job.is_single(&to.group) && !job.has_canary(&to.group)
+                self.application.mode.is_app()
+                    && job.is_single(&to.group)
+                    && !job.has_canary(&to.group)
             });
             endpoints.extend(others);
             endpoints.extend(single.into_iter().min_by_key(|to| to.is_optional));
@@ -431,7 +437,7 @@ impl<'a> Replacement<'a> {
 
     /// Returns the conditions that replace a condition for the sample job.
     fn conditions(&self, that: &Condition) -> Vec<Condition> {
-        let is_for_all = !self.application.is_app || !self.is_disturbed;
+        let is_for_all = !self.application.mode.is_app() || !self.is_disturbed;
         let jobs = self
             .jobs
             .iter()
@@ -461,7 +467,7 @@ impl<'a> Replacement<'a> {
             Condition::Deployment { status, .. } => jobs
                 .filter(|job| !self.is_updated || self.has_updated(job))
                 .map(|job| {
-                    if job.has_deployments() {
+                    if job.has_deployment(self.has_updated(job)) {
                         Condition::Deployment {
                             job: job.id.clone(),
                             status: status.clone(),
@@ -498,7 +504,7 @@ impl<'a> Replacement<'a> {
         }
         if asked.is_empty() {
             asked.extend(self.checked_endpoints().into_iter().map(|to| (to, None)));
-            if application.is_app {
+            if application.mode.is_app() {
                 rate = (rate / u32::try_from(asked.len()).unwrap_or(rate).max(1))
                     .max(LOW_RATE.min(rate));
             }
@@ -516,7 +522,7 @@ impl<'a> Replacement<'a> {
             labels.push(label.clone());
             let may_pause = self.may_pause(endpoint, question.is_none());
             let loss = if may_pause { Loss::Any } else { loss };
-            let is_sparse = application.is_app
+            let is_sparse = application.mode.is_app()
                 && question.is_none()
                 && rate <= LOW_RATE
                 && (may_pause || self.impact == Impact::None);
@@ -541,7 +547,7 @@ impl<'a> Replacement<'a> {
 
     fn rollout_watches(&mut self) -> Vec<Step> {
         let updated = self.application.updated();
-        let watched: Vec<&OwnJob> = updated.filter(|job| job.has_deployments()).collect();
+        let watched: Vec<&OwnJob> = updated.filter(|job| job.has_deployment(true)).collect();
         for name in [rollout::HEALTHY_LEAST, rollout::REPLACING_MOST] {
             #[expect(clippy::cast_precision_loss, reason = "a small number")]
             let limit =

@@ -65,7 +65,9 @@ pub(super) async fn look_at_job(
     if !expected.has_deployments && running.iter().any(|alloc| alloc.job_version < version) {
         return Look::NotYet(format!("not all instances have version {version} yet"));
     }
+    let most = expected.counts.iter().map(|(_, count)| *count).max();
     match expected.kind {
+        _ if most == Some(0) => return done_if(running.is_empty(), in_words(&all)),
         JobKind::Service => {
             let has_faults = agents.left_out().clients().next().is_some();
             for (group, count) in &expected.counts {
@@ -92,7 +94,7 @@ pub(super) async fn look_at_job(
                 return Look::NotYet(in_words(&all));
             }
         }
-        JobKind::Batch | JobKind::Periodic | JobKind::Parameterized => {
+        JobKind::Batch | JobKind::Periodic | JobKind::Parameterized | JobKind::Dispatched => {
             let has_begun = all
                 .iter()
                 .any(|alloc| alloc.is_running() || alloc.client_status == "complete");
@@ -142,7 +144,7 @@ async fn allocations(
     job: &str,
     kind: JobKind,
 ) -> Result<Vec<AllocStub>, ApiError> {
-    if kind != JobKind::Periodic {
+    if !kind.has_children() {
         return agents.job_allocations(job).await;
     }
     let prefix = &format!("{job}/");
@@ -163,7 +165,7 @@ pub(crate) async fn is_dead(
     kind: JobKind,
 ) -> Result<bool, ApiError> {
     let mut ids = vec![job.to_owned()];
-    if kind == JobKind::Periodic {
+    if kind.has_children() {
         let prefix = &format!("{job}/");
         let children = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
         ids = children.await?;

@@ -301,7 +301,7 @@ async fn judge(
             .findings
             .extend(reporting::tested(scenario, application, &seen.allocations));
     }
-    report.observed = seen.observed();
+    report.observed = seen.observed(failed);
     let recording = RunRecording {
         steps,
         seen,

@@ -55,8 +55,16 @@ pub(super) async fn start_load(scene: &Scene<'_>, load: &Load) -> String {
 
 pub(super) async fn watch_rollout(scene: &Scene<'_>, job: &str, prefix: &str) -> String {
     let what = Workload::Rollout { job: job.into() };
+    let mut own_jobs = scene.inputs.own_jobs();
+    let is_changed = own_jobs.any(|own| own.id == job && own.is_changed);
     let running = Running::start(&what, context(scene), |context, not_ready| {
-        tokio::spawn(rollout::run(context, job.into(), prefix.into(), not_ready))
+        tokio::spawn(rollout::run(
+            context,
+            job.into(),
+            prefix.into(),
+            is_changed,
+            not_ready,
+        ))
     });
     add(scene, Some(job), running).await
 }

@@ -61,7 +61,7 @@ impl Scene<'_> {
                 | Step::PutVariable { .. }
         ) || matches!(
             step.carried(),
-            Some(AddedStep::Disturb(_) | AddedStep::SampleJob(_))
+            Some(AddedStep::Disturb(_) | AddedStep::Poststop(_) | AddedStep::SampleJob(_))
         );
         if changes_jobs {
             for job in step.jobs() {

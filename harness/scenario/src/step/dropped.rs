@@ -20,7 +20,7 @@ pub(crate) struct DroppedJob {
 
 impl Scene<'_> {
     pub(crate) fn judges_each_job(&self) -> bool {
-        self.inputs.application.iter().any(|all| all.judges_each)
+        self.inputs.application.iter().any(|all| all.judges_each())
     }
 
     /// Keeps the first reason for each job.

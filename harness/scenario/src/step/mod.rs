@@ -42,6 +42,7 @@ mod output_marks;
 mod panic;
 mod parallel;
 mod play;
+mod poststop;
 mod promote;
 mod readdress;
 mod recover_peers;
@@ -105,6 +106,7 @@ pub use options::StepOptions;
 pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
 pub use play::StepPosition;
+pub(crate) use poststop::Poststop;
 pub use region::measure_in;
 pub(crate) use saved::placeholder;
 pub use scene::{Cut, Left, Scene};
@@ -727,6 +729,12 @@ steps! {
     jobs: [&disturbance.job],
     does: Box::pin(disturbance.run(scene)).await,
     says: write!(f, "{disturbance}");
+
+    /// Runs the `poststop` tasks of a job of the user.
+    Poststop(stop: Poststop),
+    jobs: [&stop.job],
+    does: Box::pin(stop.run(scene)).await,
+    says: write!(f, "{stop}");
 
     /// Starts a server, or a client with its own version or settings.
     AddAgent(new: membership::NewAgent) as membership::ADD_SERVER,

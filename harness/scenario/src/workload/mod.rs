@@ -302,7 +302,7 @@ impl Workload {
             Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
             Self::TermWatch => tokio::spawn(term_watch::run(context)),
             Self::Rollout { job } => {
-                tokio::spawn(rollout::run(context, job, String::new(), not_ready))
+                tokio::spawn(rollout::run(context, job, String::new(), false, not_ready))
             }
         })
     }

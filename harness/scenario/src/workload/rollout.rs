@@ -60,6 +60,8 @@ struct Watch {
     job: Option<Job>,
     states: BTreeMap<String, String>,
     states_seen: usize,
+    /// How many allocations were told to stop.
+    stopped: usize,
     /// The version that each allocation had when it was first seen, and whether it was ever healthy.
     allocations: BTreeMap<String, (u64, bool)>,
     /// The job's version and the number of its allocations at the start.
@@ -71,11 +73,13 @@ struct Watch {
     breaches: Vec<Breach>,
 }
 
-/// `prefix` is the beginning of the names of the measurements.
+/// `prefix` is the beginning of the names of the measurements. With `is_changed`, the job's file is known to have changed,
+/// although Nomad may get the same job.
 pub(crate) async fn run(
     context: Context,
     job: String,
     prefix: String,
+    is_changed: bool,
     not_ready: oneshot::Sender<()>,
 ) -> Outcome {
     let mut watch = Watch::default();
@@ -97,8 +101,8 @@ pub(crate) async fn run(
     let (agents, id) = (&context.agents(), &job);
     let last = agents.ask(|api| async move { api.job(id).await }).await;
     watch.job = last.ok().or(watch.job);
-    if context.stop_reason() == Some(StopReason::RunEndedEarly) {
-        // It may not have come to its rollout.
+    // A run that has ended early may not have come to its rollout.
+    if is_changed || context.stop_reason() == Some(StopReason::RunEndedEarly) {
         watch.at_start = None;
     }
     watch.summarize(&job, &prefix)
@@ -138,7 +142,10 @@ impl Watch {
     async fn check_state(&mut self, context: &Context, job: &str, allocations: &[AllocStub]) {
         let newest = allocations.iter().map(|alloc| alloc.job_version).max();
         let known = self.job.as_ref().map(|job| job.version);
-        if newest.is_some() && known < newest {
+        // The allocations that a lower `count` stops keep their version.
+        let stopped = allocations.iter().filter(|alloc| alloc.is_told_to_stop());
+        let stopped_before = std::mem::replace(&mut self.stopped, stopped.count());
+        if known.is_none() || known < newest || self.stopped != stopped_before {
             let agents = context.agents();
             let read = agents.ask(|api| async move { api.job(job).await });
             if let Ok(read) = read.await {
@@ -214,9 +221,14 @@ impl Watch {
         }
         self.least_healthy = Some(self.least_healthy.map_or(healthy, |l| l.min(healthy)));
         self.most_replacing = self.most_replacing.max(replacing);
-        // A new version may ask for more instances than there were.
+        // A new version may ask for more instances than there were, or add the group.
+        let at_first = if self.states_seen > 1 {
+            0
+        } else {
+            limits.count
+        };
         let first_count = self.first_counts.entry(group.to_owned());
-        let count = limits.count.min(*first_count.or_insert(limits.count));
+        let count = limits.count.min(*first_count.or_insert(at_first));
         let least = count.saturating_sub(limits.max_parallel);
         if healthy < least {
             self.add_breach(format!(

@@ -12,33 +12,45 @@ use crate::context::Context;
 use crate::print::output;
 use crate::print::terminal::Terminal;
 
-/// Names the jobs that have changed since the commit of `--since`. Returns the exit code if that leaves nothing to test.
-pub fn show_changes(watched: &Watched, reports: &Path, context: &Context) -> Option<ExitCode> {
-    for (word, ids) in [
-        ("changed", watched.changed()?),
-        ("deleted", watched.deleted()),
+/// How many other changed files are named.
+const NAMED_MAX: usize = 10;
+
+/// Names what has changed since the commit of `--since`.
+pub fn show_changes(watched: &Watched) {
+    let mut others = watched.other_changed_files().to_vec();
+    if others.len() > NAMED_MAX {
+        let more = others.split_off(NAMED_MAX).len();
+        others.push(format!("and {more} more"));
+    }
+    for (words, names) in [
+        ("changed", watched.changed()),
+        ("deleted", watched.deleted().to_vec()),
+        ("changed, but skipped", watched.changed_but_skipped()),
+        ("changed, but not read", watched.unfollowed()),
+        ("other changed files", others),
     ] {
-        if !ids.is_empty() {
-            output::progress(&escape::line(&format!("{word}: {}", ids.join(", "))));
+        if !names.is_empty() {
+            output::progress(&escape::line(&format!("{words}: {}", names.join(", "))));
         }
     }
-    if !watched.affected()?.is_empty() {
-        return None;
-    }
+}
+
+/// Ends a command for which `--since` has left no job to run.
+pub fn finish_without_run(watched: &Watched, reports: &Path, context: &Context) -> ExitCode {
     // Later steps of a CI job expect the files.
     Reporter::open(reports, &[], context.secrets(), Terminal::DETAILED);
+    let why = if watched.has_changes_without_run() {
+        "no job that can run here has changed"
+    } else if watched.deleted().is_empty() {
+        "no job has changed"
+    } else {
+        "no other job names a service of the deleted ones"
+    };
     match context.format {
         output::Format::Json => output::json(&[(); 0]),
-        output::Format::Text if watched.deleted().is_empty() => {
-            output::line("no job has changed, so there is nothing to rehearse");
-        }
-        output::Format::Text => {
-            output::line(
-                "no other job names a service of the deleted ones, so there is nothing to rehearse",
-            );
-        }
+        output::Format::Text => output::line(&format!("{why}, so there is nothing to rehearse")),
     }
-    Some(ExitCode::SUCCESS)
+    ExitCode::SUCCESS
 }
 
 /// Runs all scenarios. With `--since`, the jobs that have not passed are then compared with their old versions.
@@ -49,7 +61,7 @@ pub async fn run_and_compare(
 ) -> Result<Vec<String>, Failure> {
     let planned = options
         .watched
-        .and_then(Watched::changed)
+        .filter(|watched| watched.has_since())
         .map(|_| runs.clone());
     let not_run = runs::run_all(options, runs).await?;
     if let Some(planned) = planned {

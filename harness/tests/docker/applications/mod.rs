@@ -1,6 +1,8 @@
 //! `run --job` with small jobs that each have one mistake. The run must name it, with its line.
 
+pub mod changes;
 pub mod folders;
+pub mod hints;
 pub mod judged;
 mod mistakes;
 pub mod results;

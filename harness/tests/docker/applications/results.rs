@@ -21,14 +21,14 @@ crate::tests! {
     var_and_var_file_set_the_variables_of_jobs: [Agents],
 }
 
-const STAND_IN: Change = ("/usr/local/bin/rehearse-agent", "/no/such/program");
-const UPDATE: &str = "update {\n    min_healthy_time = \"1s\"\n  }";
+pub(super) const STAND_IN: Change = ("/usr/local/bin/rehearse-agent", "/no/such/program");
+pub(super) const UPDATE: &str = "update {\n    min_healthy_time = \"1s\"\n  }";
 /// It starts only if its template has written something.
 const NEEDS_FILE: Change = (
     ARGS,
     r#"["-c", "grep -q '^real' local/a && exec rehearse-agent workload; echo bad file >&2; exit 1"]"#,
 );
-const SIMULATED: [&str; 4] = [
+pub(super) const SIMULATED: [&str; 4] = [
     "--engine=simulator",
     "--time-scale=5",
     "--job-network=open",
@@ -36,7 +36,7 @@ const SIMULATED: [&str; 4] = [
 ];
 
 /// Returns the exit code and all output.
-async fn job_test(sandbox: &Sandbox, options: &[&str]) -> (i32, String) {
+pub(super) async fn job_test(sandbox: &Sandbox, options: &[&str]) -> (i32, String) {
     let mut command = sandbox.rehearse();
     command
         .args(["job", "test", "jobs", "--servers=1", "--clients=1"])
@@ -53,7 +53,7 @@ async fn on_nomad(sandbox: &Sandbox) -> (i32, String) {
     job_test(sandbox, &["--engine=binary", &binary]).await
 }
 
-fn commit(sandbox: &Sandbox) {
+pub(super) fn commit(sandbox: &Sandbox) {
     let script =
         "git init -q && git add jobs && git -c user.name=a -c user.email=a@b commit -qm jobs";
     let mut shell = std::process::Command::new("sh");
@@ -63,7 +63,7 @@ fn commit(sandbox: &Sandbox) {
     assert!(shell.status().unwrap().success());
 }
 
-fn template(data: &str) -> String {
+pub(super) fn template(data: &str) -> String {
     format!(
         "template {{\n destination = \"local/a\"\n change_mode = \"noop\"\n data = \"{data}\"\n }}"
     )

@@ -96,8 +96,8 @@ pub(super) fn each_rule_speaks_for_its_own_cases_and_no_others() {
     for case in CASES {
         let mut recording = recordings::read(&file(case));
         // `job test` warns of more than a single scenario does.
-        for is_app in [false, true] {
-            recording["seen"]["is_app"] = is_app.into();
+        for mode in ["scenario", "app"] {
+            recording["seen"]["mode"] = mode.into();
             for finding in findings(&recording, MachineLoad::calm()).2 {
                 let is_diagnosis = !matches!(finding.kind, Kind::Seen | Kind::Output | Kind::Down);
                 let Some(job) = finding.jobs().next().filter(|_| is_diagnosis) else {

@@ -19,8 +19,8 @@ crate::tests! {
 }
 
 /// A web server with two addresses, in a network namespace of its own. That ends with the test's process.
-struct Outside {
-    addresses: [String; 2],
+pub(super) struct Outside {
+    pub(super) addresses: [String; 2],
     /// The address and the path of each request.
     requests: mpsc::Receiver<String>,
 }
@@ -56,7 +56,7 @@ fn serve(set_up: Vec<String>, address: &'static str) -> mpsc::Receiver<String> {
 }
 
 impl Outside {
-    fn start() -> Self {
+    pub(super) fn start() -> Self {
         // From the range for benchmarks.
         let [third, block]: [u8; 2] = rand::random();
         let address = move |host: u8| format!("198.19.{third}.{}", (block & 0xF8) + host);
@@ -115,7 +115,7 @@ impl Outside {
 }
 
 /// Returns a group whose task runs a script once. `config` and `more` go into its `config` and into the task.
-fn group(name: &str, driver: &str, [config, more]: [&str; 2], script: &str) -> String {
+pub(super) fn group(name: &str, driver: &str, [config, more]: [&str; 2], script: &str) -> String {
     let program = if driver == "docker" {
         "entrypoint = [\"bash\"]"
     } else {

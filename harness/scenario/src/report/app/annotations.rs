@@ -2,18 +2,26 @@
 
 use super::outcome::{JobOutcomes, JobResult};
 use crate::finding::{Finding, Kind};
+use crate::job::Mode;
 use crate::report::{FullReport, Verdict, distinct};
 
 /// Returns each annotation with its level. Only a job that has failed, and did not before, gets an error.
 pub fn annotations(outcomes: &JobOutcomes, reports: &[FullReport]) -> Vec<(&'static str, Finding)> {
     let mut all = Vec::new();
-    for outcome in outcomes.jobs.iter().filter(|_| outcomes.decide_exit) {
-        match outcomes.verdict_of(outcome) {
-            Verdict::Failed => all.push(("error", outcome.annotation())),
-            Verdict::Inconclusive => all.push(("warning", outcome.annotation())),
-            _ if outcome.is_untested_change() => all.push(("warning", outcome.annotation())),
-            Verdict::Passed | Verdict::Skipped => {}
-        }
+    for outcome in &outcomes.jobs {
+        let level = match outcomes.verdict_of(outcome) {
+            _ if outcomes.mode != Mode::JobTest => continue,
+            Verdict::Failed => "error",
+            Verdict::Inconclusive => "warning",
+            _ if outcome.is_untested_change() || outcome.is_skipped() => "warning",
+            Verdict::Passed | Verdict::Skipped => continue,
+        };
+        all.extend(
+            outcome
+                .annotations()
+                .into_iter()
+                .map(|finding| (level, finding)),
+        );
     }
     for kind in [Kind::Cause, Kind::Problem, Kind::Doubt, Kind::Warning] {
         for finding in distinct(kind, reports) {

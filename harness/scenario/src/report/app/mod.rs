@@ -10,7 +10,7 @@ mod trial;
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
-pub use self::outcome::JobOutcomes;
+pub use self::outcome::{Change, JobOutcomes};
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;
@@ -19,6 +19,7 @@ use super::text::total_line;
 use super::{FullReport, Verdict, assumptions, distinct};
 use crate::escape;
 use crate::finding::{Finding, Kind, to_notes};
+use crate::job::Mode;
 use crate::plural::counted;
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
@@ -138,7 +139,12 @@ impl<'r> AppTable<'r> {
             ),
             (_, false) => (Verdict::Inconclusive, "not tested", did_not_run(&untested)),
             (Verdict::Inconclusive, true) => (worst, "not tested", jobs),
-            (Verdict::Skipped, true) => (worst, "no worse than before", jobs),
+            (Verdict::Skipped, true) => {
+                let mut rows = self.rows_with(worst);
+                let excuse = rows.first().and_then(|row| row.excuse());
+                rows.retain(|row| row.excuse() == excuse);
+                (worst, excuse.unwrap_or("not tested"), names(&rows))
+            }
             (Verdict::Passed, true) if !self.is_complete => (
                 Verdict::Inconclusive,
                 "inconclusive",
@@ -153,18 +159,18 @@ impl<'r> AppTable<'r> {
         let (_, result, subject) = self.headline();
         let is_simulated = self.reports.iter().any(|run| run.engine.simulated);
         let mark = if is_simulated { " (SIMULATED)" } else { "" };
-        self.outcomes
-            .decide_exit
-            .then(|| format!("{result}: {subject}{mark}"))
+        (self.outcomes.mode == Mode::JobTest).then(|| format!("{result}: {subject}{mark}"))
     }
 
     fn hints(&self) -> Vec<String> {
         let mut hints = Vec::new();
-        if !self.outcomes.decide_exit {
+        if self.outcomes.mode != Mode::JobTest {
             return hints;
         }
         let mut lacking = self.rows_with(Verdict::Inconclusive);
         lacking.retain(|row| row.now.evidence == Evidence::Unproven || row.now.has_failed());
+        // A changed job has a narrower way out.
+        lacking.retain(|row| row.untested.is_empty());
         if !lacking.is_empty() {
             let options = lacking
                 .iter()
@@ -198,7 +204,8 @@ impl<'r> AppTable<'r> {
                 "untested_change": row.is_untested_change(),
                 "engine_label": self.engine_label(),
                 "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
-                "reason": row.now.reason,
+                "untested": Vec::from_iter(row.untested.iter().map(|part| &part.finding)),
+                "reason": row.reason(),
                 "substitutes": Vec::from_iter(row.now.all(Kind::Substitute)),
             }));
         }
@@ -232,7 +239,7 @@ impl<'r> AppTable<'r> {
             return Vec::new();
         };
         let mut text = tasks.text.clone();
-        if self.outcomes.decide_exit {
+        if self.outcomes.mode == Mode::JobTest {
             // The start also counts old versions, and programs that exit at once.
             let trials = self.rows.iter().map(|row| &row.now);
             let started = trials
@@ -262,8 +269,8 @@ impl<'r> AppTable<'r> {
     pub fn text(&self, all: &[FullReport], table: fn(&[&str], &[Vec<String>]) -> String) -> String {
         let (mut lines, mut assumed) = (Vec::new(), self.assumptions.clone());
         for row in &self.rows {
-            if let Some(reason) = &row.now.reason
-                && (reason.kind != Kind::Assumed || self.outcomes.decide_exit)
+            if let Some(reason) = row.reason()
+                && (reason.kind != Kind::Assumed || self.outcomes.mode == Mode::JobTest)
             {
                 assumed.retain(|other| {
                     (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
@@ -316,6 +323,14 @@ impl<'r> AppTable<'r> {
                     "\n- {}",
                     escape::markdown(&format!("`{}`, {found}", row.job))
                 );
+            }
+        }
+        for row in &self.rows {
+            for part in row
+                .about_change()
+                .filter(|part| Some(*part) != row.reason())
+            {
+                text += &format!("\n- {}", escape::markdown(&part.text));
             }
         }
         for hint in self.hints() {

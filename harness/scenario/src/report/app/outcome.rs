@@ -4,8 +4,11 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::trial::{Evidence, Trial};
+use crate::adapt::{JobDiff, Untested};
 use crate::finding::{Finding, Kind, Place, Subject};
+use crate::job::Mode;
 use crate::report::{FullReport, Verdict};
+use crate::secrets::RunSecrets;
 
 /// The worst of several results counts, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
@@ -38,12 +41,27 @@ impl fmt::Display for JobResult {
     }
 }
 
+/// What the change of `--since` has done to a job.
+#[derive(Clone, Default)]
+pub enum Change {
+    #[default]
+    None,
+    Diff(Arc<JobDiff>),
+    /// The user leaves the job out. With the reason for which Nomad would reject it, if there is one.
+    Skipped(Option<Finding>),
+    /// A source or an input of jobs has changed, which no run reads.
+    Unfollowed(Untested),
+}
+
 #[derive(Clone, Default)]
 pub(super) struct JobOutcome {
     pub(super) job: String,
     pub(super) file: Option<Place>,
-    /// Whether the change of `--since` touches it.
-    pub(super) is_changed: bool,
+    pub(super) change: Change,
+    /// The parts of the change that have not run, and that no `--fact` confirms.
+    pub(super) untested: Vec<Untested>,
+    /// How many other parts have not run.
+    pub(super) confirmed: usize,
     pub(super) now: Trial,
     /// Its version before that change.
     before: Trial,
@@ -53,7 +71,9 @@ pub(super) struct JobOutcome {
 impl JobOutcome {
     pub(super) fn result(&self) -> JobResult {
         match self.now.evidence {
-            Evidence::Works if self.now.has_started => JobResult::Passed,
+            Evidence::Works if self.now.has_started && self.untested.is_empty() => {
+                JobResult::Passed
+            }
             Evidence::Fails | Evidence::Rejected => JobResult::Failed,
             Evidence::Excused if self.is(Kind::Worse) => JobResult::Failed,
             _ => JobResult::NotTested,
@@ -66,20 +86,59 @@ impl JobOutcome {
             .is_some_and(|found| found.kind == comparison)
     }
 
+    pub(super) fn is_skipped(&self) -> bool {
+        matches!(self.change, Change::Skipped(_))
+    }
+
+    /// Returns whether a part of its change has not run, and the user has confirmed each such part.
+    pub(super) fn is_confirmed(&self) -> bool {
+        self.confirmed > 0 && self.untested.is_empty()
+    }
+
     /// Returns whether it has changed, and the runs say neither that the change works nor that it breaks something.
     pub(super) fn is_untested_change(&self) -> bool {
-        let stops_as_before = self.is(Kind::NoWorse) && !self.now.has_started;
-        self.is_changed && (self.result() == JobResult::NotTested || stops_as_before)
+        let is_open = self.result() == JobResult::NotTested && !self.is_confirmed();
+        !self.untested.is_empty() || matches!(self.change, Change::Diff(_)) && is_open
+    }
+
+    /// Finds the parts of its change that the runs so far have not tested.
+    fn judge_change(&mut self, facts: &[String], secrets: &RunSecrets) {
+        let now = &self.now;
+        let has_failed_before = now.has_failed() && self.is(Kind::NoWorse);
+        let has_run = now.has_started && (now.evidence <= Evidence::Unproven || has_failed_before);
+        let is_stuck = has_failed_before
+            || now.evidence == Evidence::Excused && self.result() == JobResult::NotTested;
+        let all = match &self.change {
+            Change::Diff(diff) if has_run => diff.untested(&self.job, &now.coverage, secrets),
+            Change::Diff(diff) if is_stuck => vec![diff.all_untested(&self.job)],
+            Change::Unfollowed(file) => vec![file.clone()],
+            // Nothing can confirm a change that fails, or whose run has not come to its end.
+            Change::Diff(_) | Change::Skipped(_) | Change::None => Vec::new(),
+        };
+        let (confirmed, untested): (Vec<_>, Vec<_>) = all
+            .into_iter()
+            .partition(|part| part.is_confirmed_by(facts));
+        (self.confirmed, self.untested) = (confirmed.len(), untested);
+        let has_run_all = has_run && self.confirmed == 0 && self.untested.is_empty();
+        // What has not run has not changed either.
+        if has_run_all
+            && matches!(self.change, Change::Diff(_))
+            && self.now.evidence == Evidence::Unproven
+        {
+            (self.now.evidence, self.now.reason) = (Evidence::Works, None);
+        }
     }
 }
 
 #[derive(Clone, Default)]
 pub struct JobOutcomes {
     pub(super) jobs: Vec<JobOutcome>,
-    /// Whether the jobs decide the exit code, as in `job test`. In `run app`, the runs do.
-    pub decide_exit: bool,
+    pub mode: Mode,
     /// `--fail-on untested`.
     pub fails_on_untested: bool,
+    /// The values of `--fact`.
+    pub facts: Vec<String>,
+    pub secrets: RunSecrets,
 }
 
 impl JobOutcomes {
@@ -108,9 +167,26 @@ impl JobOutcomes {
     }
 
     /// Adds a job that has not run yet.
-    pub fn add_job(&mut self, job: &str, file: &str, is_changed: bool) {
+    pub fn add_job(&mut self, job: &str, file: &str, change: Change) {
+        let (facts, secrets) = (self.facts.clone(), self.secrets.clone());
         let outcome = self.entry(job);
-        (outcome.file, outcome.is_changed) = (Place::parse(file), is_changed);
+        (outcome.file, outcome.change) = (Place::parse(file), change);
+        outcome.judge_change(&facts, &secrets);
+    }
+
+    fn trial_of(&self, job: &str) -> Option<&Trial> {
+        let outcome = self.jobs.iter().find(|outcome| outcome.job == job)?;
+        Some(&outcome.now)
+    }
+
+    /// Returns whether a job has not passed the run that starts it.
+    pub fn has_failed_to_start(&self, job: &str) -> bool {
+        self.trial_of(job).is_some_and(Trial::has_failed_to_start)
+    }
+
+    /// Returns whether no further run can change the result of a job.
+    pub fn is_decided(&self, job: &str) -> bool {
+        self.has_failed_to_start(job) || self.trial_of(job).is_some_and(Trial::has_failed)
     }
 
     /// Decides the job whose file this finding rejects.
@@ -148,6 +224,7 @@ impl JobOutcomes {
                     .cloned();
                 outcome.comparison = outcome.comparison.take().or(stored);
                 outcome.now.add(trial);
+                outcome.judge_change(&self.facts, &self.secrets);
             }
         }
     }
@@ -193,6 +270,7 @@ impl JobOutcomes {
             }
             let found = outcome.now.compared_with(&outcome.before);
             outcome.comparison = found.map(|found| found.about(Subject::Job(outcome.job.clone())));
+            outcome.judge_change(&self.facts, &self.secrets);
         }
         self.jobs
             .iter()
@@ -200,11 +278,18 @@ impl JobOutcomes {
             .collect()
     }
 
-    /// Returns how a job counts for the exit code. One that is no worse than before is skipped.
+    /// Returns how a job counts for the exit code. One that does not count is skipped.
     pub(super) fn verdict_of(&self, outcome: &JobOutcome) -> Verdict {
+        let lacks_only_lines =
+            outcome.now.evidence <= Evidence::Works && !outcome.untested.is_empty();
+        let is_accepted = outcome.is_confirmed() && outcome.result() == JobResult::NotTested;
         if self.fails_on_untested && outcome.is_untested_change() {
             Verdict::Inconclusive
-        } else if outcome.is(Kind::NoWorse) {
+        } else if outcome.is(Kind::NoWorse)
+            || outcome.is_skipped()
+            || lacks_only_lines
+            || is_accepted
+        {
             Verdict::Skipped
         } else {
             outcome.result().verdict()

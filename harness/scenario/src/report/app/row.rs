@@ -1,6 +1,6 @@
 //! How the outcome of one job is shown.
 
-use super::outcome::{JobOutcome, JobResult};
+use super::outcome::{Change, JobOutcome, JobResult};
 use super::trial::Evidence;
 use crate::finding::{Finding, Kind};
 use crate::plural::counted;
@@ -9,13 +9,11 @@ use crate::report::text::details_of_job;
 
 impl JobOutcome {
     pub(super) fn cells(&self, with_reason: bool) -> Vec<String> {
-        let mut details = match &self.now.reason {
+        let mut details = match self.reason() {
             Some(reason) if with_reason => vec![reason.text.clone()],
             _ => self.details(),
         };
-        if self.is(Kind::NoWorse) {
-            details.insert(0, "no worse than before".to_owned());
-        }
+        details.splice(0..0, self.excuse().map(str::to_owned));
         let mut runs = Vec::from_iter(self.now.runs.iter().map(|run| short_name(run)));
         runs.dedup();
         if self.now.evidence == Evidence::Rejected {
@@ -29,9 +27,40 @@ impl JobOutcome {
         ]
     }
 
+    /// Returns why it has not passed.
+    pub(super) fn reason(&self) -> Option<&Finding> {
+        self.now.reason.as_ref().or(self.about_change().next())
+    }
+
+    /// Returns why it does not count for the exit code, or not all of its change does.
+    pub(super) fn excuse(&self) -> Option<&'static str> {
+        if self.is_skipped() {
+            Some("changed, but skipped")
+        } else if self.is_confirmed() {
+            Some("confirmed by `--fact`")
+        } else {
+            self.is(Kind::NoWorse).then_some("no worse than before")
+        }
+    }
+
+    /// Returns a finding for each part of its change that no run has tested.
+    pub(super) fn about_change(&self) -> impl Iterator<Item = &Finding> {
+        let rejection = match &self.change {
+            Change::Skipped(rejection) => rejection.as_ref(),
+            _ => None,
+        };
+        let untested = self.untested.iter().map(|part| &part.finding);
+        untested.chain(rejection)
+    }
+
     fn details(&self) -> Vec<String> {
         let now = &self.now;
+        let places = self.about_change().filter_map(|part| part.places.first());
+        let mut details = Vec::from_iter(places.take(1).map(ToString::to_string));
         match (now.evidence, &now.reason) {
+            _ if matches!(self.change, Change::Skipped(_) | Change::Unfollowed(_)) => {
+                return details;
+            }
             (Evidence::Works | Evidence::Unproven, _) => {}
             (Evidence::Pending | Evidence::NotRun, _) => return vec!["not run".to_owned()],
             (_, Some(cause)) => {
@@ -39,7 +68,6 @@ impl JobOutcome {
             }
             (_, None) => return vec!["the run ended for another reason".to_owned()],
         }
-        let mut details = Vec::new();
         // The pause of a stand-in would mean nothing.
         match now.stand_ins().count() {
             0 => details.extend(now.all(Kind::Pause).next().map(|pause| pause.text.clone())),
@@ -60,12 +88,16 @@ impl JobOutcome {
 
     /// Returns what stands below its reason.
     pub(super) fn lines_below(&self) -> Vec<String> {
-        let Some(reason) = &self.now.reason else {
+        let Some(reason) = self.reason() else {
             return Vec::new();
         };
         let mut findings = self.now.findings.clone();
         if self.result() == JobResult::Failed {
             findings.retain(|found| found.kind != Kind::Substitute);
+        }
+        // Its programs have run, so nothing else is the cause.
+        if self.now.reason.is_none() {
+            findings.clear();
         }
         let mut lines = details_of_job(&findings, Some(&self.job));
         let problems = self.now.runs.iter().flat_map(|run| run.all(Kind::Problem));
@@ -74,20 +106,33 @@ impl JobOutcome {
         lines.extend(
             others
                 .chain(&self.comparison)
+                .chain(self.about_change().filter(|part| *part != reason))
                 .map(|other| format!("    {other}")),
         );
         lines
     }
 
-    /// Returns why it has not passed, with its file as the last place.
-    pub(super) fn annotation(&self) -> Finding {
+    /// Returns why it has not passed, each with its file as the last place.
+    pub(super) fn annotations(&self) -> Vec<Finding> {
+        // If it has not started, the reason says more than the changed line.
+        let has_own_reason = !self.now.has_started && self.now.reason.is_some();
+        let mut all = Vec::from_iter(self.about_change().filter(|_| !has_own_reason).cloned());
+        if all.is_empty() && !self.is_skipped() {
+            all.push(self.annotation());
+        }
+        for finding in &mut all {
+            finding.places.extend(self.file.clone());
+        }
+        all
+    }
+
+    fn annotation(&self) -> Finding {
         let mut finding = match &self.now.reason {
             Some(reason) => reason.clone(),
             None => Kind::Doubt
                 .with(self.details().join("; "))
                 .of_job(&self.job),
         };
-        finding.places.extend(self.file.clone());
         if self.is_untested_change() {
             finding = finding.after(format_args!("{}: ", did_not_run(&[self])));
         }
@@ -99,7 +144,7 @@ impl JobOutcome {
 pub(super) fn did_not_run(jobs: &[&JobOutcome]) -> String {
     let has_run_partly = jobs
         .iter()
-        .any(|job| job.now.has_started && job.now.observed.has_own_program);
+        .any(|job| job.now.has_started && job.now.coverage.has_run_any_task());
     let how_far = if has_run_partly { " in full" } else { "" };
     format!("the change to {} did not run{how_far}", names(jobs))
 }

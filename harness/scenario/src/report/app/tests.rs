@@ -1,7 +1,9 @@
 use super::*;
-use crate::adapt::Fact;
+use std::sync::Arc;
+
+use crate::adapt::{Fact, JobDiff, JobFile, JobSettings, Outline, TaskRun};
 use crate::finding::Subject;
-use crate::job::observed::Observed;
+use crate::job::observed::{Cause, Observed, Symptom};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
 use Verdict::{Failed, Inconclusive, Passed};
@@ -39,14 +41,29 @@ fn runs(ending: &str) -> Vec<FullReport> {
     };
     let (ending, error) = ending.split_once(": ").unwrap_or((ending, "no key"));
     observed.errors.insert(error.to_owned());
+    for task in ["changed", "other"] {
+        let has_run = match ending {
+            "stand-in" | "registered" => false,
+            "other task is a stand-in" => task == "changed",
+            "changed task is idle" => task == "other",
+            _ => true,
+        };
+        let run = if has_run {
+            TaskRun::Ran
+        } else {
+            TaskRun::Never("idle")
+        };
+        let tasks = &mut observed.coverage.tasks;
+        tasks.insert(("g".to_owned(), task.to_owned()), run);
+    }
     let mut runs = match ending {
         "rejected" | "no cluster" => Vec::new(),
-        "works" => start(Passed, Vec::new()),
+        "works" | "changed task is idle" => start(Passed, Vec::new()),
         "only the old version" => {
             observed.has_next = true;
             start(Passed, Vec::new())
         }
-        "stand-in" => {
+        "stand-in" | "other task is a stand-in" => {
             (observed.first_stand_ins, observed.last_stand_ins) = (1, 1);
             start(
                 Passed,
@@ -60,8 +77,14 @@ fn runs(ending: &str) -> Vec<FullReport> {
         }
         "busy" => start(Inconclusive, vec![cause]),
         "broken" => start(Failed, vec![cause]),
-        "loses requests" => rollout(vec![cause]),
-        "loses data" => rollout(vec![cause.with_remedy(": ", "mount it")]),
+        "loses requests" | "loses data" => {
+            observed.symptoms.insert(match ending {
+                "loses data" => Symptom::LostData("g".to_owned()),
+                _ => Symptom::Incident("g".to_owned(), Cause::Stop),
+            });
+            rollout(vec![cause])
+        }
+        "fails somehow" => rollout(vec![cause]),
         "crashes" | "crashes at once" => {
             observed.fails_where_old_started = ending == "crashes at once";
             rollout(vec![cause, Kind::Down.with("web")])
@@ -74,13 +97,30 @@ fn runs(ending: &str) -> Vec<FullReport> {
     runs
 }
 
+/// Returns a change to the task `g.changed`.
+fn diff() -> Change {
+    let [old, new] = ["a", "b"].map(|user| {
+        let text = format!(
+            "job \"web\" {{\n group \"g\" {{\n task \"changed\" {{ user = \"{user}\" }}\n }}\n}}\n"
+        );
+        JobFile::read(&text, |_| Default::default())
+    });
+    let outline = Outline::read("web.hcl", &new.prepared.text, new.blocks(), &|line| {
+        format!("web.hcl:{line}")
+    });
+    let [old, new] = [old, new].map(|file| JobSettings::of(&file, &file, &|text| text));
+    Change::Diff(Arc::new(
+        JobDiff::between(Some(&old), &new).with_outline(outline),
+    ))
+}
+
 /// Returns the outcome of `web` before it is compared. It is a changed job if it has an old version.
 fn outcomes(old: Option<&str>, new: &str) -> JobOutcomes {
     let mut outcomes = JobOutcomes {
-        decide_exit: true,
+        mode: Mode::JobTest,
         ..JobOutcomes::default()
     };
-    outcomes.add_job("web", "web.hcl", old.is_some());
+    outcomes.add_job("web", "web.hcl", old.map_or(Change::None, |_| diff()));
     if new == "rejected" {
         outcomes.reject(&Kind::Problem.with("a typo").of_job("web"));
     }
@@ -151,6 +191,9 @@ const CASES: &[(Option<&str>, &str, Expected)] = &[
     (Some("works"), "busy", UNTESTED_CHANGE),
     (Some("works"), "only the old version", UNTESTED_CHANGE),
     (Some("stand-in"), "stand-in", UNTESTED_AS_BEFORE),
+    (Some("works"), "changed task is idle", UNTESTED_AS_BEFORE),
+    (Some("stand-in"), "other task is a stand-in", PASSED),
+    (Some("fails somehow"), "fails somehow", FAILED),
     (Some("stand-in"), "directory", UNTESTED_CHANGE),
     (Some("stand-in"), "broken", FAILED),
     (Some("registered"), "registered", UNTESTED_AS_BEFORE),
@@ -255,6 +298,37 @@ fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected
             finding.text.contains("did not run"),
             headline == DID_NOT_RUN,
             "{case}"
+        );
+    }
+}
+
+#[test]
+fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
+    for &(old, new, Expected(.., [_, unconfirmed])) in CASES {
+        let Some(old) = old else { continue };
+        let mut jobs = outcomes(Some(old), new);
+        jobs.fails_on_untested = true;
+        jobs.compare(&outcomes(None, old));
+        for subject in jobs.jobs[0]
+            .untested
+            .clone()
+            .into_iter()
+            .flat_map(|part| part.finding.subjects)
+        {
+            if let Subject::Fact(fact) = subject {
+                jobs.facts.push(fact);
+            }
+        }
+        jobs.compare(&outcomes(None, old));
+        let is_cut_short = ["busy", "only the old version"].contains(&new);
+        let expected = match unconfirmed {
+            Inconclusive if !is_cut_short => Passed,
+            other => other,
+        };
+        assert_eq!(
+            jobs.worst().unwrap_or(Passed),
+            expected,
+            "from {old} to {new}"
         );
     }
 }

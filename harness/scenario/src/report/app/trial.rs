@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::adapt::{STAND_INS, TASK_WORKS};
+use crate::adapt::{Coverage, STAND_INS, TASK_WORKS};
 use crate::finding::{Finding, Kind};
-use crate::job::observed::{Observed, signature};
+use crate::job::observed::{Observed, Symptom, signature};
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;
 
@@ -41,12 +41,21 @@ pub(super) struct Trial {
     pub(super) observed: Observed,
     /// Whether this version has come up in any run.
     pub(super) has_started: bool,
+    /// How much of it these runs have tested.
+    pub(super) coverage: Coverage,
 }
 
 impl Trial {
     pub(super) fn rejected(reason: Finding) -> Self {
+        let remedy = reason.remedy.as_deref().unwrap_or_default();
+        let error = reason.text.strip_suffix(remedy).unwrap_or(&reason.text);
+        let observed = Observed {
+            errors: [signature(error.trim_end_matches([' ', ';', ':']))].into(),
+            ..Observed::default()
+        };
         Self {
             evidence: Evidence::Rejected,
+            observed,
             reason: Some(reason),
             ..Self::default()
         }
@@ -96,6 +105,9 @@ impl Trial {
             };
             trial.has_started = trial.evidence == Evidence::Fails && !trial.is_down();
         }
+        if trial.has_started {
+            trial.coverage.clone_from(&trial.observed.coverage);
+        }
         Some(trial)
     }
 
@@ -117,6 +129,7 @@ impl Trial {
             std::mem::swap(self, &mut other);
         }
         self.has_started |= other.has_started;
+        self.coverage.add(other.coverage);
         if self.evidence <= Evidence::Unproven {
             self.runs.extend(other.runs);
             self.runs.sort_by_key(|run| run.scenario != JOB_START);
@@ -138,6 +151,11 @@ impl Trial {
 
     pub(super) fn has_failed(&self) -> bool {
         self.evidence >= Evidence::Excused
+    }
+
+    /// Returns whether it has not passed the run that starts it.
+    pub(super) fn has_failed_to_start(&self) -> bool {
+        self.evidence >= Evidence::Inconclusive && self.runs.iter().any(|run| run.starts_jobs())
     }
 
     /// Returns whether it has stopped, and has not only lost requests or data.
@@ -199,7 +217,12 @@ impl Trial {
             // If a substitute stopped the old version, it may have worked in production.
             return (old.evidence != Evidence::Excused).then_some(no_worse);
         }
-        if self.has_started == old.has_started && self.symptoms().is_subset(&old.symptoms()) {
+        // Two failures of which nothing is known are not the same.
+        let symptoms = self.symptoms();
+        if self.has_started == old.has_started
+            && !symptoms.is_empty()
+            && symptoms.is_subset(&old.symptoms())
+        {
             return Some(no_worse);
         }
         differs(&format!(
@@ -209,24 +232,14 @@ impl Trial {
     }
 
     /// Returns what is the same for the same mistake in another version.
-    fn symptoms(&self) -> BTreeSet<String> {
-        if !self.is_down() {
-            let problems = [Kind::Cause, Kind::Problem, Kind::Doubt]
-                .into_iter()
-                .flat_map(|kind| self.all(kind));
-            let remedies = problems
-                .chain(&self.reason)
-                .map(|found| found.remedy.as_deref());
-            remedies
-                .map(|remedy| signature(remedy.unwrap_or_default()))
-                .collect()
-        } else if self.observed.errors.is_empty() {
-            self.reason
-                .iter()
-                .map(|reason| signature(&reason.text))
-                .collect()
+    fn symptoms(&self) -> BTreeSet<Symptom> {
+        let Observed {
+            errors, symptoms, ..
+        } = &self.observed;
+        if self.is_down() && !errors.is_empty() {
+            errors.iter().cloned().map(Symptom::Error).collect()
         } else {
-            self.observed.errors.clone()
+            symptoms.clone()
         }
     }
 }

@@ -129,13 +129,14 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
     let mut scenarios = read_scenarios(&mut args, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let mut watched = read_jobs(&args, &mut scenarios, live)?;
+    let mut watched = read_jobs(&args, &mut scenarios, live, context)?;
     check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
-    if let Some(watched) = watched.as_ref().filter(|watched| watched.is_app) {
-        if let Some(code) = app::show_changes(watched, &args.report, context) {
-            return Ok(code);
+    if let Some(watched) = watched.as_ref().filter(|watched| watched.mode.is_app()) {
+        app::show_changes(watched);
+        if watched.affected().is_some_and(|jobs| jobs.is_empty()) {
+            return Ok(app::finish_without_run(watched, &args.report, context));
         }
         runs = runs::plan_app(runs, watched, live);
     }
@@ -186,16 +187,17 @@ fn read_jobs(
     args: &Args,
     scenarios: &mut Vec<(String, Scenario)>,
     live: bool,
+    context: &Context,
 ) -> Result<Option<Watched>, Failure> {
-    let is_app = args.which.selection(true).has_app();
+    let mode = args.which.selection(true).mode();
     let exists = args.on.is_some() || live;
     let has = |name| {
         scenarios
             .iter()
             .any(|(argument, scenario)| argument == name && scenario.name == name)
     };
-    let Some(mut watched) = args.watched.read(exists, is_app)? else {
-        if is_app {
+    let Some(mut watched) = args.watched.read(exists, mode, context)? else {
+        if mode.is_app() {
             return Err(Failure::input("`app` tests your jobs, and none was given")
                 .hint("rehearse run app --job jobs/"));
         }
@@ -357,13 +359,13 @@ async fn run_here(
     watched: Option<&Watched>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let is_app = watched.is_some_and(|watched| watched.is_app);
-    if is_app {
+    let mode = watched.map(|watched| watched.mode).unwrap_or_default();
+    if mode.is_app() {
         output::progress(&format!("runs planned: at most {}", runs.len()));
     }
     let terminal = Terminal {
         mixed: args.jobs > 1,
-        is_brief: is_app,
+        mode,
         ..Terminal::new(context.format, args.steps)
     };
     let secrets = runs::secrets::with_jobs(context.secrets(), watched);
@@ -387,7 +389,7 @@ async fn run_here(
     let options = RunOptions {
         agent_files: &agent_files,
         repeat_options: Some(&|scenarios| {
-            if is_app {
+            if mode.is_app() {
                 repeat::options(&context.invocation)
             } else {
                 repeat::options(&context.invocation.with_scenarios(scenarios.iter().copied()))

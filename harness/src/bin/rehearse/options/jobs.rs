@@ -6,8 +6,8 @@ use std::time::Duration;
 use nomad_harness::failure::Failure;
 
 use nomad_harness::jobs::launch::JobInputs;
-use nomad_harness::jobs::{Files, Jobs, Watched};
-use nomad_harness::own_job::{Application, UserRequest};
+use nomad_harness::jobs::{ChangedOption, Files, Jobs, OldOptions, OldTree, Watched};
+use nomad_harness::own_job::{Application, Mode, UserRequest};
 use nomad_harness::runs::Selection;
 use nomad_harness::scenario::duration_or_seconds;
 
@@ -109,13 +109,21 @@ impl WatchArgs {
     }
 
     /// Finds the jobs, if any were named.
-    pub fn read(&self, existing_cluster: bool, is_app: bool) -> Result<Option<Watched>, Failure> {
+    pub fn read(
+        &self,
+        existing_cluster: bool,
+        mode: Mode,
+        context: &Context,
+    ) -> Result<Option<Watched>, Failure> {
         if !self.has_jobs() {
             return Ok(None);
         }
         let mut watched = self.find(self.files.given()?, existing_cluster)?;
-        watched.is_app = is_app;
-        self.narrow(&mut watched, existing_cluster)?;
+        watched.mode = mode;
+        self.narrow(&mut watched)?;
+        if mode.is_app() && !existing_cluster {
+            self.compare(&mut watched, None, context)?;
+        }
         Ok(Some(watched))
     }
 
@@ -125,23 +133,35 @@ impl WatchArgs {
         variables: &VariableArgs,
         context: &Context,
     ) -> Result<(Watched, Selection), Failure> {
-        let vars = merged(
-            context,
-            ("var", &variables.vars),
-            ("job-var", &self.files.job_var),
-        );
-        let files = merged(
-            context,
-            ("var-file", &variables.var_file),
-            ("job-var-file", &self.files.job_var_file),
-        );
+        let (vars, files) = self.variables(Some(variables), &[], context);
         let values = job_variables::values(&vars, &files)?;
         let mut watched = self.find(self.files.production.inputs(values)?, false)?;
         let values = job_variables::values(&variables.vars, &[])?.arguments;
         let selection = Selection::for_job_test(values, &watched)?;
-        watched.is_app = true;
-        self.narrow(&mut watched, false)?;
+        watched.mode = Mode::JobTest;
+        self.narrow(&mut watched)?;
+        self.compare(&mut watched, Some(variables), context)?;
         Ok((watched, selection))
+    }
+
+    /// Returns the values of the jobs' variables and the files with more, as they were before these options changed.
+    fn variables(
+        &self,
+        of_test: Option<&VariableArgs>,
+        changed: &[ChangedOption],
+        context: &Context,
+    ) -> (Vec<String>, Vec<PathBuf>) {
+        let job_vars = before(changed, "job_var", &self.files.job_var);
+        let job_files = before(changed, "job_var_file", &self.files.job_var_file);
+        let Some(of_test) = of_test else {
+            return (job_vars, job_files);
+        };
+        let vars = before(changed, "var", &of_test.vars);
+        let files = before(changed, "var_file", &of_test.var_file);
+        (
+            merged(context, ("var", &vars), ("job-var", &job_vars)),
+            merged(context, ("var-file", &files), ("job-var-file", &job_files)),
+        )
     }
 
     fn find(&self, given: JobInputs, existing_cluster: bool) -> Result<Watched, Failure> {
@@ -168,21 +188,48 @@ impl WatchArgs {
         )
     }
 
-    /// Applies `--skip-job` and `--since`.
-    fn narrow(&self, watched: &mut Watched, existing_cluster: bool) -> Result<(), Failure> {
+    /// Applies `--skip-job`.
+    fn narrow(&self, watched: &mut Watched) -> Result<(), Failure> {
         let names = &self.files.job_files;
         output::each_message(&watched.files.left_out(names));
         output::each_message(&watched.skip(&self.skip_job));
         if !self.skip_job.is_empty() && watched.profiles().is_empty() {
             return Err(Failure::input("`--skip-job` leaves no job to test"));
         }
-        if let Some(commit) = &self.since
-            && watched.is_app
-            && !existing_cluster
-        {
-            output::each_message(&watched.compare_with(commit, names)?);
-        }
         Ok(())
+    }
+
+    /// Applies `--since`.
+    fn compare(
+        &self,
+        watched: &mut Watched,
+        of_test: Option<&VariableArgs>,
+        context: &Context,
+    ) -> Result<(), Failure> {
+        let Some(commit) = &self.since else {
+            return Ok(());
+        };
+        let tree = OldTree::of(commit, &self.files.job_files)?;
+        let changed = context.settings.changed_since(&tree, &context.invocation);
+        let (vars, var_files) = self.variables(of_test, &changed, context);
+        // A value that was invalid has set nothing.
+        let values = job_variables::values(&vars, &[]).unwrap_or_default();
+        let options = OldOptions {
+            arguments: values.arguments,
+            var_files,
+            skipped: before(&changed, "skip_job", &self.skip_job),
+            changed,
+        };
+        output::each_message(&watched.compare_with(tree, &options, &self.files.job_files)?);
+        Ok(())
+    }
+}
+
+/// Returns the values that an option had, if it is among the changed ones, or else those of today.
+fn before<T: Clone + From<String>>(changed: &[ChangedOption], key: &str, today: &[T]) -> Vec<T> {
+    match changed.iter().find(|option| option.key == key) {
+        Some(option) => option.before.iter().cloned().map(T::from).collect(),
+        None => today.to_vec(),
     }
 }
 

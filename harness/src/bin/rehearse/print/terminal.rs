@@ -10,6 +10,7 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::lock;
+use nomad_harness::own_job::Mode;
 use nomad_harness::progress::Progress;
 use nomad_harness::report::app::{AppTable, annotations};
 use nomad_harness::report::{FullReport, Verdict};
@@ -38,8 +39,7 @@ pub struct Terminal {
     pub format: Format,
     /// Whether several runs print at the same time, so that each line must begin with its scenario.
     pub mixed: bool,
-    /// Whether only suspected causes are kept, because a table with all results follows.
-    pub is_brief: bool,
+    pub mode: Mode,
     pub steps: StepArgs,
 }
 
@@ -52,7 +52,7 @@ impl Terminal {
         Self {
             format,
             mixed: false,
-            is_brief: false,
+            mode: Mode::Scenario,
             steps,
         }
     }
@@ -88,7 +88,8 @@ impl Printer for Terminal {
         };
         // The lines that a log gets only if a step does not pass; `None` if all lines are printed.
         let held_back = Mutex::new((!self.steps.verbose).then(Vec::new));
-        let is_brief = self.is_brief && !self.steps.verbose;
+        // Only suspected causes are kept if a table with all results follows.
+        let is_brief = self.mode.is_app() && !self.steps.verbose;
         Some(Box::new(move |event| {
             if event.kind == Kind::Note
                 && [SUSPECTED, PROGRESS]
@@ -146,11 +147,12 @@ fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
 /// Prints the results of all runs.
 pub fn print_summary(summary: &Summary, format: Format) {
     let reports = &summary.reports;
-    let nothing_ran = reports.iter().all(|report| report.not_run)
-        && summary.jobs.worst() != Some(Verdict::Failed);
     let table = AppTable::new(&summary.jobs, reports);
+    let is_decided_without_run =
+        summary.jobs.worst() == Some(Verdict::Failed) || table.is_some() && reports.is_empty();
+    let nothing_ran = reports.iter().all(|report| report.not_run) && !is_decided_without_run;
     match format {
-        Format::Json if summary.jobs.decide_exit => {
+        Format::Json if summary.jobs.mode == Mode::JobTest => {
             output::json(&table.as_ref().map(AppTable::json).unwrap_or_default());
         }
         Format::Json => output::json(reports),

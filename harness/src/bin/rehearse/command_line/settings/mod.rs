@@ -4,6 +4,7 @@
 //! All values are checked by the definition of the command line (`clap`), so options and their types are defined only
 //! once.
 
+mod changed;
 mod file;
 mod paths;
 

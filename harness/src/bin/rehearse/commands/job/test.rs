@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use agent::jobspec::releases::NEWEST;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
 use nomad_harness::engine::gateway::AllowedHost;
@@ -69,7 +70,7 @@ pub struct Args {
 enum FailOn {
     /// Those that do not pass, unless they are no worse than before.
     Worse,
-    /// Also each changed job that did not run. Use this for a required check.
+    /// Also each change that did not run. Use this for a required check.
     Untested,
 }
 
@@ -97,20 +98,29 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let (mut watched, selection) = args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
     watched.changes_templates = true;
-    if let Some(code) = app::show_changes(&watched, &args.report, context) {
-        return Ok(code);
+    app::show_changes(&watched);
+    let needs_no_run = watched.affected().is_some_and(|jobs| jobs.is_empty());
+    if needs_no_run && !watched.has_changes_without_run() {
+        return Ok(app::finish_without_run(&watched, &args.report, context));
     }
     watched.keep_affected();
     let request = cluster_request(&args, &watched, context)?;
     let terminal = Terminal {
-        is_brief: true,
+        mode: watched.mode,
         ..Terminal::new(context.format, args.steps)
     };
     let secrets = runs::secrets::with_jobs(context.secrets(), Some(&watched));
-    let mut jobs = watched.outcomes();
+    let mut jobs = watched.outcomes(&secrets);
     jobs.fails_on_untested = args.fail_on == FailOn::Untested;
-    if let Some((version, reads_hcl1)) = expected_nomad(&request, context).await
-        && let Err(failure) = watched.check_files(&version, reads_hcl1, &mut jobs, &secrets)
+    let nomad = expected_nomad(&request, context).await;
+    let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
+    watched.add_changes_without_run(&version, reads_hcl1, &mut jobs);
+    if needs_no_run {
+        let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
+        return terminal::finish(reporter, Ok(Vec::new()), context);
+    }
+    if nomad.is_some()
+        && let Err(failure) = watched.check_files(&version, reads_hcl1, &mut jobs)
     {
         let reporter = Reporter::for_jobs(jobs, &args.report, &[], secrets, terminal);
         return terminal::finish(reporter, Err(failure), context);
@@ -146,7 +156,7 @@ fn cluster_request(
     request.runtime = engines::runtime(args.target.target)?;
     request.job_network = args.network.chosen(Some(Network::Closed), context);
     // No server gets a fault in the runs for a change.
-    if watched.changed().is_some() && request.fixed_count(Role::Server).is_none() {
+    if watched.has_since() && request.fixed_count(Role::Server).is_none() {
         request.fix_count(Role::Server, 1);
     }
     Ok(request)
@@ -162,7 +172,7 @@ async fn expected_nomad(request: &ClusterRequest, context: &Context) -> Option<(
     }
     let is_default =
         !engine.names_nomad() && context.host().environment.find_program("nomad").is_none();
-    (is_simulated || is_default).then_some((agent::jobspec::releases::NEWEST, true))
+    (is_simulated || is_default).then_some((NEWEST, true))
 }
 
 fn repeated_arguments(context: &Context) -> String {

@@ -1,0 +1,305 @@
+//! What a change has done to a job: the settings that differ between two versions, after parsing. It is the only
+//! place that decides this.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use rehearse_jobspec::jobspec::JobFileBlock;
+use serde_json::Value;
+
+use super::{JobFile, Outline, Spot, has_word};
+
+/// One version of a job, without its comments and its layout.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct JobSettings {
+    job: Block,
+    /// The whole file, if the blocks do not say everything about it: see [`JobFile::fingerprint`].
+    fingerprint: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Block {
+    attributes: BTreeMap<String, Attribute>,
+    /// By their type and their label.
+    blocks: BTreeMap<(String, String), Vec<Block>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Attribute {
+    /// As JSON.
+    Known(String),
+    /// Only Nomad can compute it. It is the same in two versions only if their fingerprints are.
+    Unknown,
+}
+
+impl JobSettings {
+    /// `hcl` has the blocks of `file`: it is the same, or the translation of a job in JSON. `rewrite` changes each text
+    /// of the job, for paths that depend on where its repository is checked out.
+    pub fn of(file: &JobFile, hcl: &JobFile, rewrite: &dyn Fn(String) -> String) -> Self {
+        let repeatable = hcl.repeatable_blocks();
+        let blocks = repeatable.as_ref().or(hcl.blocks());
+        let job = blocks.and_then(|file| file.block("job"));
+        Self {
+            job: job.map(|job| Block::of(job, rewrite)).unwrap_or_default(),
+            fingerprint: file.fingerprint().map(rewrite),
+        }
+    }
+}
+
+impl Block {
+    fn of(written: &JobFileBlock, rewrite: &dyn Fn(String) -> String) -> Self {
+        let mut block = Self::default();
+        for (name, value) in written.attribute_values() {
+            match value.and_then(|value| serde_json::to_value(value).ok()) {
+                Some(value) => block.set(name, &value, rewrite),
+                None => drop(block.attributes.insert(name.to_owned(), Attribute::Unknown)),
+            }
+        }
+        for inner in written.blocks_by_type().flatten() {
+            let key = (inner.name.clone(), inner.label().to_owned());
+            let same_kind = block.blocks.entry(key).or_default();
+            same_kind.push(Self::of(inner, rewrite));
+        }
+        block
+    }
+
+    /// `env = { ... }` is the same as `env { ... }`.
+    fn set(&mut self, name: &str, value: &Value, rewrite: &dyn Fn(String) -> String) {
+        let Value::Object(members) = value else {
+            let known = Attribute::Known(rewrite(value.to_string()));
+            self.attributes.insert(name.to_owned(), known);
+            return;
+        };
+        let mut inner = Self::default();
+        for (name, member) in members {
+            inner.set(name, member, rewrite);
+        }
+        let key = (name.to_owned(), String::new());
+        self.blocks.entry(key).or_default().push(inner);
+    }
+}
+
+impl Attribute {
+    /// Returns the elements of a list, or the lines of a text.
+    fn parts(&self) -> Vec<String> {
+        let Self::Known(json) = self else {
+            return Vec::new();
+        };
+        match serde_json::from_str(json).unwrap_or_default() {
+            Value::String(text) => text.split('\n').map(str::to_owned).collect(),
+            Value::Array(items) => {
+                let text = |item: &Value| item.as_str().map_or(item.to_string(), str::to_owned);
+                items.iter().map(text).collect()
+            }
+            other => vec![other.to_string()],
+        }
+    }
+}
+
+/// A setting that a change has added, changed or removed.
+#[derive(Clone, Debug)]
+pub(crate) struct ChangedSetting {
+    pub(crate) spot: Spot,
+    /// The elements or lines that its old value did not have.
+    added: Vec<String>,
+    /// Its new value as JSON, or else what identifies the change.
+    pub(crate) value: String,
+}
+
+/// The value of a setting that the new version does not have. It is no JSON.
+const REMOVED: &str = "removed";
+
+impl ChangedSetting {
+    /// Returns whether it is this setting or inside of it. A text must be in what was added.
+    pub(crate) fn is_in(&self, scope: &Spot) -> bool {
+        let has_text = self.added.iter().any(|part| has_word(part, scope.text()));
+        let is_gone = self.value == REMOVED && self.spot.path() == scope.path();
+        scope.contains(&self.spot) && !is_gone && (scope.text().is_empty() || has_text)
+    }
+}
+
+/// The settings in which a job differs from its old version.
+#[derive(Clone, Debug, Default)]
+pub struct JobDiff {
+    settings: Vec<ChangedSetting>,
+    /// The lines of the new version.
+    outline: Outline,
+}
+
+impl JobDiff {
+    /// Without an old version, every setting is new.
+    pub fn between(old: Option<&JobSettings>, new: &JobSettings) -> Self {
+        let none = JobSettings::default();
+        let has_other_text = old.is_none_or(|old| old.fingerprint != new.fingerprint);
+        let mut walk = Walk {
+            settings: Vec::new(),
+            other_text: new.fingerprint.as_deref().filter(|_| has_other_text),
+        };
+        walk.block("job", &Spot::default(), &old.unwrap_or(&none).job, &new.job);
+        if has_other_text && walk.settings.is_empty() {
+            walk.add(Spot::default(), walk.other_text.unwrap_or_default());
+        }
+        Self {
+            settings: walk.settings,
+            ..Self::default()
+        }
+    }
+
+    /// Adds the settings that name a file or a volume whose content has changed. `digest` identifies the new content.
+    /// Returns whether there are any.
+    pub fn add_readers_of(&mut self, name: &str, digest: &str, job: &JobSettings) -> bool {
+        let count = self.settings.len();
+        for setting in Self::between(None, job).settings {
+            let is_source = setting.spot.path().ends_with(".source") && setting.added == [name];
+            let is_path =
+                name.starts_with('/') && setting.added.iter().any(|part| has_word(part, name));
+            if is_source || is_path {
+                self.add_input(setting.spot, digest);
+            }
+        }
+        self.settings.len() > count
+    }
+
+    /// Adds a setting whose own value is the same, but not that of an input.
+    pub fn add_input(&mut self, spot: Spot, digest: &str) {
+        self.settings.push(ChangedSetting {
+            spot,
+            added: Vec::new(),
+            value: digest.to_owned(),
+        });
+    }
+
+    #[must_use]
+    pub fn with_outline(self, outline: Outline) -> Self {
+        Self { outline, ..self }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.settings.is_empty()
+    }
+
+    pub(crate) fn settings(&self) -> &[ChangedSetting] {
+        &self.settings
+    }
+
+    /// Returns the place of the line that has changed. `text` is in that line, or else empty.
+    pub(crate) fn place(&self, setting: &ChangedSetting, text: &str) -> &str {
+        let mut added = setting.added.iter().map(|part| part.trim());
+        let line = added.find(|part| !part.is_empty() && has_word(part, text));
+        let spot = setting.spot.with_text(line.unwrap_or_default());
+        let found = self.outline.search(&spot);
+        found
+            .first()
+            .copied()
+            .unwrap_or_else(|| self.outline.place(&setting.spot))
+    }
+
+    /// Returns the place of the changed line that is closest to a setting.
+    pub fn place_near(&self, spot: &Spot) -> &str {
+        let scopes = [spot.clone(), spot.parent()];
+        let changed = scopes
+            .iter()
+            .filter(|scope| !scope.path().is_empty())
+            .find_map(|scope| self.settings.iter().find(|setting| setting.is_in(scope)));
+        match changed {
+            Some(setting) => self.place(setting, spot.text()),
+            None => self.outline.place(spot),
+        }
+    }
+}
+
+/// Compares two versions block by block.
+struct Walk<'s> {
+    settings: Vec<ChangedSetting>,
+    /// The fingerprint of the new version, if the old one had another.
+    other_text: Option<&'s str>,
+}
+
+impl Walk<'_> {
+    fn add(&mut self, spot: Spot, value: &str) {
+        self.settings.push(ChangedSetting {
+            spot,
+            added: Vec::new(),
+            value: value.to_owned(),
+        });
+    }
+
+    /// `kind` is the type of both blocks.
+    fn block(&mut self, kind: &str, spot: &Spot, old: &Block, new: &Block) {
+        for (name, attribute) in &new.attributes {
+            let before = old.attributes.get(name);
+            match (attribute, self.other_text) {
+                (Attribute::Unknown, Some(text)) => self.add(spot.join(name), text),
+                (Attribute::Known(value), _) if before != Some(attribute) => {
+                    let kept =
+                        BTreeSet::from_iter(before.map(Attribute::parts).unwrap_or_default());
+                    let mut added = attribute.parts();
+                    added.retain(|part| !kept.contains(part));
+                    self.settings.push(ChangedSetting {
+                        spot: spot.join(name),
+                        added,
+                        value: value.clone(),
+                    });
+                }
+                _ => {}
+            }
+        }
+        for name in old.attributes.keys() {
+            if !new.attributes.contains_key(name) {
+                self.add(spot.join(name), REMOVED);
+            }
+        }
+        for key in BTreeSet::from_iter(old.blocks.keys().chain(new.blocks.keys())) {
+            let [old, new] =
+                [old, new].map(|block| block.blocks.get(key).map_or(&[][..], Vec::as_slice));
+            self.blocks_of_one_kind((kind, spot), key, old, new);
+        }
+    }
+
+    /// A block that is inserted or removed does not change those after it.
+    fn blocks_of_one_kind(
+        &mut self,
+        (outer, spot): (&str, &Spot),
+        (kind, label): &(String, String),
+        old: &[Block],
+        new: &[Block],
+    ) {
+        let (partners, removed) = pair(old, new);
+        let (none, mut previous) = (Block::default(), None);
+        for (index, (block, partner)) in new.iter().zip(partners).enumerate() {
+            let (inner, count) = (
+                spot.of_block(outer, kind, label, index),
+                self.settings.len(),
+            );
+            let before = partner.map_or(&none, |partner| &old[partner]);
+            self.block(kind, &inner, before, block);
+            // Of two templates that set a variable, the later one wins.
+            let has_moved = kind == "template" && partner < previous;
+            if self.settings.len() == count && (partner.is_none() || has_moved) {
+                self.add(inner, "added");
+            }
+            previous = previous.max(partner);
+        }
+        for index in new.len()..new.len() + removed {
+            // It belongs to the block around it, because a task that is gone cannot run.
+            self.add(spot.of_block("", kind, label, index), REMOVED);
+        }
+    }
+}
+
+/// Returns the old block that each new one comes from, and how many old ones are left over. Equal blocks are paired
+/// first, and then the others in their order.
+fn pair(old: &[Block], new: &[Block]) -> (Vec<Option<usize>>, usize) {
+    let mut unpaired: BTreeMap<&Block, VecDeque<usize>> = BTreeMap::new();
+    for (index, block) in old.iter().enumerate() {
+        unpaired.entry(block).or_default().push_back(index);
+    }
+    let mut partners = Vec::new();
+    for block in new {
+        partners.push(unpaired.get_mut(block).and_then(VecDeque::pop_front));
+    }
+    let mut others = BTreeSet::from_iter(unpaired.into_values().flatten());
+    for partner in partners.iter_mut().filter(|partner| partner.is_none()) {
+        *partner = others.pop_first();
+    }
+    (partners, others.len())
+}

@@ -1,0 +1,90 @@
+//! Stops one allocation of each of a job's groups, and judges the `poststop` tasks that then run.
+
+use std::fmt;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::write::{Resend, write};
+use super::{AddedStep, Scene, Step, StepError};
+use crate::nomad::types::AllocStub;
+use crate::plural::counted;
+use crate::poll::{self, Look};
+use crate::probe::look::answer;
+
+const INTERVAL: Duration = Duration::from_millis(250);
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Poststop {
+    pub(crate) job: String,
+    pub(crate) groups: Vec<String>,
+    #[serde(with = "super::seconds")]
+    pub(crate) within: Duration,
+}
+
+impl Poststop {
+    pub(crate) fn into_step(self) -> Step {
+        Step::carrying(AddedStep::Poststop(self))
+    }
+
+    pub(super) async fn run(&self, scene: &Scene<'_>) -> Result<String, StepError> {
+        let (what, job) = (&self.to_string(), &self.job);
+        let all = write(scene, what, Resend::Always, |api| async move {
+            api.job_allocations(job).await
+        })
+        .await?;
+        let mut stopped = Vec::new();
+        for group in &self.groups {
+            let mut own = all.iter().filter(|alloc| alloc.task_group == *group);
+            stopped.extend(own.find(|alloc| alloc.is_running()));
+        }
+        for alloc in &stopped {
+            let path = &format!("allocation/{}/stop", alloc.id);
+            write(scene, what, Resend::Always, |api| async move {
+                api.post_value(path, &json!({})).await
+            })
+            .await?;
+        }
+        let within = scene.allowed(self.within);
+        let seen = poll::eventually(within, INTERVAL, what, || self.look(scene, &stopped)).await?;
+        // Nomad replaces an allocation of a system job only with the next evaluation.
+        write(scene, what, Resend::Always, |api| async move {
+            api.evaluate_job(job).await
+        })
+        .await?;
+        Ok(seen)
+    }
+
+    /// Checks that these allocations have ended, and that no task that was still waiting has failed.
+    async fn look(&self, scene: &Scene<'_>, stopped: &[&AllocStub]) -> Look<String> {
+        let all = answer!(scene.agents.job_allocations(&self.job).await);
+        for before in stopped {
+            let Some(now) = all.iter().find(|alloc| alloc.id == before.id) else {
+                return Look::Never(format!("`{}` is gone", before.name));
+            };
+            for (name, task) in &now.task_states {
+                let has_waited = before.task_states.get(name);
+                let has_waited = has_waited.is_none_or(|task| task.state == "pending");
+                let mut events = task.events.iter();
+                let has_crashed = events.any(|event| {
+                    let code = event.details.get("exit_code");
+                    event.event_type == "Terminated" && code.is_some_and(|code| code != "0")
+                });
+                if has_waited && (task.failed || has_crashed) {
+                    return Look::Never(format!("task `{name}` of `{}` has failed", now.name));
+                }
+            }
+            if now.task_states.values().any(|task| task.state != "dead") {
+                return Look::NotYet(format!("`{}` has not ended", now.name));
+            }
+        }
+        Look::Done(format!("{} ended", counted(stopped.len(), "allocation")))
+    }
+}
+
+impl fmt::Display for Poststop {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "run the `poststop` tasks of `{}`", self.job)
+    }
+}

@@ -1,0 +1,177 @@
+//! Reads the user's jobs as they were at a commit, with the files and the values that they had then.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use agent::jobspec::{self, Values};
+
+use super::files::files;
+use super::launch::JobInputs;
+use super::old_tree::{OldTree, resolved};
+use super::{UserJob, ValuesFor, read_values};
+use crate::adapt::{JobSettings, Profile};
+use crate::failure::Failure;
+use crate::job_check::{JobText, is_job_file};
+
+/// The options as they would be with the old `rehearse.hcl`.
+#[derive(Default)]
+pub struct OldOptions {
+    /// The values of the jobs' variables.
+    pub arguments: BTreeMap<String, String>,
+    pub var_files: Vec<PathBuf>,
+    pub skipped: Vec<String>,
+    /// All that have changed.
+    pub changed: Vec<ChangedOption>,
+}
+
+/// An option whose value in `rehearse.hcl` has changed.
+pub struct ChangedOption {
+    pub key: String,
+    pub before: Vec<String>,
+    pub now: Vec<String>,
+    /// Its line, or the file if that no longer sets it.
+    pub place: String,
+}
+
+pub(super) struct OldJob {
+    /// Its text contains its values and the files that it reads.
+    pub(super) job: UserJob,
+    pub(super) profile: Profile,
+    /// `None` if it lacked a file that the change has added.
+    pub(super) settings: Option<JobSettings>,
+    /// The absolute path that its file has today. It may be deleted.
+    pub(super) path: Option<PathBuf>,
+    /// The name that this file gets if today's patterns find it.
+    pub(super) name_today: Option<PathBuf>,
+}
+
+impl OldTree {
+    pub(super) fn values(&self, options: &OldOptions) -> Result<Values, Failure> {
+        let mut values = read_values(options.arguments.clone(), &[])?;
+        let paths = options.var_files.iter();
+        for path in paths.filter_map(|path| self.old_input(path)) {
+            // One that was invalid has set nothing.
+            if let Ok(old) = read_values(BTreeMap::new(), &[path]) {
+                values.files.extend(old.files);
+            }
+        }
+        Ok(values)
+    }
+
+    /// Returns the jobs that the patterns would have found.
+    pub(super) fn jobs(
+        &self,
+        patterns: &[String],
+        values: &Values,
+        given: &JobInputs,
+    ) -> Result<Vec<OldJob>, Failure> {
+        let today = files(patterns)?;
+        let mut paths = Vec::from_iter(today.iter().filter_map(|path| self.find(path)));
+        for path in patterns.iter().flat_map(|pattern| self.matches(pattern)) {
+            if !paths.contains(&path) {
+                paths.push(path);
+            }
+        }
+        let mut jobs: Vec<OldJob> = Vec::new();
+        for path in paths {
+            // If there were no jobs to read, all are new.
+            let sources = JobText::read_all(&path, values, &given.terraform_environment);
+            for source in sources.unwrap_or_default() {
+                let old = self.read(source, values, &today);
+                // A file may be named, and also be in a folder.
+                if jobs.iter().all(|other| {
+                    other.job.name() != old.job.name()
+                        || other.job.source.text != old.job.source.text
+                }) {
+                    jobs.push(old);
+                }
+            }
+        }
+        Ok(jobs)
+    }
+
+    /// Returns the jobs of all deleted files, if a pattern found nothing at the commit: they may have moved there.
+    pub(super) fn moved_jobs(&self, patterns: &[String], values: &Values) -> Vec<OldJob> {
+        let is_new = |pattern: &String| {
+            self.find(Path::new(pattern)).is_none() && self.matches(pattern).is_empty()
+        };
+        let mut jobs = Vec::new();
+        if !patterns.iter().any(is_new) {
+            return jobs;
+        }
+        for deleted in self.changed.iter().filter(|path| !path.exists()) {
+            if let Some(path) = self.find(deleted)
+                && is_job_file(&path) == Ok(true)
+                && let Ok(sources) = JobText::read_all(&path, values, &BTreeMap::new())
+            {
+                jobs.extend(
+                    sources
+                        .into_iter()
+                        .map(|source| self.read(source, values, &[])),
+                );
+            }
+        }
+        jobs
+    }
+
+    /// Returns the files that match a pattern, also those that are deleted now.
+    fn matches(&self, pattern: &str) -> Vec<PathBuf> {
+        let mut folders = Path::new(pattern).ancestors().skip(1);
+        let folder = folders.find(|path| path.is_dir()).unwrap_or(Path::new(""));
+        let rest = Path::new(pattern).strip_prefix(folder).ok();
+        let (Some(old), Some(rest)) = (self.find(&Path::new(".").join(folder)), rest) else {
+            return Vec::new();
+        };
+        let old = glob::Pattern::escape(&old.to_string_lossy());
+        let found = files(&[format!("{}/{}", old.trim_end_matches('/'), rest.display())]);
+        found.unwrap_or_default()
+    }
+
+    /// Returns the name that a file of this tree gets if it is found through one of today's paths.
+    fn name_today(&self, old: &Path, today: &[PathBuf]) -> Option<PathBuf> {
+        today.iter().find_map(|path| {
+            let mut name = path.clone();
+            name.extend(old.strip_prefix(self.find(path)?).ok()?);
+            Some(name)
+        })
+    }
+
+    fn read(&self, source: JobText, values: &Values, today: &[PathBuf]) -> OldJob {
+        let (file, root) = (PathBuf::from(&source.name), self.root());
+        let name = file.strip_prefix(&root).unwrap_or(&file);
+        // Files that git ignores exist only in today's folders.
+        let folders = [
+            self.find(Path::new(".")).unwrap_or(root.clone()),
+            ".".into(),
+            self.repository.join(name).with_file_name(""),
+        ];
+        let values = values.clone().with_folders(&folders);
+        let written = UserJob::of(source, &values, ValuesFor::SeveralJobs);
+        let lacks_file = written.file.read_files().any(|path| {
+            path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
+        });
+        let (root, repository) = (root.to_string_lossy(), self.repository.to_string_lossy());
+        let as_today = |text: String| text.replace(&*root, &repository);
+        let prepared = &written.file.prepared;
+        let text = jobspec::complete(&prepared.text, &prepared.values);
+        let text = as_today(text.unwrap_or_else(|_| written.source.text.clone()));
+        let source = JobText::of_file(&format!("{}:{}", self.name, name.display()), text);
+        let (mut job, name_today) = (
+            written.with_values_in(source),
+            self.name_today(&file, today),
+        );
+        // A file without an ID is known by its name, so both versions need the same.
+        if job.profile().id == job.name()
+            && let Some(name) = &name_today
+        {
+            job.source.name = name.display().to_string();
+        }
+        OldJob {
+            profile: job.profile(),
+            job,
+            settings: (!lacks_file).then(|| written.settings(&as_today)),
+            path: self.today(&file),
+            name_today,
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! `job test --since` judges the lines that have changed.
+
+use super::assert_line;
+use super::folders::{NO_RESTART, add};
+use super::mistakes::{Change, MORE, SINGLE};
+use super::results::{SIMULATED, UPDATE, commit, job_test, template};
+use crate::Sandbox;
+use crate::needs::find;
+
+crate::tests! {
+    a_changed_line_is_tested_only_if_it_has_run: [Agents],
+    nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network: [Docker, Nomad, Nightly],
+}
+
+/// The replacements that make one version of a job.
+type Version<'v> = &'v [(&'v str, &'v str)];
+
+const ZERO: Change = ("count          = 2", "count = 0");
+const CHANGED: Change = (MORE, "env { A = 1 }");
+const FOREIGN: Change = (
+    "update {",
+    "constraint {\n attribute = \"${attr.kernel.name}\"\n value = \"windows\"\n }\n update {",
+);
+
+/// Returns another task for the group, with this script.
+fn task(name: &str, program: &str, script: &str, more: &str) -> String {
+    format!(
+        "task \"{name}\" {{\n driver = \"raw_exec\"\n {more}\n config {{\n command = \"{program}\"\n \
+         args = [\"-c\", \"{script}\"]\n }}\n }}\n task \"t\" {{"
+    )
+}
+
+async fn a_changed_line_is_tested_only_if_it_has_run() {
+    let sandbox = Sandbox::without_docker().await;
+    // The first stand-in would get the ports of the group.
+    let last = "lifecycle {\n hook = \"poststart\"\n }";
+    let stand_in = |script| task("side", "/no/such/program", script, last);
+    let (old_side, new_side) = (stand_in("a"), stand_in("b"));
+    let reads = |key: &str| {
+        template(&format!(
+            "{{{{ with nomadVar `nomad/jobs/key` }}}}{{{{ .{key} }}}}{{{{ end }}}}"
+        ))
+    };
+    let (old_key, new_key) = (reads("password"), reads("pasword"));
+    let beside = ("task \"t\" {", old_side.as_str());
+    #[rustfmt::skip]
+    let jobs: [(&str, Version<'_>, Version<'_>); 7] = [
+        ("beside", &[SINGLE, beside], &[SINGLE, beside, CHANGED]),
+        ("replaced", &[SINGLE, beside], &[SINGLE, (beside.0, &new_side)]),
+        ("added", &[SINGLE], &[SINGLE, FOREIGN]),
+        ("removed", &[SINGLE, FOREIGN], &[SINGLE]),
+        ("key", &[SINGLE, (MORE, &old_key)], &[SINGLE, (MORE, &new_key)]),
+        ("up", &[ZERO], &[SINGLE]),
+        ("down", &[], &[ZERO]),
+    ];
+    for (name, old, _) in jobs {
+        add(&sandbox, name, old);
+    }
+    commit(&sandbox);
+    for (name, _, new) in jobs {
+        add(&sandbox, name, new);
+    }
+    let required = [&SIMULATED[..], &["--since=HEAD", "--fail-on=untested"]].concat();
+    let (code, text) = job_test(&sandbox, &required).await;
+    assert_eq!(code, 31, "{text}");
+    for line in [
+        &["not tested: the change to `added`, `replaced` did not run"][..],
+        &[
+            "::warning file=jobs/added.nomad,line=3::",
+            "did not run",
+            "--fact attr.kernel.name=windows",
+        ],
+        &[
+            "::warning file=jobs/replaced.nomad",
+            "`g.side.config.args`",
+            "--fact change=replaced:g.side@",
+        ],
+        &[
+            "::warning file=jobs/key.nomad",
+            "the change assumes that the Nomad variable",
+        ],
+        &["jobs: 5 passed, 0 failed, 2 not tested"],
+    ] {
+        assert_line(&text, line);
+    }
+    assert_eq!(text.matches("::warning").count(), 3, "{text}");
+}
+
+async fn nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network() {
+    let sandbox = Sandbox::new().await;
+    let poststop = |script| task("clean", "bash", script, "lifecycle { hook = \"poststop\" }");
+    let (works, fails) = (poststop("true"), poststop("exit 3"));
+    let version = |name, task: &str| {
+        add(
+            &sandbox,
+            name,
+            &[SINGLE, NO_RESTART, ("task \"t\" {", task)],
+        )
+    };
+    let parameterized = |name, parameters: &str, program| {
+        let kind = format!("type = \"batch\"\n parameterized {{\n {parameters}\n }}");
+        let changes = [
+            SINGLE,
+            (UPDATE, &kind),
+            ("/usr/local/bin/rehearse-agent", program),
+        ];
+        add(&sandbox, name, &changes);
+    };
+    version("breaks", &works);
+    version("mends", &fails);
+    commit(&sandbox);
+    version("breaks", &fails);
+    version("mends", &works);
+    parameterized("plain", "", "true");
+    parameterized("asks", "payload = \"required\"", "true");
+    let binary = format!("--nomad-binary={}", find::nomad().unwrap().display());
+    let nomad = ["--engine=binary", &binary, "--since=HEAD"];
+    let (code, text) = job_test(&sandbox, &nomad).await;
+    assert_eq!(code, 30, "{text}");
+    for line in [
+        &["failed: ", "task `clean` of `breaks.g[0]` exited with 3"][..],
+        &["mends ", "passed"],
+        &["plain ", "passed"],
+        &["not tested: ", "`asks`", "only registered"],
+    ] {
+        assert_line(&text, line);
+    }
+
+    let open = [
+        "--job-network=open",
+        "--skip-job=breaks",
+        "--skip-job=mends",
+    ];
+    let (code, text) = job_test(&sandbox, &[&nomad[..], &open].concat()).await;
+    assert_eq!(code, 31, "{text}");
+    assert_line(&text, &["not tested: ", "`plain`", "only registered"]);
+}
