@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Measures `rehearse job test` on real Nomad: a pull request that changes one job in a directory of 50, one that breaks
-# that job, and a directory of 12 jobs. Each job is a web server of BusyBox with two instances. Fails unless each case
-# has its exit code. Needs root on Debian.
+# Measures `rehearse job test` on real Nomad: a pull request that changes only comments in a directory of 50 jobs, one
+# that changes one of them, one that breaks that job, and a directory of 12 jobs. Each job is a web server of BusyBox
+# with two instances. Fails unless each case has its exit code. Needs root on Debian.
 #
 #   ci/bench-jobs.sh [PROGRAM...]    measures each `rehearse` in turn; without any, it builds an optimised one
 set -euo pipefail
@@ -72,10 +72,10 @@ measure() {
   local title=$1 expected=$2 program start code
   shift 2
   for program in "${programs[@]}"; do
-    start=$SECONDS code=0
+    start=$(date +%s%3N) code=0
     "$program" job test "$@" --engine binary --nomad-binary "$nomad" --pull never >log 2>&1 || code=$?
     [ "$code" = "$expected" ] || { cat log >&2; return 1; }
-    printf '%s, %s: %s s; %s\n' "$title" "${program##*/}" $((SECONDS - start)) "$(grep '^jobs:' log)"
+    printf '%s, %s: %s ms; %s\n' "$title" "${program##*/}" $(($(date +%s%3N) - start)) "$(grep '^jobs:\|^no job' log)"
   done
 }
 
@@ -84,6 +84,13 @@ write_jobs few 12
 git init -q
 git add many
 git -c user.name=bench -c user.email=bench@example.com commit -qm 'Add the jobs'
+sed -i '1i # A comment.' many/*
+# Only the last program, because a release may roll out all 50.
+(
+  programs=("${programs[-1]}")
+  measure 'comments in 50 jobs' 0 many --since HEAD
+)
+git checkout -q many
 sed -i 's/VERSION = "1"/VERSION = "2"/' many/web-1.nomad.hcl
 measure 'one changed job of 50' 0 many --since HEAD
 sed -i 's/"-f"/"-f", "-Z"/' many/web-1.nomad.hcl
