@@ -39,6 +39,7 @@ pub(super) struct OldJob {
     pub(super) profile: Profile,
     /// `None` if it lacked a file that the change has added.
     pub(super) settings: Option<JobSettings>,
+    pub(super) overridden_defaults: BTreeMap<String, serde_json::Value>,
     /// The absolute path that its file has today. It may be deleted.
     pub(super) path: Option<PathBuf>,
     /// The name that this file gets if today's patterns find it.
@@ -170,6 +171,7 @@ impl OldTree {
             profile: job.profile(),
             job,
             settings: (!lacks_file).then(|| written.settings(&as_today)),
+            overridden_defaults: written.file.overridden_defaults(),
             path: self.today(&file),
             name_today,
         }

@@ -105,7 +105,10 @@ impl Watched {
         });
         let old_files = before.iter().filter_map(|old| old.path.clone()).collect();
         let mut unread = UnreadFiles::find(&tree, patterns, &jobs, &self.files.given, old_files);
-        unread.add_overridden(&tree, &self.files.given.values, &values);
+        let [declared, declared_before] = [jobs, before.iter().map(|old| &old.job).collect()]
+            .map(|jobs| BTreeSet::from_iter(jobs.into_iter().flat_map(|job| &job.file.declared)));
+        let now = (&self.files.given.values, &declared);
+        unread.add_unused_values(&tree, now, (&values, &declared_before));
         unread.add_versions(&options.changed);
         let mut warnings = Vec::new();
         if tree.lacks_merge_base {
@@ -140,7 +143,7 @@ impl Watched {
         Ok(())
     }
 
-    fn changes(&self, tree: OldTree, before: Vec<OldJob>, unread: UnreadFiles) -> Since {
+    fn changes(&self, tree: OldTree, before: Vec<OldJob>, mut unread: UnreadFiles) -> Since {
         let jobs = self.files.jobs.iter().chain(&self.skipped);
         let jobs = Vec::from_iter(jobs.map(|job| (job, job.settings(&|text| text))));
         let profiles = self.profiles();
@@ -149,6 +152,9 @@ impl Watched {
             let ((job, settings), old) = (&jobs[index], partner.map(|partner| &before[partner]));
             let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
             let has_same_inputs = !self.add_changed_inputs(&mut diff, &tree, job, settings);
+            if let Some(old) = old.filter(|_| index < profiles.len()) {
+                unread.add_overridden_defaults(job, &old.overridden_defaults);
+            }
             if diff.is_empty() {
                 continue;
             }

@@ -7,16 +7,20 @@ use std::path::{Path, PathBuf};
 use agent::jobspec::Values;
 use regex::regex;
 use rehearse_nomad::listing::{self, Depth, Reason};
+use serde_json::Value;
 
 use super::launch::JobInputs;
 use super::old_tree::{OldTree, resolved};
 use super::{ChangedOption, UserJob};
-use crate::adapt::Untested;
+use crate::adapt::{Spot, Untested};
 use crate::finding::Kind;
 use crate::job_check::{is_job_file, read_in_any_encoding, unrendered};
 
 /// The options that choose what the jobs run on.
 const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
+
+/// The variables of all jobs.
+type Declared<'j> = BTreeSet<&'j String>;
 
 #[derive(Default)]
 pub(super) struct UnreadFiles {
@@ -66,8 +70,13 @@ impl UnreadFiles {
         files
     }
 
-    /// Adds the changed files of values whose change a later file overrides. It may be meant for another job.
-    pub(super) fn add_overridden(&mut self, tree: &OldTree, now: &Values, old: &Values) {
+    /// Adds the values in files that no job gets, if they are new, or if a job has declared them before.
+    pub(super) fn add_unused_values(
+        &mut self,
+        tree: &OldTree,
+        (now, declared): (&Values, &Declared<'_>),
+        (old, declared_before): (&Values, &Declared<'_>),
+    ) {
         for (index, file) in now.files.iter().enumerate() {
             let before = tree.old_input(Path::new(&file.name));
             let mut old_files = old.files.iter();
@@ -75,17 +84,41 @@ impl UnreadFiles {
             let before = before.map(|file| file.to_json()).unwrap_or_default();
             let values = file.to_json();
             for (name, value) in values.as_object().into_iter().flatten() {
+                let is_new = tree.has_changed(Path::new(&file.name)) && before[name] != *value;
                 let mut later = now.files[index + 1..].iter();
-                if tree.has_changed(Path::new(&file.name))
-                    && before[name] != *value
-                    && let Some(other) = later.find(|other| other.to_json().get(name).is_some())
+                let why = if !declared.contains(name) && (is_new || declared_before.contains(name))
                 {
-                    let why = format!(
+                    format!("it sets `{name}`, which no job declares, and Nomad refuses that")
+                } else if !is_new {
+                    continue;
+                } else if now.arguments.contains_key(name) {
+                    format!("all jobs get `{name}` from an option. To test it, leave that out")
+                } else if let Some(other) = later.find(|other| other.to_json().get(name).is_some())
+                {
+                    format!(
                         "all jobs get `{name}` from `{}`. To test it, name one job with its own file",
                         other.name
-                    );
-                    self.add(&file.name, &file.name, &why, &values.to_string());
-                }
+                    )
+                } else {
+                    continue;
+                };
+                self.add(&file.name, &file.name, &why, &values.to_string());
+            }
+        }
+    }
+
+    /// Adds the changed defaults of variables that get another value here. Production may use them.
+    pub(super) fn add_overridden_defaults(&mut self, job: &UserJob, old: &BTreeMap<String, Value>) {
+        // Terraform gives production the same values.
+        if job.source.values.is_some() {
+            return;
+        }
+        for (name, default) in job.file.overridden_defaults() {
+            if old.get(&name).is_some_and(|before| *before != default) {
+                let subject = format!("{}:var.{name}.default", job.profile().id);
+                let place = job.outline().place(&Spot::of_variable(&name)).to_owned();
+                let why = "the variable gets another value. To test it, leave that out";
+                self.add(&subject, &place, why, &default.to_string());
             }
         }
     }
@@ -145,15 +178,14 @@ fn why_unread(
     known: &BTreeSet<PathBuf>,
     has_levant: bool,
 ) -> Option<String> {
-    let name = file
-        .file_name()
-        .filter(|_| file.is_file())?
-        .to_string_lossy();
+    let (name, exists) = (file.file_name()?.to_string_lossy(), file.is_file());
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
     let directories = file.ancestors().skip(1);
     for directory in directories.take_while(|directory| directory.starts_with(top)) {
         let shown = directory.display();
-        if directory.join("metadata.hcl").is_file() && ends_with(&[".tpl", "variables.hcl"]) {
+        // A pack that is named has been rendered without its deleted files.
+        let is_pack = directory.join("metadata.hcl").is_file() && (exists || directory != top);
+        if is_pack && ends_with(&[".tpl", "variables.hcl"]) {
             return Some(format!("it belongs to a pack. To test it, name `{shown}`"));
         }
         let resources = unread_job_resources(directory, known);
@@ -168,6 +200,7 @@ fn why_unread(
         name.contains(".nomad") || ends_with(&[".hcl", ".job", ".j2", ".tftpl", ".tmpl", ".tpl"]);
     let has_task = regex!(r#"(?m)^\s*task\s+[^\s={].*\{"#).is_match(text);
     let why = match is_job_file(file) {
+        _ if !exists => return None,
         Ok(true) => "it is left out of its directory. To test it, name the file",
         Err(Reason::Jinja) => "it is a Jinja template. To test it, render it first",
         _ if may_be_job && has_task => {

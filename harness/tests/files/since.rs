@@ -6,6 +6,7 @@ crate::tests! {
     what_changes_no_parsed_job_runs_nothing: [],
     each_side_has_its_own_files_and_values: [],
     a_changed_input_that_no_job_reads_is_not_tested: [],
+    a_value_that_no_job_gets_and_a_deleted_template_are_not_tested: [],
     a_file_that_is_no_job_any_more_is_rejected: [],
     a_skipped_job_is_checked_but_does_not_count: [],
     a_job_in_json_is_rejected_as_by_the_check: [],
@@ -30,6 +31,10 @@ mkdir -p repository/jobs; cd repository; git init -q; job other 9 >jobs/other.no
 "#;
 const WEB: &str = "job web 111 >jobs/web.nomad.hcl";
 const WITH_VARIABLE: &str = r#"job web var.n '' "$N" >jobs/web.nomad.hcl"#;
+const TERRAFORM: &str =
+    r#"mkdir jobs/web; job web '"${n}"' >jobs/web/web.tftpl; echo "$RESOURCE" >jobs/web/main.tf"#;
+const PACK: &str =
+    "mkdir -p jobs/p/templates; touch jobs/p/metadata.hcl; echo 111 >jobs/p/templates/a.tpl";
 
 /// Commits what `before` makes, and then what `change` does. Returns the exit code and the output of the test.
 fn since(before: &str, change: &str, arguments: &str) -> (Option<i32>, String) {
@@ -73,6 +78,7 @@ fn each_side_has_its_own_files_and_values() {
         (fileset.to_owned(), "mkdir conf; echo 1 >conf/n", ""),
         (reads("n"), "echo 1 >jobs/n", ""),
         (submodule, "edit shared/n; git -C shared commit -qam b", ""),
+        (WEB.to_owned(), "echo 'variable \"unset\" {}' >>jobs/web.nomad.hcl", ""),
         (WITH_VARIABLE.to_owned(), "echo n=1 >web.vars", "-var-file web.vars"),
         (format!("{WITH_VARIABLE}; options 'job_var = [\"n=111\"]'"), "edit rehearse.hcl", ""),
         (format!("{WEB}; options 'skip_job = [\"web\"]'"), "rm rehearse.hcl", ""),
@@ -86,9 +92,6 @@ fn each_side_has_its_own_files_and_values() {
 }
 
 fn a_changed_input_that_no_job_reads_is_not_tested() {
-    let terraform = r#"mkdir jobs/web; job web '"${n}"' >jobs/web/web.tftpl; echo "$RESOURCE" >jobs/web/main.tf"#;
-    let pack =
-        "mkdir -p jobs/p/templates; touch jobs/p/metadata.hcl; echo 111 >jobs/p/templates/a.tpl";
     let link = "mkdir x; job web 111 >x/web.nomad.hcl; ln -s ../x jobs/x";
     let two_files = format!("{WITH_VARIABLE}; echo n=111 >a.vars; echo n=111 >b.vars");
     #[rustfmt::skip]
@@ -97,8 +100,8 @@ fn a_changed_input_that_no_job_reads_is_not_tested() {
         ("job web 111 >jobs/web.nomad.tpl", "jobs/web.nomad.tpl", ""),
         ("job web 111 | sed s/^job/ijob/ >jobs/web.hcl", "jobs/web.hcl", ""),
         ("job web '\"[[ .n ]]\"' >jobs/web.nomad; echo 'n: 111' >jobs/levant.yml", "jobs/levant.yml", ""),
-        (terraform, "jobs/web/main.tf", ""),
-        (pack, "jobs/p/templates/a.tpl", ""),
+        (TERRAFORM, "jobs/web/main.tf", ""),
+        (PACK, "jobs/p/templates/a.tpl", ""),
         (link, "jobs/x/web.nomad.hcl", ""),
         (&two_files, "a.vars", "-var-file a.vars -var-file b.vars"),
     ];
@@ -121,6 +124,28 @@ fn a_changed_input_that_no_job_reads_is_not_tested() {
         text.contains("::warning file=rehearse.hcl,line=3"),
         "{text}"
     );
+}
+
+fn a_value_that_no_job_gets_and_a_deleted_template_are_not_tested() {
+    let with_file = format!("{WITH_VARIABLE}; echo n=5 >a.vars");
+    let other_default = format!("N=$(echo \"$N\" | tr 5 6); {WITH_VARIABLE}");
+    #[rustfmt::skip]
+    let cases = [
+        (&*with_file, "echo typo=6 >a.vars", "-var-file a.vars", "it sets `typo`, which no job declares"),
+        (&with_file, "job web '\"5\"' >jobs/web.nomad.hcl", "-var-file a.vars", "it sets `n`, which no job declares"),
+        (&with_file, "echo n=6 >a.vars", "-var-file a.vars -var n=7", "from an option"),
+        (WITH_VARIABLE, &other_default, "-var n=7", "file=jobs/web.nomad.hcl,line=1::the change to `web:var.n.default`"),
+        (PACK, "rm jobs/p/templates/a.tpl", "", "it belongs to a pack"),
+        (TERRAFORM, "rm jobs/web/web.tftpl", "", "Terraform makes jobs of it"),
+    ];
+    for (before, change, options, why) in cases {
+        let (code, text) = since(
+            before,
+            change,
+            &format!("jobs --fail-on untested {options}"),
+        );
+        assert!(code == Some(31) && text.contains(why), "{change}: {text}");
+    }
 }
 
 fn a_file_that_is_no_job_any_more_is_rejected() {

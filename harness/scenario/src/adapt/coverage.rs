@@ -14,6 +14,8 @@ use crate::setting::checksum;
 pub(crate) enum TaskRun {
     /// With the reason.
     Never(&'static str),
+    /// It should end by itself, and has only crashed.
+    Failed,
     Ran,
 }
 
@@ -57,7 +59,7 @@ impl Coverage {
             })
         })?;
         let mut tasks = self.tasks.iter();
-        let Some((names, TaskRun::Never(why))) = tasks
+        let Some((names, run)) = tasks
             .find(|(names, _)| owner.is_empty() || names.0 == owner || task_name(names) == owner)
         else {
             return Some((part.to_owned(), "it has no task"));
@@ -65,7 +67,11 @@ impl Coverage {
         let whole_task = Spot::new(&task_name(names), "");
         let mut replaced = self.replaced.iter();
         let stand_in = replaced.find(|replaced| replaced.scope == whole_task);
-        let why = stand_in.map_or(*why, |stand_in| stand_in.what.as_str());
+        let why = match (stand_in, run) {
+            (Some(stand_in), _) => stand_in.what.as_str(),
+            (None, TaskRun::Never(why)) => why,
+            (None, _) => "its task did not complete",
+        };
         Some((part.to_owned(), why))
     }
 }
@@ -132,6 +138,15 @@ impl JobDiff {
         for (part, (why, settings)) in idle {
             let finding = self.did_not_run(job, &settings, "", why);
             untested.push(Self::part(job, &Spot::new(&part, ""), &settings, finding));
+        }
+        for scope in self.needs_purge() {
+            let mut settings = others.clone();
+            settings.retain(|setting| scope.contains(&setting.spot));
+            if !settings.is_empty() {
+                let why = "Nomad refuses it as an update, so the old job must be purged first";
+                let finding = self.did_not_run(job, &settings, "", why);
+                untested.push(Self::part(job, scope, &settings, finding));
+            }
         }
         for replaced in &coverage.replaced {
             let mut settings = others.clone();

@@ -121,6 +121,8 @@ impl ChangedSetting {
 #[derive(Clone, Debug, Default)]
 pub struct JobDiff {
     settings: Vec<ChangedSetting>,
+    /// Those that Nomad does not update in a job that exists.
+    needs_purge: Vec<Spot>,
     /// The lines of the new version.
     outline: Outline,
 }
@@ -140,7 +142,8 @@ impl JobDiff {
         }
         Self {
             settings: walk.settings,
-            ..Self::default()
+            needs_purge: old.map_or(Vec::new(), |old| refused_updates(&old.job, &new.job)),
+            outline: Outline::default(),
         }
     }
 
@@ -181,6 +184,10 @@ impl JobDiff {
         &self.settings
     }
 
+    pub(super) fn needs_purge(&self) -> &[Spot] {
+        &self.needs_purge
+    }
+
     /// Returns the place of the line that has changed. `text` is in that line, or else empty.
     pub(crate) fn place(&self, setting: &ChangedSetting, text: &str) -> &str {
         let mut added = setting.added.iter().map(|part| part.trim());
@@ -205,6 +212,24 @@ impl JobDiff {
             None => self.outline.place(spot),
         }
     }
+}
+
+/// A job keeps its type, and stays periodic or parameterized. One in another namespace is another job.
+fn refused_updates(old: &Block, new: &Block) -> Vec<Spot> {
+    let differs = |name: &str, default: &str| {
+        let [old, new] = [old, new].map(|job| job.attributes.get(name).map(Attribute::parts));
+        let default = vec![default.to_owned()];
+        old.as_ref().unwrap_or(&default) != new.as_ref().unwrap_or(&default)
+    };
+    if *old == Block::default() || differs("namespace", "default") {
+        return Vec::new();
+    }
+    let blocks = ["periodic", "parameterized"].into_iter().filter(|kind| {
+        let key = (kind.to_string(), String::new());
+        old.blocks.contains_key(&key) != new.blocks.contains_key(&key)
+    });
+    let names = blocks.chain(differs("type", "service").then_some("type"));
+    names.map(|name| Spot::new("", name)).collect()
 }
 
 /// Compares two versions block by block.

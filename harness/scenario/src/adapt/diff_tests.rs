@@ -252,7 +252,8 @@ fn each_changed_attribute_is_named_and_is_not_tested_if_nomad_does_not_get_it() 
             };
             assert!(setting.spot.path().contains(&name), "{case}: {setting:?}");
             assert_eq!(diff.place(setting, ""), format!("a.hcl:{line}"), "{case}");
-            let Some(mut after) = fitted(&new) else {
+            // `job check` rejects the mount of a volume that the group does not have.
+            let Some(mut after) = fitted(&new).filter(|_| name != "volume") else {
                 continue;
             };
             let is_assumed = !after.new_assumptions(Some(&before), &diff).is_empty();
@@ -348,6 +349,34 @@ fn a_fact_confirms_one_change_of_one_line() {
         facts.push(printed_fact(&right.finding));
         assert!(right.is_confirmed_by(&facts), "{from}");
         assert!(!typo.is_confirmed_by(&facts), "{from}");
+    }
+}
+
+#[test]
+fn what_no_run_can_show_is_not_tested() {
+    let with = |parts: &str| {
+        let text = DEMANDING.replace("side:1", "side:${NOMAD_META_tag}");
+        parsed(&text.replace("node_pool ", &format!("{parts}\n node_pool ")))
+    };
+    let batch = "type = \"batch\"";
+    let [nightly, hourly] =
+        ["@daily", "@hourly"].map(|cron| format!("{batch}\n periodic {{ cron = \"{cron}\" }}"));
+    for (old, new, reason) in [
+        ("", batch, Some("purged")),
+        (batch, "", Some("purged")),
+        (batch, &nightly, Some("purged")),
+        (&nightly, batch, Some("purged")),
+        (&nightly, &hourly, None),
+        ("", "type = \"service\"", None),
+        ("meta { tag = 1 }", "meta { tag = 2 }", Some("`app.side`")),
+        ("meta { team = 1 }", "meta { team = 2 }", None),
+    ] {
+        let coverage = coverage(&fitted(&with(new)).unwrap());
+        let all = diff(&with(old), &with(new)).untested("a", &coverage, &RunSecrets::default());
+        let texts = Vec::from_iter(all.iter().map(|part| &part.finding.text));
+        assert_eq!(texts.len(), reason.iter().len(), "{new}: {texts:?}");
+        let mut pairs = texts.iter().zip(reason);
+        assert!(pairs.all(|(text, why)| text.contains(why)), "{texts:?}");
     }
 }
 

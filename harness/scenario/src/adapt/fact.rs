@@ -196,10 +196,6 @@ impl Fact {
         match (self, other) {
             (Self::Size(name, amount), Self::Size(same, less)) => name == same && less <= amount,
             (Self::Clients(count), Self::Clients(fewer)) => fewer <= count,
-            (Self::Datacenter(names), Self::Datacenter(more)) => {
-                let mut names = names.split(',');
-                names.all(|name| more.split(',').any(|other| other == name))
-            }
             // The diff tells whether these hide a change.
             (Self::Program(_), Self::Program(_))
             | (Self::NotSimulated(_), Self::NotSimulated(_)) => true,

@@ -1,6 +1,6 @@
 //! Parses a job's file once, for all that need it: converts older formats, and sets variables that have no value.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -195,6 +195,29 @@ impl JobFile {
         })
     }
 
+    /// Returns the defaults of those of its variables that are given another value.
+    pub fn overridden_defaults(&self) -> BTreeMap<String, Value> {
+        let given = &self.given;
+        let mut defaults = BTreeMap::new();
+        for variable in self
+            .blocks()
+            .into_iter()
+            .flat_map(|file| file.blocks("variable"))
+        {
+            let (name, mut files) = (variable.label(), given.files.iter());
+            let mut attributes = variable.attribute_values();
+            if let Some((_, default)) = attributes.find(|(key, _)| *key == "default")
+                && (given.arguments.contains_key(name)
+                    || given.environment.contains_key(name)
+                    || files.any(|file| file.to_json().get(name).is_some()))
+            {
+                let default = serde_json::to_value(default).unwrap_or_default();
+                defaults.insert(name.to_owned(), default);
+            }
+        }
+        defaults
+    }
+
     /// Returns the files that its functions have read, or have tried to.
     pub fn read_files(&self) -> impl Iterator<Item = &PathBuf> {
         self.blocks().into_iter().flat_map(|file| &file.read_files)
@@ -202,7 +225,7 @@ impl JobFile {
 
     /// Returns the whole file with its values and the files that it reads, if its blocks do not say everything about
     /// it: it has an error, a value that only Nomad can compute, or another format than HCL 2. Comments and layout
-    /// are left out as far as it can be parsed.
+    /// are left out as far as it can be parsed. Otherwise returns the variables without a value, if there are any.
     pub(super) fn fingerprint(&self) -> Option<String> {
         let Prepared {
             text, values, job, ..
@@ -216,7 +239,9 @@ impl JobFile {
                 && !has_unknown_value(&content.blocks)
         });
         if is_understood && !self.is_hcl1 {
-            return None;
+            let mut unset = Vec::from_iter(values.arguments.keys());
+            unset.retain(|name| !self.given.arguments.contains_key(*name));
+            return (!unset.is_empty()).then(|| format!("{unset:?}"));
         }
         let whole = jobspec::complete(text, values).unwrap_or_else(|_| text.clone());
         let body = hcl_text::parse_body(&whole).map(hcl::Body::from);
@@ -289,7 +314,7 @@ impl Prepared {
         }
         for (name, value) in made_up {
             changes.assume(
-                Spot::default().with_text(&format!("\"{name}\"")),
+                Spot::of_variable(&name),
                 Fact::JobVariable(name.clone(), value.clone()),
                 format!("variable `{name}` has no value: using `{value}`"),
             );

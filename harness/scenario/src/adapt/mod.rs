@@ -316,6 +316,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
     }
+    tasks::leave_out_meta(&written, &stand_ins, &mut changes);
     FittedJob {
         job,
         written,

@@ -30,6 +30,11 @@ impl Spot {
         }
     }
 
+    /// Returns the declaration of a variable of the file.
+    pub fn of_variable(name: &str) -> Self {
+        Self::default().with_text(&format!("\"{name}\""))
+    }
+
     pub fn owner(&self) -> &str {
         &self.owner
     }

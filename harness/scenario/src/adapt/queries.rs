@@ -107,11 +107,9 @@ impl Query<'_> {
 
     /// Returns the service that it asks for, if the template itself names one.
     pub(crate) fn service(&self) -> Option<&str> {
-        let is_named = !self.path().is_empty()
-            && self
-                .template
-                .embedded_tmpl
-                .contains(&format!("\"{}", self.path()));
+        let (text, path) = (&self.template.embedded_tmpl, self.path());
+        let is_after = |quote| text.contains(&format!("{quote}{path}"));
+        let is_named = !path.is_empty() && ['"', '`'].into_iter().any(is_after);
         (is_named && matches!(self.call.function.as_str(), "nomadService" | "service"))
             .then(|| service_name(self.path()))
             // The agents register these themselves.

@@ -341,6 +341,20 @@ fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
     }
 }
 
+/// Records the values of `meta` that the `config` of a replaced task uses, such as the tag of its image.
+pub(super) fn leave_out_meta(written: &Value, stand_ins: &[String], changes: &mut Changes) {
+    for (spot, task) in all_tasks(written).filter(|(spot, _)| stand_ins.contains(&spot.owner)) {
+        let (group, _) = spot.owner.split_once('.').unwrap_or_default();
+        let what = format!("a stand-in replaces `{spot}`, which uses it");
+        let config = task["Config"].to_string();
+        for key in regex::regex!(r"\$\{NOMAD_META_([\w-]+)").captures_iter(&config) {
+            for owner in ["", group] {
+                changes.leave_out(Spot::new(owner, "meta").join(&key[1]), None, &what);
+            }
+        }
+    }
+}
+
 /// Returns the tasks of a group that run their own program.
 pub(super) fn kept_tasks<'g>(group: &'g Value, replaced: &[String]) -> Vec<&'g Value> {
     let is_kept = |task: &&Value| replaced.iter().all(|name| name != text(task, "Name"));

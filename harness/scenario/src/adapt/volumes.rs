@@ -86,7 +86,13 @@ fn note_missing(
         "host" => Fact::HostVolume(source.clone()),
         _ => Fact::Storage(source.clone()),
     };
-    for setting in ["access_mode", "attachment_mode", "mount_options", "sticky"] {
+    for setting in [
+        "type",
+        "access_mode",
+        "attachment_mode",
+        "mount_options",
+        "sticky",
+    ] {
         let what = format!("no client has the volume `{source}`, so Nomad does not claim it");
         changes.leave_out(spot.join(setting), Some(&fact), &what);
     }

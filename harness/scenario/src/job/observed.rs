@@ -27,6 +27,8 @@ pub struct Observed {
     /// How much of its last version has run.
     pub(crate) coverage: Coverage,
     pub has_crashed: bool,
+    /// Whether an allocation that a rollout has created became healthy.
+    pub(crate) was_updated_and_healthy: bool,
     /// Whether its old version has crashed within the `min_healthy_time` that it was spared.
     pub has_old_version_crashed: bool,
     /// Whether its next version has failed in a way that the start of the old one rules out for that.

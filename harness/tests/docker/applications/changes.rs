@@ -43,8 +43,14 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
     };
     let (old_key, new_key) = (reads("password"), reads("pasword"));
     let beside = ("task \"t\" {", old_side.as_str());
+    let late = |script| task("migrate", "bash", script, last);
+    let (old_late, new_late) = (late("true"), late("sleep 900; exit 4"));
+    let rejected = ("update {", "colour = \"red\"\n update {");
+    let uses = template("{{ nomadService `beside` }}");
     #[rustfmt::skip]
-    let jobs: [(&str, Version<'_>, Version<'_>); 7] = [
+    let jobs: [(&str, Version<'_>, Version<'_>); 9] = [
+        ("late", &[SINGLE, (beside.0, &old_late)], &[SINGLE, (beside.0, &new_late)]),
+        ("invalid", &[rejected, (MORE, &uses)], &[rejected, (MORE, &uses)]),
         ("beside", &[SINGLE, beside], &[SINGLE, beside, CHANGED]),
         ("replaced", &[SINGLE, beside], &[SINGLE, (beside.0, &new_side)]),
         ("added", &[SINGLE], &[SINGLE, FOREIGN]),
@@ -64,7 +70,8 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
     let (code, text) = job_test(&sandbox, &required).await;
     assert_eq!(code, 31, "{text}");
     for line in [
-        &["not tested: the change to `added`, `replaced` did not run"][..],
+        &["not tested: the change to `added`, `late`, `replaced` did not run"][..],
+        &["::warning file=jobs/late.nomad", "its task had not ended"],
         &[
             "::warning file=jobs/added.nomad,line=3::",
             "did not run",
@@ -79,11 +86,11 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
             "::warning file=jobs/key.nomad",
             "the change assumes that the Nomad variable",
         ],
-        &["jobs: 5 passed, 0 failed, 2 not tested"],
+        &["jobs: 5 passed, 1 failed, 3 not tested"],
     ] {
         assert_line(&text, line);
     }
-    assert_eq!(text.matches("::warning").count(), 3, "{text}");
+    assert_eq!(text.matches("::warning").count(), 4, "{text}");
 }
 
 async fn nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network() {

@@ -85,7 +85,9 @@ fn runs(ending: &str) -> Vec<FullReport> {
             rollout(vec![cause])
         }
         "fails somehow" => rollout(vec![cause]),
-        "crashes" | "crashes at once" => {
+        "crashes" | "crashes at once" | "crashes later" => {
+            observed.was_updated_and_healthy = ending == "crashes later";
+            observed.has_next = observed.was_updated_and_healthy;
             observed.fails_where_old_started = ending == "crashes at once";
             rollout(vec![cause, Kind::Down.with("web")])
         }
@@ -214,6 +216,7 @@ const CASES: &[(Option<&str>, &str, Expected)] = &[
     (Some("loses requests"), "crashes", FAILED),
     (Some("loses requests"), "directory", FAILED),
     (Some("crashes"), "crashes", NO_WORSE),
+    (Some("crashes"), "crashes later", NO_WORSE),
     (Some("crashes"), "crashes: a typo", FAILED),
 ];
 
@@ -331,6 +334,15 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             "from {old} to {new}"
         );
     }
+}
+
+#[test]
+fn advice_does_not_make_a_rejection_another_one() {
+    let error = Kind::Problem.with("a typo").of_job("web");
+    let mut jobs = outcomes(Some("rejected"), "no cluster");
+    jobs.reject(&error.clone().with_remedy("; ", "set a variable"));
+    jobs.record_old_check("web", Some(error));
+    assert_eq!(jobs.compare(&JobOutcomes::default())[0].kind, Kind::NoWorse);
 }
 
 #[test]

@@ -103,7 +103,8 @@ impl Trial {
                 Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
                 Some(_) => Evidence::Inconclusive,
             };
-            trial.has_started = trial.evidence == Evidence::Fails && !trial.is_down();
+            trial.has_started = trial.evidence == Evidence::Fails
+                && (!trial.is_down() || trial.observed.was_updated_and_healthy);
         }
         if trial.has_started {
             trial.coverage.clone_from(&trial.observed.coverage);
@@ -209,7 +210,9 @@ impl Trial {
                 _ if self.has_new_suspect(old) => {
                     differs("it started, and needed no such substitute")
                 }
-                Evidence::Works if self.has_started => Some(Kind::Worse.with("it passed this run")),
+                Evidence::Works if self.has_started && !self.observed.fails_where_old_started => {
+                    Some(Kind::Worse.with("it passed this run"))
+                }
                 _ => Some(Kind::Worse.with("it started")),
             };
         }
