@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rehearse_nomad::secrets::RunSecrets;
 use semver::Version;
 
-use super::Watched;
+use super::{UserJob, Watched};
 use crate::failure::Failure;
 use crate::finding::Finding;
 use crate::host::lock;
@@ -44,10 +44,9 @@ impl Watched {
             .map(|index| &self.skipped[*index])
         {
             let id = job.profile().id;
-            let rejection = job.check(version, reads_hcl1).err();
-            let rejection = rejection
-                .map(|failure| hidden(job.refusal(version, &failure).of_job(&id), secrets));
-            outcomes.add_job(&id, job.name(), Change::Skipped(rejection));
+            let failure = job.check(version, reads_hcl1).err();
+            let reason = failure.map(|failure| rejection(job, &id, version, &failure, secrets));
+            outcomes.add_job(&id, job.name(), Change::Skipped(reason));
         }
         for (name, untested) in &since.unread.unfollowed {
             outcomes.add_job(name, name, Change::Unfollowed(untested.clone()));
@@ -67,16 +66,15 @@ impl Watched {
             let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {
                 continue;
             };
-            let rejection = hidden(job.refusal(version, &failure).of_job(id), secrets);
-            outcomes.reject(&rejection);
+            let reason = rejection(job, id, version, &failure, secrets);
+            outcomes.reject(&reason);
             failures.push(failure);
             if self.has_since() && self.change_of(id).is_none() {
-                outcomes.record_old_check(id, Some(rejection));
+                outcomes.record_old_check(id, Some(reason));
             } else if let Some(old) = self.old_version_of(id) {
                 let failure = old.check(version, reads_hcl1).err();
-                let rejection = failure
-                    .map(|failure| hidden(old.refusal(version, &failure).of_job(id), secrets));
-                outcomes.record_old_check(id, rejection);
+                let reason = failure.map(|failure| rejection(old, id, version, &failure, secrets));
+                outcomes.record_old_check(id, reason);
             }
         }
         let is_any_left = failures.len() < self.files.jobs.len();
@@ -92,6 +90,16 @@ impl Watched {
             outcomes.reject(&hidden(rejection.clone(), secrets));
         }
     }
+}
+
+fn rejection(
+    job: &UserJob,
+    id: &str,
+    version: &Version,
+    failure: &Failure,
+    secrets: &RunSecrets,
+) -> Finding {
+    hidden(job.refusal(version, failure).of_job(id), secrets)
 }
 
 fn hidden(mut finding: Finding, secrets: &RunSecrets) -> Finding {

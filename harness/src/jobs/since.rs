@@ -147,11 +147,13 @@ impl Watched {
         let jobs = self.files.jobs.iter().chain(&self.skipped);
         let jobs = Vec::from_iter(jobs.map(|job| (job, job.settings(&|text| text))));
         let profiles = self.profiles();
+        let client_files = self.changed_client_files(&tree);
         let (mut changed, mut old_jobs, mut changed_skipped) = (Vec::new(), Vec::new(), Vec::new());
         for (index, partner) in pair(&jobs, &before).into_iter().enumerate() {
             let ((job, settings), old) = (&jobs[index], partner.map(|partner| &before[partner]));
             let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
-            let has_same_inputs = !self.add_changed_inputs(&mut diff, &tree, job, settings);
+            let has_same_inputs =
+                !self.add_changed_inputs(&mut diff, &tree, &client_files, job, settings);
             if let Some(old) = old.filter(|_| index < profiles.len()) {
                 unread.add_overridden_defaults(job, &old.overridden_defaults);
             }
@@ -196,24 +198,35 @@ impl Watched {
         since
     }
 
+    /// Returns each target of `--client-files` whose files have changed, with a digest of their new content.
+    fn changed_client_files(&self, tree: &OldTree) -> Vec<(&str, String)> {
+        let mut changed = Vec::new();
+        for (target, local) in &self.files.given.production.files {
+            let (local, mut digests) = (resolved(local), Vec::new());
+            for path in tree.changed.iter().filter(|path| path.starts_with(&local)) {
+                digests.push(checksum(&read_in_any_encoding(path).unwrap_or_default()));
+            }
+            if !digests.is_empty() {
+                changed.push((target.as_str(), format!("{digests:?}")));
+            }
+        }
+        changed
+    }
+
     /// Adds the changed files of `--client-files` and `--acl-policy` that a job gets. Returns whether there are any.
     fn add_changed_inputs(
         &self,
         diff: &mut JobDiff,
         tree: &OldTree,
+        client_files: &[(&str, String)],
         job: &UserJob,
         settings: &JobSettings,
     ) -> bool {
-        let (production, mut has_any) = (&self.files.given.production, false);
-        for (target, local) in &production.files {
-            let (local, mut digests) = (resolved(local), Vec::new());
-            for path in tree.changed.iter().filter(|path| path.starts_with(&local)) {
-                digests.push(checksum(&read_in_any_encoding(path).unwrap_or_default()));
-            }
-            has_any |= !digests.is_empty()
-                && diff.add_readers_of(target, &format!("{digests:?}"), settings);
+        let mut has_any = false;
+        for (target, digest) in client_files {
+            has_any |= diff.add_readers_of(target, digest, settings);
         }
-        for [id, file, rules] in &production.policies {
+        for [id, file, rules] in &self.files.given.production.policies {
             if tree.has_changed(Path::new(file)) && *id == job.profile().id {
                 diff.add_input(Spot::default(), rules);
                 has_any = true;

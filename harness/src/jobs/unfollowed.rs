@@ -92,7 +92,7 @@ impl UnreadFiles {
                 } else if !is_new {
                     continue;
                 } else if now.arguments.contains_key(name) {
-                    format!("all jobs get `{name}` from an option. To test it, leave that out")
+                    format!("all jobs get `{name}` from an option. To test it, remove that option")
                 } else if let Some(other) = later.find(|other| other.to_json().get(name).is_some())
                 {
                     format!(
@@ -117,7 +117,7 @@ impl UnreadFiles {
             if old.get(&name).is_some_and(|before| *before != default) {
                 let subject = format!("{}:var.{name}.default", job.profile().id);
                 let place = job.outline().place(&Spot::of_variable(&name)).to_owned();
-                let why = "the variable gets another value. To test it, leave that out";
+                let why = "another value overrides it. To test it, do not set the variable";
                 self.add(&subject, &place, why, &default.to_string());
             }
         }

@@ -109,6 +109,15 @@ pub(crate) struct ChangedSetting {
 const REMOVED: &str = "removed";
 
 impl ChangedSetting {
+    /// Returns one of which no single element or line is known to be new.
+    fn whole(spot: Spot, value: &str) -> Self {
+        Self {
+            spot,
+            added: Vec::new(),
+            value: value.to_owned(),
+        }
+    }
+
     /// Returns whether it is this setting or inside of it. A text must be in what was added.
     pub(crate) fn is_in(&self, scope: &Spot) -> bool {
         let has_text = self.added.iter().any(|part| has_word(part, scope.text()));
@@ -164,11 +173,7 @@ impl JobDiff {
 
     /// Adds a setting whose own value is the same, but not that of an input.
     pub fn add_input(&mut self, spot: Spot, digest: &str) {
-        self.settings.push(ChangedSetting {
-            spot,
-            added: Vec::new(),
-            value: digest.to_owned(),
-        });
+        self.settings.push(ChangedSetting::whole(spot, digest));
     }
 
     #[must_use]
@@ -241,11 +246,7 @@ struct Walk<'s> {
 
 impl Walk<'_> {
     fn add(&mut self, spot: Spot, value: &str) {
-        self.settings.push(ChangedSetting {
-            spot,
-            added: Vec::new(),
-            value: value.to_owned(),
-        });
+        self.settings.push(ChangedSetting::whole(spot, value));
     }
 
     /// `kind` is the type of both blocks.

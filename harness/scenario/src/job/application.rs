@@ -149,7 +149,7 @@ impl Application {
 
     /// Returns whether the other jobs go on if one fails. The user's tests judge all jobs together.
     pub(crate) fn judges_each(&self) -> bool {
-        let is_local_app = matches!(self.mode, Mode::App | Mode::JobTest);
+        let is_local_app = self.mode == Mode::App;
         self.jobs.len() > 1 && (self.only_starts || is_local_app && !self.has_tests())
     }
 
