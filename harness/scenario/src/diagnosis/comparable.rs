@@ -74,20 +74,16 @@ fn coverage(job: &OwnJob, groups: &[&Group<'_>]) -> Coverage {
 }
 
 /// A rollout leaves the allocations alone whose tasks have not changed. So those of the old version count, except for
-/// what they run when they stop, or have run only once before they were replaced.
+/// what they run when they stop.
 fn run_of(group: &Group<'_>, task: &Value) -> TaskRun {
-    let lifecycle = &task["Lifecycle"];
-    let runs_once = lifecycle["Hook"] == "poststart" && lifecycle["Sidecar"] != true;
-    let must_end = !group.job.is_service() || is_poststop(task) || runs_once;
-    let allocations = group.iter().filter(|alloc| {
-        let is_old = group.job.has_next() && !group.is_updated(alloc);
-        let needs_new = is_poststop(task) || runs_once && alloc.stop_ms.is_some();
-        !(is_old && needs_new)
-    });
+    let must_end = !group.job.is_service() || is_poststop(task);
+    let allocations = group
+        .iter()
+        .filter(|alloc| !is_poststop(task) || !group.job.has_next() || group.is_updated(alloc));
     let seen = allocations.filter_map(|alloc| alloc.tasks.get(text(task, "Name")));
     let lives = Vec::from_iter(seen.flat_map(|task| task.lives()));
     let mut ended = Vec::from_iter(&lives);
-    ended.retain(|life| life.end.is_some() && !(runs_once && life.request.is_some()));
+    ended.retain(|life| life.end.is_some());
     if lives.is_empty() {
         TaskRun::Never("its task never started")
     } else if must_end && ended.is_empty() {

@@ -291,6 +291,25 @@ pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagno
     })
 }
 
+/// Returns a warning if a changed job has a `poststart` task whose end was not seen. It may fail later.
+pub(super) fn unfinished_poststart(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+    let mut updated = group.iter().filter(|alloc| group.is_updated(alloc));
+    let alloc = updated.next().filter(|_| group.job.is_changed)?;
+    let instance = Instance { seen, group, alloc };
+    let task = instance.tasks().find(|task| {
+        let lifecycle = &task.written["Lifecycle"];
+        let is_running = task.seen.last_life().is_some_and(|life| life.end.is_none());
+        lifecycle["Hook"] == "poststart" && lifecycle["Sidecar"] != true && is_running
+    })?;
+    let text = format!(
+        "{} had not ended when the run did, so its exit code is unknown",
+        instance.title(&task)
+    );
+    let remedy = "if it should keep running, set `sidecar = true`";
+    let warning = fixable(text, remedy, instance.place(&task.spot.join("lifecycle")));
+    Some(Diagnosis::new(&group.job.id, warning, false))
+}
+
 /// Returns the rollouts that have failed. After `auto_revert`, the job's last deployment is a successful one.
 pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
     let mut found = Vec::new();

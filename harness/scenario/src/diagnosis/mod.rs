@@ -326,6 +326,7 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
             findings.push(Diagnosis::new(&group.job.id, why, true).showing(symptom));
         }
         findings.extend(crashes::killed_at_timeout(seen, group));
+        findings.extend(crashes::unfinished_poststart(seen, group));
         if !seen.has_failed_for(&group.job.id) {
             findings.extend(unready::closed_ports(seen, group));
         }

@@ -70,8 +70,8 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
     let (code, text) = job_test(&sandbox, &required).await;
     assert_eq!(code, 31, "{text}");
     for line in [
-        &["not tested: the change to `added`, `late`, `replaced` did not run"][..],
-        &["::warning file=jobs/late.nomad", "its task had not ended"],
+        &["not tested: the change to `added`, `replaced` did not run"][..],
+        &["::warning file=jobs/late.nomad", "its exit code is unknown"],
         &[
             "::warning file=jobs/added.nomad,line=3::",
             "did not run",
@@ -86,7 +86,7 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
             "::warning file=jobs/key.nomad",
             "the change assumes that the Nomad variable",
         ],
-        &["jobs: 5 passed, 1 failed, 3 not tested"],
+        &["jobs: 6 passed, 1 failed, 2 not tested"],
     ] {
         assert_line(&text, line);
     }
