@@ -1,6 +1,7 @@
 //! Health checks of services that are registered with Nomad.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use serde::Deserialize;
 
@@ -10,9 +11,13 @@ use super::calls::segment;
 /// The last result of a health check.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-struct CheckResult {
+pub struct CheckResult {
     /// `success`, `failure` or `pending`.
-    status: String,
+    pub status: String,
+    /// `readiness` if deployments ignore it.
+    pub mode: String,
+    /// Empty for a service of the group.
+    pub task: String,
     /// The answer, or why there was none.
     output: String,
     service: String,
@@ -31,38 +36,32 @@ impl Api {
                 continue;
             }
             for result in self.check_results(&alloc.id).await.unwrap_or_default() {
-                lines.push(describe(&alloc.name, &result));
+                if result.status == "failure" {
+                    lines.push(format!("`{}` is not healthy: {result}", alloc.name));
+                }
             }
         }
         Ok(lines)
     }
 
-    /// Returns the checks of an allocation that do not pass. Nomad has this call since 1.4.
-    async fn check_results(&self, alloc: &str) -> Result<Vec<CheckResult>, ApiError> {
+    /// Returns the last result of each check of an allocation. Nomad has this call since 1.4.
+    #[doc(hidden)]
+    pub async fn check_results(&self, alloc: &str) -> Result<Vec<CheckResult>, ApiError> {
         let path = format!("client/allocation/{}/checks", segment(alloc));
         let all: BTreeMap<String, CheckResult> = self.list(&path).await?;
-        let all = all.into_values();
-        Ok(all.filter(|result| result.status == "failure").collect())
+        Ok(all.into_values().collect())
     }
 }
 
-fn describe(alloc: &str, result: &CheckResult) -> String {
-    let CheckResult {
-        output,
-        service,
-        check,
-        ..
-    } = result;
-    // By default, the name of a check contains the name of its service.
-    let of_service = if check.contains(service.as_str()) {
-        String::new()
-    } else {
-        format!(" of `{service}`")
-    };
-    format!(
-        "`{alloc}` is not healthy: check `{check}`{of_service}: {}",
-        output.trim()
-    )
+impl fmt::Display for CheckResult {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "check `{}`", self.check)?;
+        // By default, the name of a check contains the name of its service.
+        if !self.check.contains(&self.service) {
+            write!(f, " of `{}`", self.service)?;
+        }
+        write!(f, ": {}", self.output.trim())
+    }
 }
 
 #[cfg(test)]
@@ -74,8 +73,8 @@ mod tests {
         let answer = r#"{"Status":"failure","Output":"nomad: Get \"http://x\": refused\n","Service":"shop","Check":"ready"}"#;
         let result: CheckResult = serde_json::from_str(answer).unwrap();
         assert_eq!(
-            describe("shop.web[0]", &result),
-            r#"`shop.web[0]` is not healthy: check `ready` of `shop`: nomad: Get "http://x": refused"#
+            result.to_string(),
+            r#"check `ready` of `shop`: nomad: Get "http://x": refused"#
         );
     }
 }

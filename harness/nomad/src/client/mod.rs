@@ -19,10 +19,12 @@ mod read_only;
 mod trust;
 pub mod types;
 
-#[doc(hidden)]
-pub use api::LiveAgent;
 pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
+#[doc(hidden)]
+pub use api::{DEFAULT_NAMESPACE, LiveAgent};
 pub use calls::{SERVER_HOLD, segment};
+#[doc(hidden)]
+pub use checks::CheckResult;
 pub use exchange::{Answer, Exchange};
 pub use outputs::{AllocFile, Stream};
 pub use query::{Query, Reply};

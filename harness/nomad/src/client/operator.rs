@@ -71,7 +71,7 @@ impl Api {
         let current = self.get_value(PATH, &Query::default()).await?.value;
         // Index 1 is Raft's own first entry.
         let never = Query::default().param("cas", "1");
-        self.put::<bool>(PATH, &never, &current).await.map(drop)
+        self.note_contact(self.put::<bool>(PATH, &never, &current).await.map(drop))
     }
 
     /// Creates a management token.

@@ -5,6 +5,7 @@
 //! must contain the host name of the address.
 
 mod connection;
+mod contact;
 mod error;
 mod live_agent;
 mod reply;
@@ -12,7 +13,7 @@ mod reply;
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use reqwest::Method;
@@ -20,6 +21,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use self::connection::{Way, client};
+use self::contact::Contact;
 use self::error::sort_failure;
 use self::reply::{Nulls, decode, decode_edited, header_texts, without_body};
 use super::exchange::{Answer, Exchange};
@@ -30,6 +32,9 @@ use crate::relay::Relay;
 pub use self::connection::SharedAddress;
 pub use self::error::{ApiError, Call};
 pub use self::live_agent::LiveAgent;
+
+/// The namespace of a call or a job that names none.
+pub const DEFAULT_NAMESPACE: &str = "default";
 
 /// Default timeout for a call. Nomad itself holds a call for up to 5 s while there is no leader
 /// (`RPCHoldTimeout`), and answers at the latest shortly after that.
@@ -83,6 +88,7 @@ pub struct Api {
     is_shared: bool,
     /// Whether a scenario has turned off TLS for the agent's HTTP.
     is_plain: Arc<AtomicBool>,
+    contact: Arc<Mutex<Contact>>,
 }
 
 impl fmt::Debug for Api {
@@ -132,6 +138,7 @@ impl Api {
             live: None,
             is_shared: false,
             is_plain: Arc::default(),
+            contact: Arc::default(),
         })
     }
 
@@ -268,6 +275,15 @@ impl Api {
         let mut api = self.clone();
         api.defaults.params = vec![("namespace".to_owned(), namespace.to_owned())];
         api
+    }
+
+    /// Returns the namespace of its calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn namespace(&self) -> &str {
+        let mut params = self.defaults.params.iter();
+        let found = params.find(|(key, _)| key == "namespace");
+        found.map_or(DEFAULT_NAMESPACE, |(_, namespace)| namespace)
     }
 
     /// Returns the agent's address.

@@ -1,19 +1,24 @@
 //! Lists the agents of a cluster with their API clients. Background tasks can own a clone of it, which
 //! is cheap, while the target itself is only borrowed.
 
+mod ask;
+
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::Future;
+use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use crate::client::types::{AllocStub, TaskState};
-use crate::client::{Api, ApiError};
+use crate::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use crate::companion::Companion;
 use crate::relay::Relay;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
 use crate::token_wait::TokenWait;
+
+#[doc(hidden)]
+pub use self::ask::Read;
 
 /// An agent with its API client.
 #[derive(Clone, Debug)]
@@ -124,6 +129,38 @@ impl Directory {
             left_out: Arc::new(in_region(&self.left_out, region)),
             ..self.clone()
         }
+    }
+
+    /// Returns the namespace of its calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn namespace(&self) -> &str {
+        let mut all = self.entries.iter().chain(self.left_out.iter());
+        all.next()
+            .map_or(DEFAULT_NAMESPACE, |entry| entry.api.namespace())
+    }
+
+    /// Returns the same agents, with calls in another namespace.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_namespace(&self, namespace: &str) -> Self {
+        if namespace == self.namespace() {
+            return self.clone();
+        }
+        let Ok(moved) = self.with_clients(|api| Ok::<_, Infallible>(api.in_namespace(namespace)));
+        moved
+    }
+
+    /// Returns the same agents, each with a client that is made from its own.
+    #[doc(hidden)]
+    pub fn with_clients<E>(&self, make: impl Fn(&Api) -> Result<Api, E>) -> Result<Self, E> {
+        let mut changed = self.clone();
+        for entries in [&mut changed.entries, &mut changed.left_out] {
+            for entry in Arc::make_mut(entries) {
+                entry.api = make(&entry.api)?;
+            }
+        }
+        Ok(changed)
     }
 
     /// Returns the agents of each region, the cluster's first region first.
@@ -253,65 +290,6 @@ impl Directory {
     fn machine_at(&self, ip: Ipv4Addr) -> Option<&Entry> {
         let mut all = self.entries.iter().chain(self.left_out.iter());
         all.find(|entry| entry.info.address == ip)
-    }
-
-    /// Calls one server after the other until one gives a final answer: a success, or an error that all
-    /// servers would return. If all refuse the token, they are asked again for up to 10 s, because they may have just
-    /// started.
-    ///
-    /// # Errors
-    /// The error of the last server; [`ApiError::NoServer`] if there is none.
-    pub async fn ask<T, F, Fut>(&self, call: F) -> Result<T, ApiError>
-    where
-        F: Fn(Api) -> Fut,
-        Fut: Future<Output = Result<T, ApiError>>,
-    {
-        self.ask_while(|_| true, call).await
-    }
-
-    /// Like [`Directory::ask`], for calls that must not be repeated after every error. If an error is
-    /// not `harmless`, no other server is called.
-    ///
-    /// # Errors
-    /// The same as for [`Directory::ask`].
-    pub async fn ask_while<T, F, Fut>(
-        &self,
-        harmless: impl Fn(&ApiError) -> bool,
-        call: F,
-    ) -> Result<T, ApiError>
-    where
-        F: Fn(Api) -> Fut,
-        Fut: Future<Output = Result<T, ApiError>>,
-    {
-        let first = self.servers().next().ok_or(ApiError::NoServer)?;
-        self.token_wait
-            .call(&first.api, || self.ask_each(&harmless, &call))
-            .await
-    }
-
-    async fn ask_each<T, F, Fut>(
-        &self,
-        harmless: &impl Fn(&ApiError) -> bool,
-        call: &F,
-    ) -> Result<T, ApiError>
-    where
-        F: Fn(Api) -> Fut,
-        Fut: Future<Output = Result<T, ApiError>>,
-    {
-        let mut last = ApiError::NoServer;
-        for entry in self.servers() {
-            match call(entry.api.clone()).await {
-                Err(error) if error.is_of_this_server() && harmless(&error) => {
-                    // Prefer the errors of servers with problems. They may know the token, so the token
-                    // may still be valid.
-                    if error.is_retryable() || !last.is_retryable() {
-                        last = error;
-                    }
-                }
-                outcome => return outcome,
-            }
-        }
-        Err(last)
     }
 
     /// Returns the allocations of a job, from the first server that answers. The servers list an allocation as running
