@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Limited};
@@ -24,6 +23,7 @@ use crate::directory::Directory;
 use crate::failure::Failure;
 use crate::nomad::Api;
 use crate::runs::nomad_variables;
+use crate::spec::Role;
 use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
 
@@ -44,22 +44,19 @@ pub struct ApiProxy {
 impl ApiProxy {
     /// It has its own thread and connections, so that a test may block its runtime with a synchronous client.
     pub fn start(cluster: &DockerCluster) -> Result<Self, Failure> {
-        let mut servers = servers_of(cluster);
         // The machines of `--from` may have no TLS.
         let own = cluster
             .folder()
             .read_cli(&cluster.record().spec.region)
             .ok();
-        for api in &mut servers {
-            *api = api.showing(
-                own.as_ref()
-                    .map(|(_, pair)| (pair.certificate.as_str(), pair.key.as_str())),
-            )?;
-        }
+        let pair = own
+            .as_ref()
+            .map(|(_, pair)| (pair.certificate.as_str(), pair.key.as_str()));
+        let servers = servers_of(cluster).with_clients(|api| api.showing(pair))?;
         Self::spawn(servers).map_err(Failure::environment)
     }
 
-    fn spawn(servers: Vec<Api>) -> std::io::Result<Self> {
+    fn spawn(servers: Directory) -> std::io::Result<Self> {
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
         let (address, (stop, stopped)) = (listener.local_addr()?, oneshot::channel());
@@ -109,25 +106,19 @@ pub fn is_direct(headers: &HeaderMap, address: SocketAddr) -> bool {
             .all(|origin| *origin == format!("http://{host}"))
 }
 
-pub fn servers_of(cluster: &DockerCluster) -> Vec<Api> {
+pub fn servers_of(cluster: &DockerCluster) -> Directory {
     let agents = Directory::of(cluster).of_region(None);
-    agents.servers().map(|server| server.api.clone()).collect()
+    let clients = agents.of_role(Role::Client);
+    agents.without(&clients.map(|client| client.info.name.clone()).collect())
 }
 
 struct Proxy {
     filter: Filter,
-    servers: Vec<Api>,
-    /// The server that answered last. If it is gone, e.g. after `rehearse inject kill leader`, the next one is used.
-    current: AtomicUsize,
+    servers: Directory,
 }
 
-pub async fn serve(listener: TcpListener, filter: Filter, servers: Vec<Api>) {
-    let current = AtomicUsize::new(0);
-    let proxy = Arc::new(Proxy {
-        filter,
-        servers,
-        current,
-    });
+pub async fn serve(listener: TcpListener, filter: Filter, servers: Directory) {
+    let proxy = Arc::new(Proxy { filter, servers });
     while let Ok((stream, _)) = listener.accept().await {
         let proxy = proxy.clone();
         let service = service_fn(move |request| {
@@ -151,27 +142,17 @@ impl Proxy {
         })
     }
 
-    /// Returns a server that knows a leader, or else one that responds. The request itself cannot show that: a paused
+    /// Returns a server that reaches a leader, or else one that responds. The request itself cannot show that: a paused
     /// server keeps its connections open, and a blocking query waits for minutes by design.
-    async fn choose_server(&self) -> Option<&Api> {
-        let (first, mut chosen) = (self.current.load(Ordering::Relaxed), None);
-        for at in (first..self.servers.len()).chain(0..first) {
-            match self.servers[at]
-                .stale()
-                .timeout(HEALTH_CHECK_WITHIN)
-                .leader()
-                .await
-            {
-                Ok(Some(_)) => {
-                    chosen = Some(at);
-                    break;
-                }
-                Err(error) if error.status().is_none() => {}
-                _ => chosen = Some(at),
+    async fn choose_server(&self) -> Option<Api> {
+        let check = |api: Api| async move {
+            match api.leader().await {
+                Err(error) if error.is_retryable() => Err(error),
+                _ => Ok(api),
             }
-        }
-        self.current.store(chosen?, Ordering::Relaxed);
-        Some(&self.servers[chosen?])
+        };
+        let chosen = self.servers.read_or_stale(HEALTH_CHECK_WITHIN, check).await;
+        Some(chosen.ok()?.into_value())
     }
 
     async fn pass_on(&self, mut request: Request<Incoming>) -> Result<Response<Body>, Error> {

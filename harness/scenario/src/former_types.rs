@@ -50,6 +50,9 @@ fn change(change: RunChange) -> Option<Change> {
             let fault = fault.released()?;
             Some(Change::Inject { fault, agent })
         }
+        RunChange::SubmitTo {
+            id, region, before, ..
+        } => Some(Change::Submit { id, region, before }),
         RunChange::Other(change) => Some(change),
     }
 }

@@ -4,11 +4,9 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use rehearse_nomad::exit::Exit;
-
-use super::deployment::working_agents;
+use super::deployment::{failed, working_agents};
 use super::launch::deploy;
-use super::test_host::for_test;
+use super::test_host::{for_test, noting_load};
 use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::poll::eventually;
@@ -111,10 +109,7 @@ impl ClusterExt for Cluster {
         let ended = eventually(within, INTERVAL, "the drain", || {
             drained::look_at(&agents, Some(client.name().as_str()), 1)
         });
-        ended
-            .await
-            .map(drop)
-            .map_err(|error| Failure::not_passed(Exit::Failed, error.to_string()))
+        noting_load(async { ended.await.map(drop).map_err(failed) }).await
     }
 
     async fn heal(&self) -> Result<(), Failure> {

@@ -10,6 +10,7 @@ use rehearse_nomad::exit::Exit;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
+use super::test_host::noting_load;
 use crate::adapt::FittedJob;
 use crate::adapt::json::{list, ports};
 use crate::directory::Directory;
@@ -17,7 +18,8 @@ use crate::grammar::suggest;
 use crate::nomad::{Api, ApiError};
 use crate::poll::{Look, eventually};
 use crate::probe::own_services::open_port;
-use crate::target::{AgentState, Target as _};
+use crate::probe::wait_until_whole;
+use crate::target::AgentState;
 use crate::{Cluster, Failure, escape};
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(100);
@@ -131,29 +133,29 @@ impl Deployment<'_> {
             let look = async { open_port(&working_agents(cluster).await?, &self.id, port).await };
             look.await.unwrap_or_else(|error| Look::failed(&error))
         });
-        self.way_to(found.await.map_err(failed)?).await
+        let found = noting_load(async { found.await.map_err(failed) }).await?;
+        self.way_to(found).await
     }
 
-    /// Waits until the job is whole again after a fault: by the rules of `expect "settled"`, and with nothing left to
-    /// place. An allocation on a client that is down, paused or isolated does not count.
+    /// Waits until the job is whole again after a fault: each of its allocations runs its main tasks and passes its checks,
+    /// and the rules of `expect "settled"` hold. An allocation on a client that is down, paused or isolated does not count.
     ///
     /// # Errors
     /// With the rule that is still broken after [`Job::timeout`](crate::Job::timeout).
     pub async fn settled(&self) -> Result<(), Failure> {
         let cluster = self.cluster()?;
         let mut faulty = cluster.changes().isolated.clone();
-        let working = working_agents(cluster).await?;
-        faulty.extend(
-            working
-                .left_out()
-                .all()
-                .iter()
-                .map(|agent| agent.info.name.clone()),
-        );
-        faulty.retain(|name| working.servers().all(|leader| leader.info.name != *name));
-        let settled =
-            crate::probe::wait_until_whole(cluster.inner(), &self.id, &faulty, self.timeout).await;
-        settled.map_err(|error| self.failure(error.to_string()))
+        // Which of the servers in a partition still work is for the directory to find out.
+        faulty.retain(|name| cluster.servers().all(|server| server.name() != name));
+        let stopped = working_agents(cluster).await?.left_out();
+        faulty.extend(stopped.all().iter().map(|agent| agent.info.name.clone()));
+        let settled = wait_until_whole(cluster.inner(), &self.id, &faulty, self.timeout);
+        noting_load(async {
+            settled
+                .await
+                .map_err(|error| self.failure(error.to_string()))
+        })
+        .await
     }
 
     pub(super) async fn way_to(&self, at: (Ipv4Addr, u16)) -> Result<SocketAddr, Failure> {
@@ -167,15 +169,16 @@ impl Deployment<'_> {
     }
 }
 
-/// Returns the leader, and the clients that run. The kernel of a frozen client would still accept connections.
+/// Waits for a leader, and returns the agents that run. The kernel of a frozen client would still accept connections.
 pub(super) async fn working_agents(cluster: &Cluster) -> Result<Directory, ApiError> {
-    let leader = cluster.leader().await?;
+    cluster.leader().await?;
     let mut others = BTreeSet::new();
     for agent in cluster.agents() {
-        let is_needed = agent.name() == leader.name() || cluster.inner().runs_tasks(agent.name());
-        if !is_needed || !matches!(agent.state().await, Ok(AgentState::Running)) {
+        if !matches!(agent.state().await, Ok(AgentState::Running)) {
             others.insert(agent.name().clone());
         }
     }
-    Ok(Directory::of(cluster.inner()).without(&others))
+    Ok(Directory::of(cluster.inner())
+        .of_region(None)
+        .without(&others))
 }

@@ -7,12 +7,13 @@ use rehearse_nomad::exit::Exit;
 
 use super::deployment::{INTERVAL, failed};
 use super::job::{Job, read_all};
-use super::test_host::{for_test, print};
+use super::test_host::{for_test, noting_load, print};
+use crate::adapt::json::text_or;
 use crate::cluster::disclose;
 use crate::jobs::launch::JobCluster;
 use crate::jobs::{Jobs, exit_code, has_canaries};
 use crate::nomad::types::AllocStub;
-use crate::nomad::{Api, ApiError, cause};
+use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, cause};
 use crate::poll::{self, Look, eventually};
 use crate::runs::secrets;
 use crate::{Cluster, Deployment, Failure};
@@ -23,7 +24,11 @@ pub(super) fn deploy<'c>(
     job: Job,
     replaces: Option<&'c str>,
 ) -> BoxFuture<'c, Result<Deployment<'static>, Failure>> {
-    Box::pin(async move { run(cluster, job, replaces).await.map_err(for_test) })
+    Box::pin(async move {
+        noting_load(run(cluster, job, replaces))
+            .await
+            .map_err(for_test)
+    })
 }
 
 async fn run(
@@ -35,6 +40,9 @@ async fn run(
         files: read_all(std::slice::from_ref(&job))?,
         within: job.timeout,
     };
+    jobs.files
+        .given
+        .set_deployed(cluster.changes().jobs.clone());
     Box::pin(jobs.files.check_for(&cluster.setup().request, &[])).await?;
     let [file] = &jobs.files.jobs[..] else {
         return Err(Failure::input(format!(
@@ -65,6 +73,10 @@ async fn run(
             "job `{id}` is not a new version of `{old}`"
         )));
     }
+    let written = &adapted.fitted.written;
+    let namespace = text_or(written, "Namespace", DEFAULT_NAMESPACE);
+    let origin = [file.name(), namespace, text_or(written, "ID", id)].map(str::to_owned);
+    cluster.changes().jobs.insert(id.to_owned(), origin);
     let earlier = api.job_allocations(id).await?;
     let start = Instant::now();
     let outcome = tokio::select! {
@@ -144,7 +156,7 @@ impl Deployment<'_> {
                 .await
                 .unwrap_or_else(|error| Look::failed(&error))
         });
-        ended.await.map_err(failed)?;
+        noting_load(async { ended.await.map_err(failed) }).await?;
         Ok(next)
     }
 

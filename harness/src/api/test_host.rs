@@ -1,9 +1,11 @@
 //! A test as the program that calls the library. The test runner shows its lines only if it fails.
 
+use rehearse_nomad::exit::Exit;
+
 use crate::cluster::{Setup, with_methods};
 use crate::host::{Host, test_inputs};
 use crate::progress::Progress;
-use crate::runner::TestInputs;
+use crate::runner::{BusyWatch, TestInputs};
 use crate::runs::Printer;
 use crate::target::Target;
 use crate::timeline::Listener;
@@ -41,6 +43,20 @@ pub(super) fn print(text: &str) {
 /// Lets the hints of an error name methods.
 pub(super) fn for_test(failure: Failure) -> Failure {
     Failure::not_passed(failure.code(), with_methods(&failure.to_string()))
+}
+
+/// Runs work that has a time limit. If it does not pass on a busy machine, the error says that, too.
+pub(super) async fn noting_load<T>(
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    let watch = BusyWatch::start(&test_inputs());
+    match work.await {
+        Err(failure) if failure.code() == Exit::Failed => Err(match watch.stop().await {
+            Some(busy) => Failure::not_passed(failure.code(), format!("{failure}\n  note: {busy}")),
+            None => failure,
+        }),
+        outcome => outcome,
+    }
 }
 
 impl Printer for TestHost {

@@ -8,6 +8,8 @@ use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 
 use super::test_host::print;
+use crate::host::test_inputs;
+use crate::runner::BusyWatch;
 use crate::target::docker::{DockerCluster, StateRoot};
 use crate::workload::{Requests, Running, route};
 use crate::{Cluster, Deployment, Failure};
@@ -16,6 +18,7 @@ use crate::{Cluster, Deployment, Failure};
 #[must_use = "only `stop` says whether requests were lost"]
 pub struct Traffic {
     running: Running,
+    machine: BusyWatch,
     cluster: Cluster,
 }
 
@@ -26,6 +29,7 @@ pub struct TrafficReport {
     answered: u64,
     lost: u64,
     longest_gap: Duration,
+    was_busy: bool,
 }
 
 impl Deployment<'_> {
@@ -38,6 +42,7 @@ impl Deployment<'_> {
     pub async fn traffic(&self, port: &str, path: &str) -> Result<Traffic, Failure> {
         Ok(Traffic {
             running: self.route(port, Requests::Get(path.to_owned())).await?,
+            machine: BusyWatch::start(&test_inputs()),
             cluster: self.cluster()?.handle(),
         })
     }
@@ -99,7 +104,8 @@ async fn in_background<T: Send + 'static>(
 }
 
 impl Traffic {
-    /// Asks each instance a last time, waits for all answers, and prints why requests were lost.
+    /// Asks each instance a last time, waits for all answers, and prints why requests were lost, and whether this
+    /// machine was too busy.
     ///
     /// # Errors
     /// If the requests could not be counted. Lost ones are no error.
@@ -108,6 +114,10 @@ impl Traffic {
         let mut text = outcome.summary;
         for breach in outcome.breaches {
             text += &format!("\n{}", breach.what);
+        }
+        let busy = self.machine.stop().await;
+        if let Some(busy) = &busy {
+            text += &format!("\nnote: {busy}");
         }
         self.cluster.changes().secrets.hide(&mut text);
         print(&text);
@@ -119,6 +129,7 @@ impl Traffic {
             answered: value("requests_answered")?,
             lost: value("requests_lost")?,
             longest_gap: Duration::from_millis(value("service_gap_ms")?),
+            was_busy: busy.is_some(),
         })
     }
 }
@@ -137,5 +148,10 @@ impl TrafficReport {
     /// Returns the longest time in which no instance answered.
     pub fn longest_gap(&self) -> Duration {
         self.longest_gap
+    }
+
+    /// Returns whether this machine was so busy with other work that it may have caused losses and gaps.
+    pub fn was_busy(&self) -> bool {
+        self.was_busy
     }
 }

@@ -158,6 +158,11 @@ impl JobInputs {
         Ok(all)
     }
 
+    /// Names the jobs that a test has deployed before.
+    pub fn set_deployed(&mut self, jobs: std::collections::BTreeMap<String, [String; 3]>) {
+        self.production.deployed = jobs;
+    }
+
     /// Reads an ACL policy for a job. Returns a warning if Nomad's own command would refuse the file.
     pub fn add_policy(
         &mut self,

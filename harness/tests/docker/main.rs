@@ -20,6 +20,7 @@ mod emulated;
 mod example;
 mod faults;
 mod first_boot;
+mod healthy;
 mod images;
 mod judge;
 mod laptop;
@@ -97,6 +98,7 @@ fn main() {
         example::tests(),
         faults::tests(),
         first_boot::tests(),
+        healthy::tests(),
         images::tests(),
         judge::tests(),
         laptop::tests(),

@@ -74,6 +74,8 @@ pub struct Changes {
     cut_off: Vec<String>,
     /// The address of each load balancer, and what keeps it running, by job and port.
     pub balancers: BTreeMap<[String; 2], (SocketAddr, Box<dyn Send>)>,
+    /// The file, the namespace and the ID in that file of each deployed job, by its ID here.
+    pub jobs: BTreeMap<String, [String; 3]>,
     /// Whether it has dropped the cluster.
     pub has_ended: bool,
 }

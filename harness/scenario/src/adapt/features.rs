@@ -65,6 +65,8 @@ pub struct Production {
     pub has_client_arch: bool,
     pub secrets: Variables,
     pub consul_keys: Vec<String>,
+    /// The file, the namespace and the ID in that file of each job that runs here already, by its ID here.
+    pub deployed: BTreeMap<String, [String; 3]>,
 }
 
 impl std::fmt::Debug for Production {

@@ -24,7 +24,7 @@ pub(crate) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
 }
 
 /// Returns a text; `default` if there is none, or if it is empty.
-pub(crate) fn text_or<'v>(value: &'v Value, name: &str, default: &'v str) -> &'v str {
+pub fn text_or<'v>(value: &'v Value, name: &str, default: &'v str) -> &'v str {
     match text(value, name) {
         "" => default,
         own => own,

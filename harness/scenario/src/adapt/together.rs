@@ -43,6 +43,15 @@ pub fn fit_to_each_other(jobs: &mut [(&str, &mut FittedJob)], features: &Cluster
         is_closed: features.is_closed,
         ..JobsOnCluster::default()
     };
+    for (here, [file, its_namespace, id]) in &features.production.deployed {
+        let is_updated = jobs.iter().any(|(_, fitted)| {
+            namespace(&fitted.written) == its_namespace && text(&fitted.job, "ID") == id
+        });
+        if !is_updated {
+            let origin = (file.clone(), its_namespace.clone());
+            together.files.insert(here.clone(), origin);
+        }
+    }
     for (file, fitted) in &mut *jobs {
         together.make_id_unique(fitted, file);
     }

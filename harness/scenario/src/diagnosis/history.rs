@@ -11,8 +11,9 @@ use time::format_description::well_known::Rfc3339;
 use tokio::task::JoinSet;
 
 use super::data;
-use crate::directory::Directory;
+use crate::directory::{Directory, Read};
 use crate::job::{JobsAtStart, OwnJob};
+use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
 use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
@@ -43,8 +44,6 @@ struct Reader {
     /// How long before the start of the recorder the run began.
     head_start: Duration,
     past: Arc<Past>,
-    /// Whether to ask the leader first. A follower may not have applied the failure that has ended the run yet.
-    prefers_leader: bool,
 }
 
 /// What earlier runs with the same jobs have seen, and judged.
@@ -74,7 +73,6 @@ impl History {
             seen: Arc::default(),
             head_start,
             past: Arc::default(),
-            prefers_leader: false,
         };
         if let Some(application) = &scene.inputs.application
             && application.at_start == JobsAtStart::Running
@@ -109,17 +107,21 @@ impl History {
     pub(crate) async fn finish(mut self, scene: &Scene<'_>) -> Vec<Allocation> {
         self.tasks.shutdown().await;
         let reader = self.reader;
-        let consistent = Reader {
-            prefers_leader: true,
-            ..reader.clone()
-        };
-        consistent.read_own_jobs().await;
+        reader.read_own_jobs().await;
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
-        let jobs = scene.jobs();
-        let others = jobs
-            .iter()
-            .filter(|job| job.region.is_none() && reader.own_jobs().all(|own| own.id != job.id));
-        join_all(others.map(|job| reader.read_job(&job.id, &job.id))).await;
+        let mut others = Vec::new();
+        for job in scene.run_jobs() {
+            let is_own = reader.own_jobs().any(|own| own.id == job.left.id);
+            if job.left.region.is_none() && !(is_own && job.namespace.is_none()) {
+                let name = scene.name_of(&job);
+                let reader = Reader {
+                    agents: reader.agents.in_namespace(&name.namespace),
+                    ..reader.clone()
+                };
+                others.push(async move { reader.read_job(&name.id, &name.label()).await });
+            }
+        }
+        join_all(others).await;
         let mut all: Vec<Allocation> = std::mem::take(&mut *reader.lock()).into_values().collect();
         all.sort_by(|a, b| {
             a.name
@@ -167,13 +169,9 @@ impl Reader {
                 return self.read_job(&job.id, &job.id).await;
             }
             let prefix = &format!("{}/", job.id);
-            let children = self.agents.ask(|api| async move {
-                api.stale()
-                    .timeout(ANSWER_WITHIN)
-                    .jobs_with_prefix(prefix)
-                    .await
-            });
-            for child in children.await.unwrap_or_default() {
+            let read = |api: Api| async move { api.jobs_with_prefix(prefix).await };
+            let children = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
+            for child in children.map(Read::into_value).unwrap_or_default() {
                 self.read_job(&child, &job.id).await;
             }
         });
@@ -182,16 +180,9 @@ impl Reader {
 
     /// Reads the allocations of `id`, and records them for `job`. If no server answers, the next attempt will do it.
     async fn read_job(&self, id: &str, job: &str) {
-        let listed = self.agents.ask(|api| async move {
-            let api = api.timeout(ANSWER_WITHIN);
-            if self.prefers_leader
-                && let Ok(listed) = api.job_allocations(id).await
-            {
-                return Ok(listed);
-            }
-            api.stale().job_allocations(id).await
-        });
-        let listed = listed.await.unwrap_or_default();
+        let read = |api: Api| async move { api.job_allocations(id).await };
+        let listed = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
+        let listed = listed.map(Read::into_value).unwrap_or_default();
         let failed: Vec<_> = listed
             .iter()
             .flat_map(|alloc| self.update(alloc, job))

@@ -121,7 +121,10 @@ async fn agent_api(
     let reply = match (method, parts.as_slice()) {
         (Method::GET, ["job", _, "allocations"]) if is_behind => Some(json!([])),
         (Method::GET, ["job", id, "allocations"]) if hides_stop(&mut cluster, stale) => {
-            stale.then(|| allocations(id, false))
+            if !stale {
+                return no_leader();
+            }
+            Some(allocations(id, false))
         }
         (Method::GET, ["allocation", _]) if is_behind => None,
         (Method::GET, ["agent", "self"]) => Some(agent_self(&cluster, &agent)),

@@ -17,6 +17,7 @@ use crate::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo,
 pub(crate) struct FakeTarget {
     engine: EngineInfo,
     agents: Vec<AgentInfo>,
+    apis: BTreeMap<AgentName, Api>,
     pub(crate) capabilities: BTreeSet<Capability>,
     /// The notes for reports.
     pub(crate) notes: Vec<String>,
@@ -25,6 +26,17 @@ pub(crate) struct FakeTarget {
     pub(crate) log: Option<String>,
     /// The path of the runs' journal.
     pub(crate) journal: Option<PathBuf>,
+}
+
+fn api_of(agent: &AgentInfo) -> Api {
+    let config = ApiConfig {
+        addr: agent.api_addr.clone(),
+        ca_pem: String::new(),
+        cert_pem: String::new(),
+        key_pem: String::new(),
+        token: Some(Token::new("secret")),
+    };
+    Api::new(config).expect("a plain address")
 }
 
 impl FakeTarget {
@@ -82,6 +94,10 @@ impl FakeTarget {
                 simulated: true,
                 ..EngineInfo::default()
             },
+            apis: agents
+                .iter()
+                .map(|info| (info.name.clone(), api_of(info)))
+                .collect(),
             agents,
             capabilities: BTreeSet::from([
                 Capability::Kill,
@@ -170,15 +186,7 @@ impl Target for FakeTarget {
     }
 
     fn api(&self, agent: &AgentName) -> Api {
-        let info = self.agents.iter().find(|info| info.name == *agent);
-        Api::new(ApiConfig {
-            addr: info.expect("an agent of ours").api_addr.clone(),
-            ca_pem: String::new(),
-            cert_pem: String::new(),
-            key_pem: String::new(),
-            token: Some(Token::new("secret")),
-        })
-        .expect("a plain address")
+        self.apis[agent].clone()
     }
 
     async fn state(&self, agent: &AgentName) -> Result<AgentState, ControlError> {

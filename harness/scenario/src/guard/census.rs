@@ -1,11 +1,10 @@
 //! What runs on a cluster at one moment, in all namespaces.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
+use crate::job::{InNamespace, JobName};
 use crate::lists::first_few;
 use crate::nomad::types::{AllocStub, Deployment, Job, NodeStub};
 use crate::nomad::{Api, ApiError, Query};
@@ -16,18 +15,6 @@ use crate::spec::AgentName;
 const CRASHES: (u64, u64) = (2, 120);
 /// How many jobs a sentence names.
 const NAMES_MAX: usize = 12;
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
-pub struct JobName {
-    pub namespace: String,
-    pub id: String,
-}
-
-impl fmt::Display for JobName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "`{}` (namespace `{}`)", self.id, self.namespace)
-    }
-}
 
 /// Joins the first items with commas, and counts the rest.
 pub fn listed(items: impl IntoIterator<Item = impl ToString>) -> String {
@@ -107,14 +94,6 @@ pub struct Census {
     /// The state of each agent's node, e.g. `ready and eligible`.
     pub(super) nodes: BTreeMap<AgentName, String>,
     pub(super) voters: usize,
-}
-
-#[derive(Deserialize)]
-struct InNamespace<T> {
-    #[serde(rename = "Namespace", default)]
-    namespace: String,
-    #[serde(flatten)]
-    item: T,
 }
 
 async fn list<T: DeserializeOwned>(

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::{Census, Guard, HEALTHY_WITHIN, INTERVAL, JobName, listed};
+use super::{Census, Guard, HEALTHY_WITHIN, INTERVAL, JobName, RESPONSE_WITHIN, listed};
+use crate::directory::Read;
 use crate::fault::{AnyFault, Fault};
-use crate::poll;
+use crate::poll::{self, Look};
 use crate::probe::Condition;
-use crate::probe::look::answered;
+use crate::probe::look::answer;
 use crate::spec::AgentName;
 use crate::step::{Scene, Step, StepError};
 use crate::workload::WRITER_JOB_PREFIX;
@@ -113,12 +114,13 @@ impl Guard {
         if agents.servers().next().is_none() {
             return Ok(self.state().counted.clone());
         }
-        let asks_leader = decides && agents.servers().count() == scene.agents.servers().count();
+        let needs_leader = decides && agents.servers().count() == scene.agents.servers().count();
         let counted = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "a count", || async move {
-            let census = agents.ask(|api| async move {
-                Census::of_jobs(&if asks_leader { api } else { api.stale() }, true).await
-            });
-            answered(census.await)
+            let count = |api| async move { Census::of_jobs(&api, true).await };
+            match answer!(agents.read_or_stale(RESPONSE_WITHIN, count).await) {
+                Read::Stale(_) if needs_leader => Look::NotYet("there is no leader".to_owned()),
+                census => Look::Done(census.into_value()),
+            }
         });
         let mut census = counted.await.map_err(|error| {
             refusal(&format!(

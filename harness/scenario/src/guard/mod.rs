@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
 
-pub use self::census::{Census, CountedJob, JobName, listed};
+pub use self::census::{Census, CountedJob, listed};
 pub(crate) use self::changes::versions;
 pub use self::changes::{Changes, marked_nodes};
 pub use self::health::ClusterHealth;
@@ -27,6 +27,7 @@ pub use self::limits::{Limits, Shown};
 use self::others::Others;
 use crate::directory::Directory;
 use crate::finding::Finding;
+pub use crate::job::JobName;
 use crate::mutex::lock;
 use crate::poll::{self, Look};
 use crate::probe::look::answer;
@@ -34,6 +35,7 @@ use crate::spec::AgentName;
 use crate::step::{Scene, Step, StepError};
 use crate::workload::Workload;
 
+const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 const INTERVAL: Duration = Duration::from_secs(1);
 /// After an election, autopilot needs 10 s to call all servers healthy.
 const HEALTHY_WITHIN: Duration = Duration::from_secs(20);
@@ -200,9 +202,9 @@ impl Guard {
         if agents.servers().next().is_none() {
             return Look::Done(());
         }
-        let nodes = agents.ask(|api| async move { api.stale().nodes().await });
+        let nodes = agents.read_or_stale(RESPONSE_WITHIN, |api| async move { api.nodes().await });
         let mut excused = self.limits.old_nodes.clone();
-        for node in answer!(nodes.await) {
+        for node in answer!(nodes.await).into_value() {
             let state = census::node_state(&node);
             let agent = AgentName(node.name);
             if node.scheduling_eligibility != "eligible"

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::changes::{OwnNode, is_eligible};
-use super::{Guard, INTERVAL};
+use super::{Guard, INTERVAL, RESPONSE_WITHIN};
 use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
 use crate::nomad::{Api, ApiError};
@@ -29,15 +29,13 @@ impl Guard {
             return Ok(());
         }
         let mut added = Vec::new();
-        for stub in &agents
-            .ask(|api| async move { api.stale().nodes().await })
-            .await?
-        {
+        // Without a leader, nobody else can change a node either.
+        let nodes = agents.read_or_stale(RESPONSE_WITHIN, |api| async move { api.nodes().await });
+        for stub in &nodes.await?.into_value() {
             if let Some(agent) = hit.iter().find(|agent| agent.as_str() == stub.name) {
-                let node = agents
-                    .ask(|api| async move { api.stale().node(&stub.id).await })
-                    .await?;
-                added.push((agent.clone(), OwnNode::of(&node)));
+                let read = |api: Api| async move { api.node(&stub.id).await };
+                let node = agents.read_or_stale(RESPONSE_WITHIN, read).await?;
+                added.push((agent.clone(), OwnNode::of(&node.into_value())));
             }
         }
         if added.is_empty() {
@@ -74,10 +72,19 @@ impl Guard {
         let Some(own) = &self.lease.changes().nodes.remove(agent) else {
             return Ok(false);
         };
-        let node = agents
-            .ask(|api| async move { api.stale().node(&own.id).await })
-            .await;
-        Ok(node.is_ok_and(|node| !own.is_ours(&node)))
+        // A follower may still list a node as eligible that a colleague has drained.
+        let what = "the leader says whose drain the node has";
+        poll::eventually(LEADER_WITHIN, INTERVAL / 4, what, || async {
+            match agents
+                .ask(|api| async move { api.node(&own.id).await })
+                .await
+            {
+                Ok(node) => Look::Done(!own.is_ours(&node)),
+                Err(error) if error.status() == Some(404) => Look::Done(false),
+                Err(error) => Look::failed(&error),
+            }
+        })
+        .await
     }
 
     /// Makes the recorded nodes eligible, except those that `still_have_faults`. Returns those that were not.

@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::census::{Census, CountedJob, JobName, listed};
+use super::census::{Census, CountedJob, listed};
 use crate::finding::{Finding, Kind};
+use crate::job::JobName;
 use crate::nomad::types::AllocStub;
 use crate::plural::counted;
 use crate::spec::AgentName;

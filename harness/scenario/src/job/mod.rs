@@ -3,6 +3,7 @@
 mod application;
 pub(crate) mod endpoint;
 mod lines;
+mod name;
 pub(crate) mod observed;
 pub(crate) mod request;
 
@@ -17,6 +18,8 @@ pub use self::endpoint::Endpoint;
 pub(crate) use self::endpoint::request_of;
 pub use self::lines::Lines;
 pub(crate) use self::lines::Setting;
+pub(crate) use self::name::InNamespace;
+pub use self::name::JobName;
 use crate::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
 

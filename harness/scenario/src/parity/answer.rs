@@ -97,7 +97,10 @@ impl Outcome {
                 answer += &format!("; {count} {word}");
             }
         }
-        answer
+        match self.about_soaks() {
+            Some(soaks) => format!("{soaks}; {answer}"),
+            None => answer,
+        }
     }
 
     /// Returns whether the verdicts of every scenario were compared on all sides.

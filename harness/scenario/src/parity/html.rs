@@ -5,8 +5,9 @@ use super::table::{Cell, Mark, TableRow};
 use super::verdict::Decision;
 use crate::exit::Exit;
 use crate::plural::counted;
-use crate::report::html::tables::{enclosed, folded, list, section};
+use crate::report::html::tables::{self, enclosed, folded, list, section};
 use crate::report::html::{escaped, escaped_with_code, page};
+use crate::report::scheduler::link_to;
 
 impl Outcome {
     /// Returns the page.
@@ -25,7 +26,7 @@ impl Outcome {
             "<header class=\"hero {class}\">\n<p class=\"verdict\">{}</p>\n<h1>{}</h1>\n\
              <p class=\"lead\">Compared: {}.</p>\n",
             self.decision().badge(),
-            escaped(&answer),
+            escaped_with_code(&answer),
             escaped(&self.extent()),
         );
         body.push_str("<dl class=\"facts\">\n");
@@ -40,7 +41,8 @@ impl Outcome {
     /// Returns all of the page but its head.
     pub(crate) fn sections(&self) -> String {
         let open = "<section class=\"card failed\">\n<h2>Drift</h2>\n";
-        let mut body = enclosed(open, &self.differences(Kind::Drift), "</section>\n");
+        let mut body = section("Broken rules", &self.broken_rule_table());
+        body += &enclosed(open, &self.differences(Kind::Drift), "</section>\n");
         body += &section("Not read", &self.list(self.unread()));
         body += &section("Unsure", &self.list(self.all(Kind::Chance)));
         for note in self.all_notes() {
@@ -66,6 +68,16 @@ impl Outcome {
             &format!("{left_out} not compared"),
             &self.list(self.not_compared()),
         )
+    }
+
+    fn broken_rule_table(&self) -> String {
+        let mut rows = String::new();
+        for rule in self.broken_rules.iter().flatten() {
+            let mut cells = vec![escaped_with_code(&rule.title()) + &link_to(rule.bug())];
+            cells.extend(rule.cells().map(|cell| escaped(&cell)));
+            rows += &tables::table_row(&cells);
+        }
+        self.table("sides differences", &rows)
     }
 
     fn list<'r>(&self, rows: impl Iterator<Item = &'r Row>) -> String {

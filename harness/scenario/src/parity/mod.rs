@@ -22,6 +22,7 @@ mod outcome;
 mod released;
 pub mod runs;
 mod side;
+mod soaks;
 mod table;
 mod text;
 mod tolerance;

@@ -2,6 +2,7 @@
 
 use super::configured::TimerRow;
 use super::runs::{ScenarioRow, SideReport};
+use super::soaks::BrokenRule;
 use super::verdict::Gate;
 
 /// The result of a comparison.
@@ -13,6 +14,8 @@ pub struct Outcome {
     /// Everything that is not known to be the same.
     pub(super) rows: Vec<Row>,
     pub(super) notes: Vec<Note>,
+    /// `None` unless a side has a scheduler soak.
+    pub(super) broken_rules: Option<Vec<BrokenRule>>,
     /// How many values of runs were compared.
     pub(super) compared: usize,
     /// How many settings and timers were compared.

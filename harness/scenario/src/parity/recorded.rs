@@ -16,6 +16,7 @@ fn sides(prefix: &str) -> Vec<Side> {
         if name.starts_with(prefix) {
             let run = Run {
                 inventory: None,
+                scheduler: Default::default(),
                 report,
                 timeline,
                 findings: Vec::new(),

@@ -5,6 +5,7 @@
 
 use super::outcome::{Area, Kind, Note, OUTLIER, Outcome, Row};
 use super::runs::{Comparison, SCHEMA};
+use super::soaks::BrokenRule;
 use super::{Drift, NotCompared};
 
 const AREAS: [(Area, &str); 5] = [
@@ -65,7 +66,18 @@ fn to_drift(row: &Row) -> Drift {
 
 impl serde::Serialize for Outcome {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Comparison::from(self).serialize(serializer)
+        #[derive(serde::Serialize)]
+        struct Whole<'o> {
+            #[serde(flatten)]
+            comparison: Comparison,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            broken_rules: &'o Option<Vec<BrokenRule>>,
+        }
+        let whole = Whole {
+            comparison: self.into(),
+            broken_rules: &self.broken_rules,
+        };
+        whole.serialize(serializer)
     }
 }
 

@@ -11,7 +11,7 @@ use super::side::{Run, Side, combined_verdict, is_live, median, was_busy};
 use super::table::is_conclusive;
 use super::tolerance::{Tolerance, Tolerances};
 use super::verdict::Gate;
-use super::{Drift, NotCompared, known, order};
+use super::{Drift, NotCompared, known, order, soaks};
 use crate::report::Verdict;
 use crate::report::text::format_number;
 
@@ -126,6 +126,7 @@ impl Outcome {
         let mut outcome = Self {
             sides: sides.iter().map(side_report).collect(),
             gate,
+            broken_rules: soaks::broken_rules(sides),
             tolerances: tolerances.added(),
             ..Self::default()
         };
@@ -246,6 +247,12 @@ impl Outcome {
     }
 
     fn compare_orders(&mut self, name: &str, runs: &[&[Run]], other: usize) {
+        if runs[0].iter().any(Run::is_scheduler_soak) {
+            let row = Row::new(Kind::LeftOut, Area::Order, "order of events").in_scenario(name);
+            self.rows
+                .push(row.because("how far a soak gets, and what it hits, is chance"));
+            return;
+        }
         // If there are several runs, use the first one with the same verdict as its side.
         let [own, others] = [runs[0], runs[other]].map(|side| {
             let verdict_of_side = combined_verdict(side);

@@ -8,6 +8,7 @@ use serde::de::DeserializeOwned;
 use crate::finding::Finding;
 use crate::inventory::{self, Details};
 use crate::measure::quantile;
+use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 use crate::timeline::{Kind, Timeline};
 
@@ -26,6 +27,7 @@ pub struct Run {
     pub report: Report,
     pub(super) findings: Vec<Finding>,
     pub(super) inventory: Option<Details>,
+    pub(super) scheduler: SchedulerReport,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
 }
@@ -177,11 +179,13 @@ fn read_file(path: &Path) -> Result<Vec<Run>, SideError> {
              report,
              findings,
              inventory,
+             scheduler,
              ..
          }| Run {
             report,
             findings,
             inventory,
+            scheduler,
             timeline: timeline.clone(),
         },
     );
@@ -205,6 +209,10 @@ fn parse_json<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, SideErr
 }
 
 impl Run {
+    pub(super) fn is_scheduler_soak(&self) -> bool {
+        !self.scheduler.reached.is_empty()
+    }
+
     /// Returns whether the machine was too busy. Only a timeline shows that.
     pub(super) fn was_busy(&self) -> bool {
         self.timeline

@@ -571,3 +571,57 @@ fn a_gate_fails_on_different_or_missing_verdicts() {
         }
     }
 }
+
+#[test]
+fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() {
+    const FIXED: &str = "a job's status depends on the jobs whose IDs begin with its ID (fixed in 1.11.3: \
+                         https://github.com/hashicorp/nomad/pull/27516)";
+    let soaks = |name: &str, version: &str, found: [Option<(&str, Option<&str>)>; 2]| {
+        let mut runs = Vec::new();
+        for (seed, found) in (1..).zip(found) {
+            let mut run = json!(with_verdict(&format!("soak-{seed}"), Verdict::Failed));
+            (run["seed"], run["engine"]["version"]) = (json!(seed), json!(version));
+            run["measures"] = json!([{ "name": "operator_actions", "value": name.len() }]);
+            let violations = Vec::from_iter(found.map(|(rule, bug)| {
+                json!({ "rule": rule, "known_bug": bug, "job": "a", "text": "", "step": 1, "allocations": [] })
+            }));
+            run["scheduler"] =
+                json!({ "violations": violations, "reached": { "no fault": { "submit": 1 } } });
+            runs.push(run);
+        }
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("results.json");
+        std::fs::write(&path, json!(runs).to_string()).unwrap();
+        Side {
+            name: name.to_owned(),
+            ..Side::read(&path).unwrap()
+        }
+    };
+    let sides = [
+        soaks(
+            "old",
+            "1.9.7",
+            [Some(("status", Some(FIXED))), Some(("count", None))],
+        ),
+        soaks("patched", "1.11.2", [None, None]),
+        soaks(
+            "newest",
+            "1.11.3",
+            [Some(("names", None)), Some(("names", None))],
+        ),
+    ];
+    let outcome = Outcome::of(&sides, &Tolerances::default(), None);
+    let text = outcome.to_text();
+    for line in [
+        "scheduler failures: 2 kinds in `old` (2 only there), 1 kind in `patched` (1 only there), 1 kind in `newest` (1 only there); ",
+        "(`status`): 1 of 2 seeds in `old`, not seen with 2 seeds in `patched`, fixed since 1.11.3 in `newest`",
+        "`count`, like no known bug: 1 of 2 seeds in `old`, not seen with 2 seeds in `patched`, not seen with",
+        "2 of 2 seeds in `newest`",
+        "such as a crash: not seen with 2 seeds in `old`, 2 of 2 seeds in `patched`",
+    ] {
+        assert!(text.contains(line), "{line}\n{text}");
+    }
+    assert_eq!(outcome.exit(), crate::exit::Exit::Passed, "{text}");
+    let json = json!(outcome);
+    assert_eq!(json["broken_rules"][1]["sides"][2]["seeds"], json!([1, 2]));
+}

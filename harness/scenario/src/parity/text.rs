@@ -68,6 +68,10 @@ impl Outcome {
             lines.push(format!("side {number}: {} ({})", side.name, side.ground));
         }
         lines.push(format!("compared: {}", self.extent()));
+        lines.extend(
+            self.broken_rule_lines()
+                .map(|line| format!("broken: {line}")),
+        );
         for (kind, word) in SHOWN {
             lines.extend(
                 self.all(kind)
@@ -86,7 +90,10 @@ impl Outcome {
     /// Returns Markdown for the summary of a build.
     #[must_use]
     pub fn to_markdown(&self) -> String {
-        let mut text = format!("### {}\n\n", self.answer());
+        let mut text = format!("### {}\n\n", markdown(&self.answer()));
+        for line in self.broken_rule_lines() {
+            text += &format!("- *broken*: {}\n", markdown(&line));
+        }
         for (kind, word) in SHOWN {
             let stress = if kind == Kind::Drift { "**" } else { "*" };
             for row in self.all(kind) {

@@ -42,6 +42,9 @@ const DEFAULTS: &[(&str, Tolerance)] = &[
     // For a service of the user, these names begin with the service's.
     ("*requests_answered", Tolerance::Free),
     ("*requests_lost_to_stops", Tolerance::Free),
+    ("operator_actions", Tolerance::Free),
+    ("actions_per_minute", Tolerance::Free),
+    ("combinations_reached", Tolerance::Free),
     ("leader_changes", ONE_APART),
     ("terms_led", ONE_APART),
 ];

@@ -16,6 +16,7 @@ use crate::companion::Product;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Args, Type, Word};
 use crate::lists::{joined, quoted};
+use crate::nomad::{Api, SERVER_HOLD};
 use crate::poll::{self, PollError};
 use crate::probe::leader;
 use crate::spec::{AgentName, Role};
@@ -159,6 +160,14 @@ impl Pick {
             (Self::NodeRunning { job }, _) => Some(job),
             (_, Some(CompanionPick::Beside(job))) => Some(job),
             _ => None,
+        }
+    }
+
+    /// Returns the same choice by another job.
+    pub(crate) fn by_job(&self, job: &str) -> Self {
+        match self {
+            Self::NodeRunning { .. } => Self::NodeRunning { job: job.into() },
+            _ => CompanionPick::Beside(job).into(),
         }
     }
 
@@ -353,14 +362,12 @@ async fn first_node_running(agents: &Directory, job: &str) -> Result<AgentName, 
         job: job.to_owned(),
         seen,
     };
-    // The leader may have just been killed. Then stale information from any server is used.
-    let allocations = match agents.job_allocations(job).await {
-        Ok(allocations) => allocations,
-        Err(_) => agents
-            .ask(|api| async move { api.stale().job_allocations(job).await })
-            .await
-            .map_err(|error| nowhere(error.to_string()))?,
-    };
+    // The leader may have just been killed.
+    let read = |api: Api| async move { api.job_allocations(job).await };
+    let allocations = agents.read_or_stale(SERVER_HOLD, read).await;
+    let allocations = allocations
+        .map_err(|error| nowhere(error.to_string()))?
+        .into_value();
     let mut running: Vec<_> = allocations
         .iter()
         .filter(|alloc| alloc.is_running())

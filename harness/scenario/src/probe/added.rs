@@ -28,6 +28,10 @@ pub(crate) trait Probe: fmt::Display + Sync {
     fn agents_mut(&mut self) -> Option<&mut Pick> {
         None
     }
+    /// Returns the job that it is about, which the step replaces by the bare ID.
+    fn job_mut(&mut self) -> Option<&mut String> {
+        None
+    }
     /// Returns its variant, if it has one.
     fn released(&self) -> Option<&Condition> {
         None
@@ -51,6 +55,13 @@ macro_rules! added_probes {
                 match self {
                     Self::Released(_) => None,
                     $($(#[$cfg])? Self::$name(probe) => probe.agents_mut(),)+
+                }
+            }
+
+            pub(crate) fn job_mut(&mut self) -> Option<&mut String> {
+                match self {
+                    Self::Released(condition) => condition.job_mut(),
+                    $($(#[$cfg])? Self::$name(probe) => probe.job_mut(),)+
                 }
             }
 

@@ -8,7 +8,7 @@ use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::tally;
 use crate::nomad::cause;
-use crate::nomad::types::AllocStub;
+use crate::nomad::types::{AllocStub, Evaluation};
 use crate::plural::counted;
 use crate::poll::Look;
 use crate::probe::look::answer;
@@ -130,4 +130,22 @@ pub fn in_words(allocations: &[AllocStub]) -> String {
         words.push(format!("`{}`: {why}", alloc.name));
     }
     words.join(", ")
+}
+
+/// Returns what an evaluation says beside its status.
+pub(crate) fn evaluation_details(eval: &Evaluation) -> Vec<String> {
+    let mut parts = vec![eval.status_description.clone()];
+    for (group, metrics) in &eval.failed_tg_allocs {
+        parts.push(format!("failed to place {group}"));
+        for (key, verb) in [
+            ("ConstraintFiltered", "filtered by"),
+            ("DimensionExhausted", "out of"),
+        ] {
+            for (what, nodes) in metrics[key].as_object().into_iter().flatten() {
+                parts.push(format!("nodes {verb} {what}: {nodes}"));
+            }
+        }
+    }
+    parts.retain(|part| !part.is_empty());
+    parts
 }

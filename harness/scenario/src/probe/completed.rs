@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use super::health::{self, Checks, Health};
 use super::{Condition, allocations};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::{AllocStub, TaskState};
+use crate::nomad::types::AllocStub;
 use crate::poll::Look;
 use crate::probe::look::answer;
 
@@ -101,31 +102,8 @@ fn evaluate(all: &[AllocStub], wanted: usize) -> Look<String> {
     }
 }
 
-/// Returns whether a complete allocation has done its work. Nomad also calls it complete if it has killed the tasks.
 fn has_succeeded(alloc: &AllocStub) -> bool {
-    !alloc.task_states.is_empty() && alloc.task_states.values().all(has_finished)
-}
-
-/// Returns whether a task has exited by itself with code 0, or was only there for other tasks, which have ended.
-fn has_finished(task: &TaskState) -> bool {
-    let last_start = task
-        .events
-        .iter()
-        .rposition(|event| event.event_type == "Started");
-    let mut since_start = task.events[last_start.unwrap_or(0)..].iter();
-    // Some versions also record `Killing` for a task that has already ended, so the first of these events decides.
-    let finished = since_start.find_map(|event| match event.event_type.as_str() {
-        "Terminated" => Some(
-            event
-                .details
-                .get("exit_code")
-                .is_some_and(|code| code == "0"),
-        ),
-        "Main Tasks Dead" | "Leader Task Dead" => Some(true),
-        "Killing" | "Killed" => Some(false),
-        _ => None,
-    });
-    finished == Some(true)
+    health::judge(alloc, |_| true, true, &Checks::Pass) == Health::Works
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ pub(crate) mod consul_services;
 pub mod deployment;
 pub mod drained;
 pub(crate) mod evidence;
+pub(crate) mod health;
 pub mod http;
 pub mod leader;
 mod log;
@@ -46,6 +47,7 @@ use crate::target::Capability;
 use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
+pub(crate) use self::allocations::evaluation_details;
 #[doc(hidden)]
 pub use self::settled::wait_until_whole;
 pub use crate::job::request::Request;
@@ -85,6 +87,13 @@ macro_rules! probes {
             /// Returns the job that the condition is about, if any.
             #[must_use]
             pub fn job(&self) -> Option<&str> {
+                match self {
+                    $($(Self::$name { $job, .. } => Some($job),)?)+
+                    _ => None,
+                }
+            }
+
+            pub(crate) fn job_mut(&mut self) -> Option<&mut String> {
                 match self {
                     $($(Self::$name { $job, .. } => Some($job),)?)+
                     _ => None,

@@ -6,8 +6,9 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::allocations::in_words;
+use super::health::Health;
 use super::http::{Port, Refusal};
-use super::service::place;
+use super::service::{Placed, place};
 use crate::directory::Directory;
 use crate::job::request::{Question, Request};
 use crate::job::{Endpoint, Expected, JobKind, OwnService};
@@ -221,13 +222,13 @@ pub(super) fn instances_that(verb: &str, count: usize) -> String {
 /// Returns why a service of an instance does not count as healthy.
 async fn check(agents: &Directory, alloc: &AllocStub, endpoint: &Endpoint) -> Option<String> {
     let (name, port) = (&alloc.name, &endpoint.check_port);
-    let place = match place(agents, &alloc.id, port).await {
-        Ok(place) => place,
+    let placed = match Placed::read(agents, &alloc.id).await {
+        Ok(placed) => placed,
         Err(error) => return Some(error.to_string()),
     };
-    let at = place.at?;
-    if place.in_deployment && !alloc.is_healthy() {
-        return Some(format!("`{name}` is not healthy yet"));
+    let at = placed.address(port).at?;
+    if let Health::Fails(why) | Health::Unknown(why) = placed.health(alloc) {
+        return Some(format!("`{name}` {why}"));
     }
     let answer = ask(agents, at, &endpoint.check).await;
     Some(format!("`{name}`, port `{port}`: {}", answer.err()?))

@@ -93,6 +93,10 @@ impl Probe for Placement {
         vec![Capability::RealNomad.into()]
     }
 
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
     fn agents_mut(&mut self) -> Option<&mut Pick> {
         Some(&mut self.on)
     }

@@ -4,10 +4,12 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use futures::future::join_all;
+use serde_json::Value;
 
+use super::health::{self, Checks, Health};
 use super::own_services::instances_that;
 use super::{Condition, deployment, http};
-use crate::adapt::json::list;
+use crate::adapt::json::{list, text};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::nomad::types::{AllocStub, Allocation};
@@ -82,14 +84,14 @@ async fn check_instance(
     version: Option<&str>,
 ) -> Option<Result<(), String>> {
     let name = &alloc.name;
-    let place = match place(agents, &alloc.id, port).await {
-        Ok(place) => place,
+    let placed = match Placed::read(agents, &alloc.id).await {
+        Ok(placed) => placed,
         Err(error) => return Some(Err(error.to_string())),
     };
-    if !alloc.is_healthy() && place.in_deployment {
+    if placed.health(alloc) != Health::Works {
         return None;
     }
-    let Some(at) = place.at else {
+    let Some(at) = placed.address(port).at else {
         return Some(Err(format!("`{name}` has no port `{port}`")));
     };
     Some(match http::Port::of(agents, at).get(ANSWER_WITHIN).await {
@@ -121,47 +123,79 @@ pub struct AllocAddress {
     pub in_deployment: bool,
 }
 
-/// Returns the address of an allocation's port. Any server can answer, because the address does not change.
+/// Returns the address of an allocation's port.
 ///
 /// # Errors
 /// If no server answers, or the API returns an error.
 pub async fn place(agents: &Directory, alloc: &str, port: &str) -> Result<AllocAddress, ApiError> {
-    let (path, query) = (&format!("allocation/{}", segment(alloc)), &Query::default());
-    let Placed { allocation, job } = agents
-        .ask(|api| async move {
-            let api = api.timeout(ANSWER_WITHIN);
-            match api.stale().get(path, query).await {
-                // This server may be behind the leader.
-                Err(error) if error.status() == Some(404) => api.get(path, query).await,
-                answer => answer,
-            }
-        })
-        .await?
-        .value;
-    let is_left_out = list(&job, "TaskGroups")
-        .iter()
-        .any(|group| group["Name"] == allocation.task_group && group["Update"]["MaxParallel"] == 0);
-    Ok(AllocAddress {
-        at: allocation.endpoint(port),
-        in_deployment: !allocation.deployment_id.is_empty() && !is_left_out,
-    })
+    Ok(Placed::read(agents, alloc).await?.address(port))
 }
 
 /// An allocation with its version of the job.
 #[derive(serde::Deserialize)]
-struct Placed {
+pub(crate) struct Placed {
     #[serde(flatten)]
     allocation: Allocation,
     #[serde(rename = "Job", default)]
-    job: serde_json::Value,
+    pub job: Value,
+}
+
+impl Placed {
+    /// A stale response is good enough, because the address does not change.
+    pub(crate) async fn read(agents: &Directory, alloc: &str) -> Result<Self, ApiError> {
+        let (path, query) = (&format!("allocation/{}", segment(alloc)), &Query::default());
+        let read = agents.read_or_stale(
+            ANSWER_WITHIN,
+            |api| async move { api.get(path, query).await },
+        );
+        Ok(read.await?.into_value().value)
+    }
+
+    fn group(&self) -> &Value {
+        let mut groups = list(&self.job, "TaskGroups").iter();
+        let group = groups.find(|group| group["Name"] == self.allocation.task_group);
+        group.unwrap_or(&Value::Null)
+    }
+
+    fn is_in_deployment(&self) -> bool {
+        !self.allocation.deployment_id.is_empty() && self.group()["Update"]["MaxParallel"] != 0
+    }
+
+    pub(crate) fn address(&self, port: &str) -> AllocAddress {
+        AllocAddress {
+            at: self.allocation.endpoint(port),
+            in_deployment: self.is_in_deployment(),
+        }
+    }
+
+    /// Judges it for a caller that sends its own request, which is the only check outside of a deployment.
+    pub(crate) fn health(&self, alloc: &AllocStub) -> Health {
+        let checks = if self.is_in_deployment() {
+            Checks::of_deployment(alloc)
+        } else {
+            Checks::Pass
+        };
+        let tasks = list(self.group(), "Tasks");
+        let is_main = |name: &str| {
+            tasks
+                .iter()
+                .any(|task| task["Name"] == name && task["Lifecycle"].is_null())
+        };
+        health::judge(
+            alloc,
+            is_main,
+            text(&self.job, "Type").ends_with("batch"),
+            &checks,
+        )
+    }
 }
 
 /// Returns the value of a key in an instance's answer, which is a JSON object.
 #[must_use]
 pub fn said(body: &str, key: &str) -> Option<String> {
-    let answer: serde_json::Value = serde_json::from_str(body).ok()?;
+    let answer: Value = serde_json::from_str(body).ok()?;
     match answer.get(key)? {
-        serde_json::Value::String(text) => Some(text.clone()),
+        Value::String(text) => Some(text.clone()),
         other => Some(other.to_string()),
     }
 }

@@ -9,10 +9,43 @@ use super::html::tables::{enclosed, section, table, table_row};
 use super::html::{escaped, escaped_with_code};
 use crate::lists::first_few;
 use crate::plural::counted;
-use crate::probe::settled::Violation;
+use crate::probe::settled::{KnownBug, Violation};
 
 /// How often Nomad has accepted an action, by the fault with the timing, and by the action.
 pub(crate) type Reached = BTreeMap<String, BTreeMap<String, usize>>;
+
+/// The actions and the faults that a soak can draw, as [`Reached`] names them.
+pub(crate) const ACTIONS: [&str; 12] = [
+    "submit",
+    "destructive update",
+    "in-place update",
+    "new placement",
+    "scale",
+    "promote",
+    "revert",
+    "stop",
+    "purge",
+    "kill a task",
+    "force periodic",
+    "collect garbage",
+];
+const FAULTS: [&str; 7] = [
+    "`drain` of a client",
+    "`ineligible` of a client",
+    "`pause` of a client",
+    "`kill` of a client",
+    "`stop` of a client",
+    "`kill` of the leader",
+    "`stop` of the leader",
+];
+
+pub(crate) fn situations() -> Vec<String> {
+    let mut all = vec!["no fault".to_owned()];
+    for fault in FAULTS {
+        all.extend(["before", "during", "after"].map(|timing| format!("{fault}, {timing}")));
+    }
+    all
+}
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SchedulerReport {
@@ -26,8 +59,8 @@ impl SchedulerReport {
     }
 }
 
-/// Violations with the seeds of their runs.
-type Group<'r> = Vec<(u64, &'r Violation)>;
+/// Violations with their runs.
+type Group<'r> = Vec<(&'r FullReport, &'r Violation)>;
 
 /// Returns the violations by rule and known bug, each group with its heading. Unknown ones come first.
 fn grouped<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Vec<(String, Group<'r>)> {
@@ -35,14 +68,14 @@ fn grouped<'r>(reports: impl IntoIterator<Item = &'r FullReport>) -> Vec<(String
     for report in reports {
         for violation in &report.scheduler.violations {
             let key = (violation.known_bug.is_some(), violation.signature());
-            groups
-                .entry(key)
-                .or_default()
-                .push((report.seed, violation));
+            groups.entry(key).or_default().push((report, violation));
         }
     }
     let headed = groups.into_iter().map(|((_, signature), group)| {
-        let seeds = first_few(10, BTreeSet::from_iter(group.iter().map(|(seed, _)| seed)));
+        let seeds = first_few(
+            10,
+            BTreeSet::from_iter(group.iter().map(|(run, _)| run.seed)),
+        );
         (
             format!(
                 "{} (seed {seeds}) broke the {signature}",
@@ -65,22 +98,70 @@ pub(super) fn html<'r>(reports: impl Iterator<Item = &'r FullReport> + Clone) ->
     const EXAMPLES: usize = 10;
     let mut broken = String::new();
     for (heading, group) in grouped(reports.clone()) {
-        broken += &format!("<p><strong>{}</strong></p>\n", escaped_with_code(&heading));
-        for (seed, violation) in group.into_iter().take(EXAMPLES) {
+        let bug = group[0].1.known_bug.as_deref().and_then(KnownBug::named);
+        broken += &format!(
+            "<p><strong>{}</strong>{}</p>\n",
+            escaped_with_code(&heading),
+            link_to(bug)
+        );
+        for (report, violation) in group.into_iter().take(EXAMPLES) {
             let Violation {
                 step, job, text, ..
             } = violation;
-            let summary = escaped_with_code(&format!("seed {seed}, step {step}, `{job}`: {text}"));
+            let summary = escaped_with_code(&format!(
+                "seed {}, step {step}, `{job}`: {text}",
+                report.seed
+            ));
             let allocations = enclosed(
                 "<pre>",
                 &escaped(&violation.allocations.join("\n")),
                 "</pre>",
             );
-            broken += &format!("<details><summary>{summary}</summary>{allocations}</details>\n");
+            let history = history(report, violation);
+            broken +=
+                &format!("<details><summary>{summary}</summary>{history}{allocations}</details>\n");
         }
     }
     section("Broken rules", &broken)
         + &section("Accepted operator actions", &reached_table(reports))
+}
+
+pub(crate) fn link_to(bug: Option<&KnownBug>) -> String {
+    let link = bug.and_then(KnownBug::link);
+    link.map_or(String::new(), |link| {
+        format!(" <a href=\"{link}\">on GitHub</a>")
+    })
+}
+
+/// Returns a job's actions, the faults and its evaluations in one table, by time.
+fn history(report: &FullReport, violation: &Violation) -> String {
+    let mut events = Vec::new();
+    for step in &report.steps {
+        if step.number == violation.step {
+            let text = format!("breaks the rule `{}`", violation.rule);
+            events.push((
+                step.started_ms + step.took_ms,
+                format!("step {}", step.number),
+                text,
+            ));
+        } else if violation.steps.contains(&step.number) {
+            let text = format!("{}: {}", step.step, step.seen);
+            events.push((step.started_ms, format!("step {}", step.number), text));
+        }
+    }
+    for (at_ms, text) in &violation.scheduled {
+        events.push((*at_ms, "evaluation".to_owned(), text.clone()));
+    }
+    events.sort_by(|left, right| left.0.total_cmp(&right.0));
+    let rows = events.into_iter().map(|(at_ms, what, text)| {
+        table_row(&[
+            format!("{:.2} s", at_ms / 1000.0),
+            what,
+            escaped_with_code(&text),
+        ])
+    });
+    let table = table(&["at", "what", ""], &String::from_iter(rows));
+    enclosed("<div class=\"words history\">", &table, "</div>")
 }
 
 fn reached_table<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
@@ -97,17 +178,30 @@ fn reached_table<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
     if total.is_empty() {
         return String::new();
     }
-    let actions = BTreeSet::from_iter(total.values().flat_map(BTreeMap::keys).copied());
-    let mut rows = String::new();
-    for (situation, counts) in &total {
-        let mut cells = vec![escaped_with_code(situation)];
+    let (mut rows, mut missed) = (String::new(), Vec::new());
+    for situation in situations() {
+        let Some(counts) = total.get(situation.as_str()) else {
+            missed.push(situation);
+            continue;
+        };
+        let mut cells = vec![escaped_with_code(&situation)];
         cells.extend(
-            actions
-                .iter()
-                .map(|action| counts.get(action).map_or("–".to_owned(), usize::to_string)),
+            ACTIONS.map(|action| counts.get(action).map_or("–".to_owned(), usize::to_string)),
         );
         rows += &table_row(&cells);
     }
-    let head = Vec::from_iter(["fault and timing"].into_iter().chain(actions).map(escaped));
-    table(&Vec::from_iter(head.iter().map(String::as_str)), &rows)
+    for fault in FAULTS {
+        if !total.keys().any(|situation| situation.starts_with(fault)) {
+            missed.retain(|situation| !situation.starts_with(fault));
+            missed.push(fault.to_owned());
+        }
+    }
+    for action in ACTIONS {
+        if !total.values().any(|counts| counts.contains_key(action)) {
+            missed.push(format!("the action \"{action}\""));
+        }
+    }
+    let head = [&["fault and timing"][..], &ACTIONS].concat();
+    let missed = escaped_with_code(&missed.join("; "));
+    enclosed("<p><strong>Never reached:</strong> ", &missed, ".</p>\n") + &table(&head, &rows)
 }

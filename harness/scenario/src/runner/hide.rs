@@ -51,6 +51,7 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
         for text in violation
             .allocations
             .iter_mut()
+            .chain(violation.scheduled.iter_mut().map(|(_, text)| text))
             .chain([&mut violation.job, &mut violation.text])
         {
             secrets.hide(text);

@@ -27,12 +27,14 @@ const INTERVAL: Duration = Duration::from_millis(100);
 pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
     let agents = scene.everywhere().without(&scene.ledger.touched());
     let mut notes = Vec::new();
-    for left in &scene.jobs() {
-        let (job, agents) = (&left.id, agents.of_region(left.region.as_deref()));
+    for own in &scene.run_jobs() {
+        let (left, name) = (&own.left, scene.name_of(own));
+        let agents = agents.of_region(left.region.as_deref());
+        let (job, agents) = (&left.id, agents.in_namespace(&name.namespace));
         let index = match owner(scene, &agents, job).await {
             Ok(Ownership::Ours(index)) => index,
             Ok(Ownership::Theirs(_)) => {
-                scene.mark_job_removed(left).await;
+                scene.mark_job_removed(own).await;
                 continue;
             }
             Err(error) => {
@@ -44,7 +46,7 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
             notes.push(
                 match restore_job(&agents, job, before, index, scene.target.is_live()).await {
                     Ok(()) => {
-                        scene.mark_job_removed(left).await;
+                        scene.mark_job_removed(own).await;
                         format!("`{job}` existed before the run: registered it again as it was")
                     }
                     Err(error) => {
@@ -56,7 +58,7 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
         }
         match remove_job(&agents, job).await {
             Ok(note) => {
-                scene.mark_job_removed(left).await;
+                scene.mark_job_removed(own).await;
                 notes.extend(note);
             }
             Err(note) => notes.push(note),

@@ -6,6 +6,7 @@ use super::disk::Disk;
 use super::heartbeat::Heartbeat;
 use super::strain::{self, Strain};
 use crate::step::Scene;
+use crate::step::slowdown::LoadHistory;
 use crate::timeline::Recorder;
 
 /// What was wrong with this machine during a run.
@@ -36,10 +37,34 @@ impl MachineLoad {
     }
 }
 
+/// Finds out whether this machine is too busy, outside of a run.
+pub struct BusyWatch(LoadMeter);
+
+impl BusyWatch {
+    /// Starts to measure.
+    #[must_use]
+    pub fn start(test: &super::TestInputs) -> Self {
+        Self(match test.load.clone() {
+            Some(load) => LoadMeter::Given(load, None),
+            None => {
+                let strain = Strain::start(Recorder::new(None), LoadHistory::default());
+                LoadMeter::Processors(strain)
+            }
+        })
+    }
+
+    /// Returns how busy it was, if that was too much.
+    pub async fn stop(self) -> Option<String> {
+        self.0.stop().await.busy
+    }
+}
+
 /// Finds out the load of a run.
 pub(super) enum LoadMeter {
     /// A test has chosen the load. The real one may still be measured, to give steps more time.
     Given(MachineLoad, Option<Strain>),
+    /// A test may block its runtime, so a late task says nothing about the machine.
+    Processors(Strain),
     Measuring {
         heartbeat: Heartbeat,
         strain: Strain,
@@ -76,6 +101,10 @@ impl LoadMeter {
                 }
                 load
             }
+            Self::Processors(strain) => MachineLoad {
+                busy: strain.stop().await,
+                ..MachineLoad::calm()
+            },
             Self::Measuring {
                 heartbeat,
                 strain,

@@ -66,7 +66,7 @@ pub use folder::Folder;
 #[doc(hidden)]
 pub use inject::inject_and_keep;
 #[doc(hidden)]
-pub use machine::MachineLoad;
+pub use machine::{BusyWatch, MachineLoad};
 #[doc(hidden)]
 pub use recording::RunRecording;
 pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
@@ -242,7 +242,8 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     scene.watch_outputs_for(&scenario.all_steps());
     let meter = LoadMeter::start(&scene, &request.test);
     let everywhere = scene.everywhere();
-    let observer = Observer::start(&everywhere, &recorder, !target.has_snapshot());
+    let observed = scene.in_all_namespaces(&everywhere);
+    let observer = Observer::start(&observed, &recorder, !target.has_snapshot());
     let mut lookout = Lookout::start(&scene, Duration::ZERO).await;
     let (result, before) =
         run_and_heal(scenario, &request, &scene, &mut lookout, &mut report).await;

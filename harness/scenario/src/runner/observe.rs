@@ -9,9 +9,12 @@ use std::time::Duration;
 use futures::future::{join_all, join3};
 use tokio::task::JoinSet;
 
-use crate::directory::{Directory, Entry};
+use crate::directory::{Directory, Entry, Read};
+use crate::job::{InNamespace, JobName};
 use crate::mutex::lock;
+use crate::nomad::types::Deployment;
 use crate::nomad::types::NodeStub;
+use crate::nomad::{Api, Query};
 use crate::poll;
 use crate::spec::AgentName;
 use crate::timeline::{Kind, Recorder, Standing, Stretches, millis};
@@ -88,10 +91,10 @@ impl Sampler {
     async fn sample_nodes(&self, agents: &Directory) {
         loop {
             let nodes = agents
-                .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).nodes().await })
+                .read_or_stale(ANSWER_WITHIN, |api| async move { api.nodes().await })
                 .await;
             // If no server answers, the last known states are continued.
-            for node in nodes.unwrap_or_default() {
+            for node in nodes.map(Read::into_value).unwrap_or_default() {
                 self.record(&AgentName(node.name.clone()), node_standing(&node));
             }
             poll::rest(NODE_INTERVAL).await;
@@ -102,18 +105,27 @@ impl Sampler {
         let mut known: BTreeMap<String, String> = BTreeMap::new();
         let mut is_first = true;
         loop {
-            let all = agents
-                .ask(|api| async move { api.stale().timeout(ANSWER_WITHIN).deployments().await })
-                .await;
-            if let Ok(mut all) = all {
-                all.sort_by_key(|deployment| deployment.create_index);
-                for deployment in all {
+            let read = |api: Api| async move {
+                let query = Query::default();
+                api.get_pages::<InNamespace<Deployment>>("deployments", &query)
+                    .await
+            };
+            // No deployment changes without a leader, and a follower may be behind.
+            if let Ok(Read::Consistent(mut all)) = agents.read_or_stale(ANSWER_WITHIN, read).await {
+                all.sort_by_key(|listed| listed.item.create_index);
+                for InNamespace {
+                    namespace,
+                    item: deployment,
+                } in all
+                {
                     let before = known.insert(deployment.id.clone(), deployment.status.clone());
                     // What happened before the run is not an event of the run.
                     if !is_first && before.as_ref() != Some(&deployment.status) {
                         let words = format!(
                             "`{}` version {}: {}",
-                            deployment.job_id, deployment.job_version, deployment.status
+                            JobName::new(&namespace, &deployment.job_id).label(),
+                            deployment.job_version,
+                            deployment.status
                         );
                         self.recorder.record(Kind::Deployment, None, words);
                     }

@@ -23,20 +23,13 @@ pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
             .flat_map(|found| found.evaluations.clone()),
     );
     if all.is_empty() {
-        let mut jobs =
-            std::collections::BTreeSet::from_iter(scene.jobs().into_iter().map(|job| job.id));
-        jobs.extend(scene.inputs.own_jobs().map(|job| job.id.clone()));
-        for job in &jobs {
-            let read = |api: Api| async move {
-                api.stale()
-                    .timeout(RESPONSE_WITHIN)
-                    .job_evaluations(job)
-                    .await
-            };
-            let Ok(of_job) = scene.agents.ask(read).await else {
+        for job in &scene.names_of_jobs() {
+            let read = |api: Api| async move { api.job_evaluations(&job.id).await };
+            let agents = scene.agents.in_namespace(&job.namespace);
+            let Ok(of_job) = agents.read_or_stale(RESPONSE_WITHIN, read).await else {
                 break;
             };
-            all.extend(of_job);
+            all.extend(of_job.into_value());
         }
     }
     all.sort_by_key(|eval| (eval.job_id.clone(), eval.create_index));
@@ -60,7 +53,6 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
         return None;
     }
     let read = |api: Api| async move {
-        let api = api.stale().timeout(RESPONSE_WITHIN);
         let allocations = api
             .get_pages::<AllocStub>("allocations", &Query::default())
             .await?;
@@ -73,7 +65,9 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
         }
         Ok(driver_failure(&allocations).filter(|_| has_samples))
     };
-    scene.agents.ask(read).await.ok()?
+    let agents = scene.in_all_namespaces(&scene.agents);
+    let found = agents.read_or_stale(RESPONSE_WITHIN, read).await;
+    found.ok()?.into_value()
 }
 
 /// Returns why not one task has started. For jobs that only sleep, that says nothing about the scheduler.

@@ -1,5 +1,6 @@
 //! Runs the steps of a scenario, one after the other.
 
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use super::RunRequest;
@@ -59,6 +60,7 @@ pub(super) async fn run(
         purge::known_crash(&scene.target.engine().version).filter(|_| is_scheduler_soak);
     report.add_notes(known_crash.clone());
     let (mut outcome, mut coverage) = (None, Coverage::default());
+    let (mut faults, mut actions) = (Vec::new(), BTreeMap::<String, Vec<usize>>::new());
     for (index, step) in steps.iter().enumerate() {
         if limit.skips(scene, steps, index) {
             report.steps_left_out += 1;
@@ -69,12 +71,24 @@ pub(super) async fn run(
         if outcome.is_some() && matches!(step, Step::Measure { .. }) {
             break;
         }
-        if let (Some(_), Step::StopJob { job, purge: true }) = (&known_crash, step.plain()) {
-            purge::wait_for_evaluations(scene, job).await;
+        if let (Some(_), Step::StopJob { job, purge: true }) = (&known_crash, step.plain())
+            && let Ok(job) = scene.find_job(job)
+        {
+            purge::wait_for_evaluations(scene, &job).await;
         }
         let (entry, result) = play(&step, (index + 1, steps.len()), scene, lookout).await;
         let has_failed = entry.verdict == Verdict::Failed;
         let has_violations = scene.violations().end_step(entry.number, has_failed);
+        if step.disturbs() {
+            faults.push(entry.number);
+        }
+        for job in step
+            .jobs()
+            .iter()
+            .filter_map(|job| scene.find_job(job).ok())
+        {
+            actions.entry(job.label()).or_default().push(entry.number);
+        }
         report.steps.push(entry);
         if !scene.take_excused_step() {
             coverage.record(&step);
@@ -95,10 +109,7 @@ pub(super) async fn run(
         }
         break;
     }
-    report
-        .scheduler
-        .violations
-        .clone_from(&scene.violations().confirmed);
+    report.scheduler.violations = scene.violations().with_steps(&actions, &faults);
     if is_scheduler_soak {
         report.measures = coverage::measures(&coverage.reached, scene.recorder.elapsed());
         report.scheduler.reached = coverage.reached;

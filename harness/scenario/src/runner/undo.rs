@@ -11,7 +11,7 @@ use crate::nomad::{Api, ApiError};
 use crate::spec::AgentName;
 use crate::step::inputs::StepInputs;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry};
-use crate::step::{Left, Scene, heal_all};
+use crate::step::{Left, RunJob, Scene, heal_all};
 use crate::target::Target;
 
 use super::{fitness, jobs};
@@ -114,31 +114,35 @@ pub async fn undo_jobs(
     });
     let (mut outcome, mut ours) = (UndoOutcome::default(), Vec::new());
     for (id, job) in &guard.lease.changes().jobs {
-        let mut left = Left {
+        let left = Left {
             id: id.clone(),
             region: None,
             before: None,
+        };
+        let mut own = RunJob {
+            namespace: None,
+            left,
         };
         if let Ownership::Theirs(_) = scene
             .agents
             .ask(|api| async move { guard.check_job(&api, id, false).await })
             .await?
         {
-            scene.mark_job_removed(&left).await;
+            scene.mark_job_removed(&own).await;
             continue;
         }
         ours.push(id.clone());
         if let Some(version) = job.replaced {
-            left.before = scene
+            own.left.before = scene
                 .agents
                 .ask(|api| replaced_job(api, id, version, journal))
                 .await?;
-            if left.before.is_none() {
+            if own.left.before.is_none() {
                 outcome.notes.push(format!("Nomad no longer has version {version} of `{id}`: heal on the computer of the run, or deploy the job again"));
                 continue;
             }
         }
-        scene.adopt_job(left);
+        scene.adopt_job(own);
     }
     outcome.notes.extend(jobs::remove(&scene).await);
     for id in ours {
@@ -180,12 +184,10 @@ async fn replaced_job(
 
 /// Adds a change to the scene, as if its own steps had made it.
 fn add_to_scene(scene: &Scene<'_>, change: &RunChange) {
-    match change.clone() {
-        RunChange::Inject { fault, agent } => scene.ledger.add(fault, &agent),
-        RunChange::Other(Change::Submit { id, region, before }) => {
-            scene.adopt_job(Left { id, region, before })
-        }
-        RunChange::Other(_) => {}
+    if let RunChange::Inject { fault, agent } = change {
+        scene.ledger.add(*fault, agent);
+    } else if let Some(job) = change.job() {
+        scene.adopt_job(job);
     }
 }
 

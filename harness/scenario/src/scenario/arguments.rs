@@ -12,6 +12,7 @@ use super::duration;
 use super::reader::Reader;
 use super::value::kind_of;
 use crate::grammar::{Arg, Args, Need, Type, Value, suggest};
+use crate::nomad::DEFAULT_NAMESPACE;
 use crate::step::check_path;
 
 /// What is known from other arguments of the same block.
@@ -21,6 +22,9 @@ struct BlockContext {
     /// Whether limits are times.
     timed: bool,
 }
+
+/// Stands for the namespace of a job whose file computes it.
+const ANY_NAMESPACE: &str = "*";
 
 impl Reader<'_> {
     /// Parses the arguments of a block. `label` is the block's label, if it has one.
@@ -166,15 +170,34 @@ impl Reader<'_> {
             }
         }
         let file = self.parse_job_file(expr)?;
-        self.jobs.insert(file.id.clone(), file.facts.clone());
+        let in_namespace = format!(
+            "{}@{}",
+            file.id,
+            file.namespace.as_deref().unwrap_or(ANY_NAMESPACE)
+        );
+        self.jobs.insert(in_namespace, file.facts.clone());
+        let in_default = self.jobs.get(&format!("{}@{DEFAULT_NAMESPACE}", file.id));
+        let facts = in_default
+            .filter(|_| file.namespace.is_some())
+            .unwrap_or(&file.facts)
+            .clone();
+        self.jobs.insert(file.id.clone(), facts);
         Some(Value::Job(self.set_job_variables(file, variables, place)?))
     }
 
     pub(super) fn check_job(&self, job: String) -> Result<String, String> {
-        if self.jobs.contains_key(&job) || self.jobs_unknown {
+        let in_any = job
+            .rsplit_once('@')
+            .map(|(id, _)| format!("{id}@{ANY_NAMESPACE}"));
+        let is_in_any = in_any.is_some_and(|name| self.jobs.contains_key(&name));
+        if self.jobs_unknown || is_in_any || self.jobs.contains_key(&job) {
             return Ok(job);
         }
-        let hint = suggest(&job, self.jobs.keys().map(String::as_str));
+        let known = self.jobs.keys().map(String::as_str);
+        let hint = suggest(
+            &job,
+            known.filter(|name| name.contains('@') == job.contains('@')),
+        );
         Err(format!("no earlier step submits the job `{job}`{hint}"))
     }
 

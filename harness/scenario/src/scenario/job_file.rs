@@ -17,6 +17,7 @@ use super::problem::Problem;
 use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
 use crate::grammar::{JobText, suggest};
+use crate::nomad::DEFAULT_NAMESPACE;
 use crate::step::Step;
 
 /// What a script must know about a job.
@@ -35,6 +36,8 @@ pub(super) struct JobFile {
     text: String,
     body: Body,
     pub(super) id: String,
+    /// `None` if the file computes it.
+    pub(super) namespace: Option<String>,
     pub(super) facts: JobFacts,
 }
 
@@ -117,7 +120,12 @@ impl Reader<'_> {
             return None;
         };
         let (id, facts) = (id.as_str().to_owned(), job_facts(job));
+        let namespace = match job.body.get_attribute("namespace") {
+            Some(attribute) => attribute.value.as_str().map(str::to_owned),
+            None => Some(DEFAULT_NAMESPACE.to_owned()),
+        };
         Some(JobFile {
+            namespace,
             file,
             name: name.to_owned(),
             text: text.to_owned(),

@@ -131,12 +131,19 @@ const BUGS: &str = "bugs";
 
 /// These fail on the versions that have the bug, so they only run if they are asked for.
 const BUG_SCRIPTS: &[(&str, &str)] = embedded!["scenarios/bugs", ".scenario.hcl":
+    "bug-auto-promote-hangs",
     "bug-batch-lost",
+    "bug-canaries-never-placed",
+    "bug-disconnected-before-promotion",
+    "bug-failed-not-replaced",
+    "bug-lost-before-promotion",
     "bug-not-stopped-when-cut-off",
     "bug-paused-deadline",
+    "bug-purged-service-stays",
     "bug-restart-block-ignored",
     "bug-script-after-restart",
     "bug-service-dropped",
+    "bug-updated-while-starting",
 ];
 
 const BUG_JOBS: &[(&str, &str)] = embedded!["scenarios/bugs", ".nomad.hcl":

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use rehearse_nomad::advisories::CRASH_ON_PURGE;
 
+use crate::job::JobName;
 use crate::poll::{self, Look};
 use crate::step::Scene;
 
@@ -21,11 +22,11 @@ pub(crate) fn known_crash(version: &str) -> Option<String> {
 }
 
 /// `Api::purge_job` is safer, but stops the job first. The soak must also purge jobs that run.
-pub(crate) async fn wait_for_evaluations(scene: &Scene<'_>, job: &str) {
-    let agents = scene.untouched();
+pub(crate) async fn wait_for_evaluations(scene: &Scene<'_>, job: &JobName) {
+    let agents = scene.untouched().in_namespace(&job.namespace);
     let look = || async {
         match agents
-            .ask(|api| async move { api.job_evaluations(job).await })
+            .ask(|api| async move { api.job_evaluations(&job.id).await })
             .await
         {
             Ok(all) if all.iter().all(|eval| eval.status != "pending") => Look::Done(()),

@@ -1,9 +1,10 @@
 //! Generates the schedule of `soak --scheduler`: random jobs, and an operator's actions before, during and after faults.
 //!
-//! Every action may be rejected, and `expect "settled"` derives its expectations from the cluster. So the generator needs
-//! no model of Nomad, and any subset of the steps is a fair test, which is what `--shrink` relies on.
+//! Every action may be rejected, and `expect "settled"` derives its expectations from the cluster. So any subset of the
+//! steps is a fair test, which is what `--shrink` relies on. The generator only leaves out what a job's state rules out.
+//! That takes no random numbers, so it does not change the jobs and faults of a seed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rand::rngs::StdRng;
@@ -102,6 +103,7 @@ pub fn script(plan: &Plan) -> Option<String> {
     let mut generator = Generator {
         rng: StdRng::seed_from_u64(seed),
         jobs: Vec::new(),
+        states: BTreeMap::new(),
         text: format!(
             "# Made from seed {seed}. To run it again: rehearse run {name}.scenario.hcl --seed {seed}\n\n\
              scenario \"{name}\" {{\n  \
@@ -119,10 +121,32 @@ pub fn script(plan: &Plan) -> Option<String> {
     Some(generator.text + "}\n")
 }
 
+/// What the steps so far can have made of a job that is not purged.
+#[derive(Default)]
+struct JobState {
+    /// Its version is at most this one.
+    version: u32,
+    is_stopped: bool,
+    /// Whether it had time to start. Only then does an update need canaries.
+    has_settled: bool,
+    canaries: Canaries,
+    /// Whether a promotion was drawn before there were healthy canaries.
+    is_promotion_due: bool,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+enum Canaries {
+    #[default]
+    None,
+    Starting,
+    Healthy,
+}
+
 struct Generator {
     rng: StdRng,
     /// As they were last submitted.
     jobs: Vec<SampleJob>,
+    states: BTreeMap<String, JobState>,
     text: String,
 }
 
@@ -154,6 +178,12 @@ impl Generator {
         let mut args = vec![("job", id.as_str())];
         args.extend(traits.iter().map(|(name, value)| (*name, value.as_str())));
         self.step("sample_job", &args);
+        let state = self.states.entry(job.job.clone());
+        let state = state.and_modify(|state| state.version += 1).or_default();
+        state.is_stopped = false;
+        if state.canaries == Canaries::Healthy {
+            state.canaries = Canaries::Starting;
+        }
     }
 
     fn settle(&mut self) {
@@ -161,6 +191,12 @@ impl Generator {
             "expect \"settled\"",
             &[("within", "\"75s\""), ("keep_going", "true")],
         );
+        for state in self.states.values_mut() {
+            state.has_settled = !state.is_stopped;
+            if state.canaries == Canaries::Starting {
+                state.canaries = Canaries::Healthy;
+            }
+        }
     }
 
     fn hold(&mut self, most_tenths: u32) {
@@ -284,6 +320,15 @@ impl Generator {
 
     /// Acts on a few jobs. The others are left alone, because a new evaluation would hide a missing one.
     fn actions(&mut self) {
+        for job in self.jobs.clone() {
+            if self
+                .states
+                .get(&job.job)
+                .is_some_and(|state| state.is_promotion_due)
+            {
+                self.promote(&job);
+            }
+        }
         let mut chosen = Vec::from_iter(0..self.jobs.len());
         chosen.retain(|_| self.one_in(2));
         for index in chosen {
@@ -321,11 +366,18 @@ impl Generator {
         let (action, _) = weights
             .choose_weighted(&mut self.rng, |(_, weight)| *weight)
             .expect("some are positive");
-        let number = self.rng.random_range(0..=4).to_string();
+        let number: u32 = self.rng.random_range(0..=4_i32).unsigned_abs();
         match action {
             Action::DestructiveUpdate => {
                 *job.release.get_or_insert(0) += 1;
                 self.submit(job);
+                if let Some(state) = self.states.get_mut(&job.job)
+                    && state.has_settled
+                    && job.canary.is_some()
+                    && !job.auto_promote
+                {
+                    state.canaries = Canaries::Starting;
+                }
             }
             Action::InPlaceUpdate => {
                 *job.tag.get_or_insert(0) += 1;
@@ -335,18 +387,61 @@ impl Generator {
                 self.draw_shape(job);
                 self.submit(job);
             }
-            Action::Scale => self.attempt(
-                "scale",
-                job,
-                &[("group", &format!("{:?}", GROUPS[0])), ("count", &number)],
-            ),
-            Action::Promote => self.attempt("promote", job, &[]),
-            Action::Revert => self.attempt("revert", job, &[("version", &number)]),
-            Action::Stop => self.attempt("stop_job", job, &[]),
-            Action::Purge => self.attempt("stop_job", job, &[("purge", "true")]),
-            Action::KillTask => self.attempt("signal", job, &[("signal", "\"SIGKILL\"")]),
-            Action::Launch => self.attempt("force_periodic", job, &[]),
+            Action::Promote => self.promote(job),
             Action::CollectGarbage => self.collect_garbage(),
+            _ => self.act_if_allowed(*action, job, number),
+        }
+    }
+
+    /// Promotes healthy canaries. If there are none yet, that is put off until there are.
+    fn promote(&mut self, job: &SampleJob) {
+        let Some(state) = self.states.get_mut(&job.job) else {
+            return;
+        };
+        state.is_promotion_due = state.canaries != Canaries::Healthy;
+        if state.canaries == Canaries::Healthy {
+            state.canaries = Canaries::None;
+            self.attempt("promote", job, &[]);
+        }
+    }
+
+    fn act_if_allowed(&mut self, action: Action, job: &SampleJob, number: u32) {
+        let Some(state) = self.states.get_mut(&job.job) else {
+            return;
+        };
+        let text = number.to_string();
+        match action {
+            // Nomad rejects it during a deployment.
+            Action::Scale if state.canaries == Canaries::None => {
+                state.version += 1;
+                let group = format!("{:?}", GROUPS[0]);
+                self.attempt("scale", job, &[("group", &group), ("count", &text)]);
+            }
+            Action::Revert if number < state.version => {
+                *state = JobState {
+                    version: state.version + 1,
+                    has_settled: state.has_settled,
+                    ..JobState::default()
+                };
+                self.attempt("revert", job, &[("version", &text)]);
+            }
+            Action::Stop => {
+                *state = JobState {
+                    version: state.version + 1,
+                    is_stopped: true,
+                    ..JobState::default()
+                };
+                self.attempt("stop_job", job, &[]);
+            }
+            Action::Purge => {
+                self.states.remove(&job.job);
+                self.attempt("stop_job", job, &[("purge", "true")]);
+            }
+            Action::KillTask if !state.is_stopped => {
+                self.attempt("signal", job, &[("signal", "\"SIGKILL\"")]);
+            }
+            Action::Launch if !state.is_stopped => self.attempt("force_periodic", job, &[]),
+            _ => {}
         }
     }
 }
@@ -354,6 +449,7 @@ impl Generator {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::report::scheduler::{ACTIONS, situations};
     use crate::soak::coverage::Coverage;
 
     fn plan(seed: u64, seconds: u64) -> Plan {
@@ -373,12 +469,52 @@ mod tests {
         scenario.steps.iter().for_each(|step| coverage.record(step));
         let actions =
             BTreeSet::from_iter(coverage.reached.values().flat_map(|actions| actions.keys()));
-        assert_eq!(
-            (actions.len(), coverage.reached.len()),
-            (12, 7 * 3 + 1),
-            "{:?}",
-            coverage.reached
-        );
+        let actions = BTreeSet::from_iter(actions.into_iter().map(String::as_str));
+        assert_eq!(actions, ACTIONS.into());
+        let reached = BTreeSet::from_iter(coverage.reached.into_keys());
+        assert_eq!(reached, BTreeSet::from_iter(situations()));
+    }
+
+    /// The checksums are of `rehearse soak --scheduler --for 100s --print` at commit 58854b1b, without the steps that
+    /// have `optional`.
+    #[test]
+    fn a_seed_draws_the_same_jobs_and_faults_as_when_it_was_released() {
+        for (seed, checksum) in [
+            (1, 4_038_685_262),
+            (2, 2_967_091_069),
+            (1003, 2_731_582_521),
+        ] {
+            let text = script(&plan(seed, 100)).unwrap();
+            let steps = text
+                .split_inclusive("}\n")
+                .filter(|step| !step.contains("optional"));
+            let lines = steps
+                .flat_map(str::lines)
+                .filter(|line| !line.trim().is_empty() && !line.contains('#'));
+            let bytes = lines.flat_map(str::bytes);
+            let sum = bytes.fold(0_u32, |sum, byte| {
+                sum.wrapping_mul(31).wrapping_add(byte.into())
+            });
+            assert_eq!(sum, checksum, "seed {seed}");
+        }
+    }
+
+    #[test]
+    fn a_promotion_comes_only_after_the_canaries_have_had_time() {
+        let text = script(&plan(1, 500)).unwrap();
+        let scenario = crate::scenario::read("soak", &text, None, &[].into()).unwrap();
+        let (mut just_submitted, mut promotions) = (BTreeSet::new(), 0);
+        for step in &scenario.steps {
+            if step.keeps_going() {
+                just_submitted.clear();
+            } else if let Some(sample) = step.sample_job() {
+                just_submitted.insert(&sample.job);
+            } else if let crate::step::Step::Promote { job } = step.plain() {
+                assert!(!just_submitted.contains(job), "{job}");
+                promotions += 1;
+            }
+        }
+        assert!(promotions > 5, "{promotions}");
     }
 
     #[test]

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
+use futures::FutureExt as _;
 use serde_json::Value;
 
 use super::{AddedStep, Scene, Step};
+use crate::job::JobName;
 use crate::probe::Condition;
 use crate::probe::evidence::About;
 
@@ -14,9 +16,9 @@ const OF_PLACEMENT: [&str; 3] = ["Affinities", "Spreads", "Count"];
 
 #[derive(Default)]
 pub(super) struct Changes {
-    of_jobs: BTreeMap<String, Instant>,
+    of_jobs: BTreeMap<JobName, Instant>,
     /// The last registration of each job, with the job as it was sent.
-    registrations: BTreeMap<String, (Value, Option<Update>)>,
+    registrations: BTreeMap<JobName, (Value, Option<Update>)>,
     /// Whether the scenario has expected that there is no leader, and not since then that there is one.
     pub(super) has_expected_no_leader: bool,
 }
@@ -44,34 +46,40 @@ impl Scene<'_> {
                 times.max()
             }
             About::Past(agent) => self.ledger.change_began_at(agent),
-            About::Job(job) => self.lock().changes.of_jobs.get(job).copied(),
+            About::Job(job) => self
+                .lock()
+                .changes
+                .of_jobs
+                .get(&self.job_name(job))
+                .copied(),
         }
     }
 
-    /// Records what a step is about to change.
+    /// Records what a step is about to change. One that submits a job does that itself, once it knows the namespace.
     pub(super) async fn record_changes_of(&self, step: &Step) {
         let changes_jobs = matches!(
             step,
-            Step::Submit { .. }
-                | Step::Register { .. }
-                | Step::Scale { .. }
+            Step::Scale { .. }
                 | Step::Revert { .. }
                 | Step::StopJob { .. }
                 | Step::Signal { .. }
                 | Step::PutVariable { .. }
         ) || matches!(
             step.carried(),
-            Some(AddedStep::Disturb(_) | AddedStep::Poststop(_) | AddedStep::SampleJob(_))
+            Some(AddedStep::Disturb(_) | AddedStep::Poststop(_))
         );
         if changes_jobs {
             for job in step.jobs() {
-                self.lock()
-                    .changes
-                    .of_jobs
-                    .insert(job.clone(), Instant::now());
-                self.mark_output(&job, step).await;
+                let is_new_configuration = matches!(step, Step::PutVariable { .. });
+                self.record_change_of(&job, is_new_configuration).await;
             }
         }
+    }
+
+    pub(super) async fn record_change_of(&self, job: &str, is_new_configuration: bool) {
+        let name = self.job_name(job);
+        self.lock().changes.of_jobs.insert(name, Instant::now());
+        self.mark_output(job, is_new_configuration).boxed().await;
     }
 
     /// Records what a step that has passed says about the leader.
@@ -98,17 +106,24 @@ impl Scene<'_> {
         let mut tasks = job.clone();
         remove_placement(&mut tasks);
         let registrations = &mut self.lock().changes.registrations;
-        let update = registrations.get(id).map(|(before, _)| Update {
-            index,
-            asks_for_new_tasks: *before != tasks,
-            at: Instant::now(),
-        });
-        registrations.insert(id.to_owned(), (tasks, update));
+        let update = registrations
+            .get(&self.job_name(id))
+            .map(|(before, _)| Update {
+                index,
+                asks_for_new_tasks: *before != tasks,
+                at: Instant::now(),
+            });
+        registrations.insert(self.job_name(id), (tasks, update));
     }
 
     /// Returns the update of a job, unless a step has changed that job or an agent since.
     pub(crate) fn update_as_last_change(&self, job: &str) -> Option<Update> {
-        let update = self.lock().changes.registrations.get(job)?.1?;
+        let update = self
+            .lock()
+            .changes
+            .registrations
+            .get(&self.job_name(job))?
+            .1?;
         let of_job = self.last_change_of(&About::Job(job.to_owned()));
         (of_job.max(self.ledger.last_change_of_agents()) < Some(update.at)).then_some(update)
     }

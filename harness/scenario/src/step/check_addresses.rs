@@ -8,7 +8,7 @@ use tokio::task::JoinSet;
 
 use super::Scene;
 use crate::directory::Directory;
-use crate::job::{OwnJob, as_word};
+use crate::job::{JobName, OwnJob, as_word};
 use crate::probe::own_services::addresses;
 
 /// The addresses of the services. They work until this is dropped.
@@ -34,10 +34,8 @@ impl Addresses {
                 .hosts
                 .extend(agent.api.place().map(|address| address.ip().to_string()));
         }
-        let mut ids = BTreeSet::from_iter(scene.jobs().into_iter().map(|job| job.id));
-        // An earlier run of `app` may have started them.
-        ids.extend(scene.inputs.own_jobs().map(|job| job.id.clone()));
-        for id in &ids {
+        for JobName { namespace, id } in &scene.names_of_jobs() {
+            let agents = &agents.in_namespace(namespace);
             let job = match agents
                 .ask(|api| async move { api.job_whole(id).await })
                 .await

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{ActiveFault, Left};
+use super::{ActiveFault, Left, RunJob};
 use crate::fault::{AnyFault, Fault};
 use crate::journal::{self, JournalError, Numbered};
 use crate::mutex::lock;
@@ -55,6 +55,13 @@ pub enum Change {
 pub enum RunChange {
     /// It injected a fault.
     Inject { fault: AnyFault, agent: AgentName },
+    /// It registered a job outside of the run's namespace.
+    SubmitTo {
+        namespace: String,
+        id: String,
+        region: Option<String>,
+        before: Option<Value>,
+    },
     /// It began, or registered a job.
     #[serde(untagged)]
     Other(Change),
@@ -90,6 +97,7 @@ impl fmt::Display for RunChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Inject { fault, agent } => write!(f, "`{fault}` on `{agent}`"),
+            Self::SubmitTo { namespace, id, .. } => write!(f, "the job `{id}@{namespace}`"),
             Self::Other(change) => write!(f, "{change}"),
         }
     }
@@ -103,12 +111,34 @@ impl RunChange {
         }
     }
 
-    fn submit(left: &Left) -> Self {
-        Self::Other(Change::Submit {
-            id: left.id.clone(),
-            region: left.region.clone(),
-            before: left.before.clone(),
-        })
+    fn submit(job: &RunJob) -> Self {
+        let Left { id, region, before } = job.left.clone();
+        match job.namespace.clone() {
+            Some(namespace) => Self::SubmitTo {
+                namespace,
+                id,
+                region,
+                before,
+            },
+            None => Self::Other(Change::Submit { id, region, before }),
+        }
+    }
+
+    /// Returns the job that it has registered.
+    pub(crate) fn job(&self) -> Option<RunJob> {
+        let (namespace, left) = match self.clone() {
+            Self::SubmitTo {
+                namespace,
+                id,
+                region,
+                before,
+            } => (Some(namespace), Left { id, region, before }),
+            Self::Other(Change::Submit { id, region, before }) => {
+                (None, Left { id, region, before })
+            }
+            _ => return None,
+        };
+        Some(RunJob { namespace, left })
     }
 }
 
@@ -144,8 +174,8 @@ impl Journal {
         self.record(RunChange::inject(injection))
     }
 
-    pub(super) fn record_job(&self, left: &Left) -> Result<(), JournalError> {
-        self.record(RunChange::submit(left))
+    pub(super) fn record_job(&self, job: &RunJob) -> Result<(), JournalError> {
+        self.record(RunChange::submit(job))
     }
 
     /// Marks a fault as healed.
@@ -155,8 +185,8 @@ impl Journal {
     }
 
     /// Marks a job as removed, or as replaced by the earlier one.
-    pub(crate) fn mark_job_removed(&self, left: &Left) {
-        let change = RunChange::submit(left);
+    pub(crate) fn mark_job_removed(&self, job: &RunJob) {
+        let change = RunChange::submit(job);
         self.mark_undone(|recorded| *recorded == change);
     }
 
@@ -165,7 +195,7 @@ impl Journal {
     pub(crate) fn end(&self, keeps_jobs: bool) {
         let is_over = |change: &RunChange| match change {
             RunChange::Other(Change::Begin { .. }) => true,
-            RunChange::Other(Change::Submit { .. }) => keeps_jobs,
+            RunChange::Other(Change::Submit { .. }) | RunChange::SubmitTo { .. } => keeps_jobs,
             _ => false,
         };
         while self.mark_undone(is_over) {}

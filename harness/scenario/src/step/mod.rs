@@ -30,6 +30,7 @@ mod heartbeats;
 mod hold;
 mod inject;
 pub(crate) mod inputs;
+mod jobs;
 pub mod journal;
 mod json_path;
 pub(crate) mod last_check;
@@ -99,6 +100,8 @@ pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
 pub(crate) use heartbeats::last_heartbeat;
 pub(crate) use inject::inject_and_check;
+pub use jobs::Left;
+pub(crate) use jobs::RunJob;
 pub use json_path::check_path;
 pub(crate) use ledger::ActiveFault;
 pub use ledger::Ledger;
@@ -109,7 +112,7 @@ pub use play::StepPosition;
 pub(crate) use poststop::Poststop;
 pub use region::measure_in;
 pub(crate) use saved::placeholder;
-pub use scene::{Cut, Left, Scene};
+pub use scene::{Cut, Scene};
 
 // `table.rs` explains the parts of an entry.
 steps! {
@@ -795,6 +798,13 @@ pub(crate) fn all_steps(steps: &[Step]) -> Box<dyn Iterator<Item = &Step> + '_> 
 impl Step {
     /// Returns the step without the arguments of [`Step::With`].
     pub(crate) fn plain(&self) -> &Self {
+        match self {
+            Self::With { inner, .. } => inner,
+            step => step,
+        }
+    }
+
+    fn plain_mut(&mut self) -> &mut Self {
         match self {
             Self::With { inner, .. } => inner,
             step => step,

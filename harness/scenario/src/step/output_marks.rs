@@ -36,17 +36,19 @@ impl Scene<'_> {
                 ..
             } = step
             {
-                self.lock().output_marks.insert(job.clone(), None);
+                self.lock().searched_outputs.insert(job.clone());
             }
         }
     }
 
     pub(crate) fn output_mark(&self, job: &str) -> Option<OutputMark> {
-        self.lock().output_marks.get(job)?.clone()
+        self.lock().output_marks.get(&self.job_name(job)).cloned()
     }
 
-    pub(super) async fn mark_output(&self, job: &str, change: &Step) {
-        if !self.lock().output_marks.contains_key(job) {
+    pub(super) async fn mark_output(&self, job: &str, is_new_configuration: bool) {
+        let name = self.job_name(job);
+        let spellings = [job.to_owned(), format!("{job}@{}", name.namespace)].into();
+        if self.lock().searched_outputs.is_disjoint(&spellings) {
             return;
         }
         let (agents, at, mut lengths) = (self.untouched(), Instant::now(), BTreeMap::new());
@@ -67,14 +69,11 @@ impl Scene<'_> {
                 }
             }
         }
-        let is_new_configuration = matches!(change, Step::PutVariable { .. });
-        self.lock().output_marks.insert(
-            job.to_owned(),
-            Some(OutputMark {
-                at,
-                is_new_configuration,
-                lengths,
-            }),
-        );
+        let mark = OutputMark {
+            at,
+            is_new_configuration,
+            lengths,
+        };
+        self.lock().output_marks.insert(name, mark);
     }
 }

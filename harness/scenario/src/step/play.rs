@@ -63,6 +63,29 @@ impl Step {
         outcome
     }
 
+    /// Runs the step in the scene of its job, and keeps what later steps must know.
+    async fn run_in(&self, scene: &Scene<'_>, place: &StepPosition) -> Result<String, StepError> {
+        scene.record_changes_of(self.plain()).boxed().await;
+        let running = async {
+            let running = Box::pin(self.run_guarded(scene, place));
+            match scene.job_of(self) {
+                Some(job) => scene.for_job(&job, running).await,
+                None => running.await,
+            }
+        };
+        let outcome = if self.plain().entry().can_be_interrupted() {
+            scene.unless_cut(running).await
+        } else {
+            running.await
+        };
+        scene.note_effect_on_jobs(self.plain());
+        if outcome.is_ok() {
+            scene.settle_submissions(self.plain());
+            scene.record_expectation(self.plain());
+        }
+        outcome
+    }
+
     /// Runs the step and records its result. Returns what was observed at the end.
     ///
     /// # Errors
@@ -76,25 +99,12 @@ impl Step {
             let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
             recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
-            scene.record_changes_of(self.plain()).boxed().await;
-            let running = async {
-                let running = Box::pin(self.run_guarded(scene, &place));
-                match scene.job_of(self) {
-                    Some(job) => scene.for_job(&job, running).await,
-                    None => running.await,
-                }
-            };
-            let outcome = if self.plain().entry().can_be_interrupted() {
-                scene.unless_cut(running).await
-            } else {
-                running.await
+            let outcome = match scene.follow_job(self) {
+                Ok((scene, step)) => step.run_in(&scene, &place).boxed().await,
+                Err(error) => Err(error),
             };
             match &outcome {
-                Ok(seen) => {
-                    scene.settle_submissions(self.plain());
-                    scene.record_expectation(self.plain());
-                    recorder.record(Kind::StepPassed, None, seen.clone());
-                }
+                Ok(seen) => recorder.record(Kind::StepPassed, None, seen.clone()),
                 Err(error) => {
                     let kind = match error {
                         StepError::Failed { .. } => Kind::StepFailed,

@@ -10,9 +10,9 @@ use futures::future::{BoxFuture, Shared, join_all};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use semver::Version;
-use serde_json::Value;
 
 use super::inputs::StepInputs;
+use super::jobs::{Registered, RunJob};
 use super::journal::Journal;
 use super::slowdown::LoadHistory;
 use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
@@ -21,6 +21,7 @@ use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
 use crate::finding::Finding;
 use crate::guard::Guard;
+use crate::job::JobName;
 use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::mutex::lock;
@@ -53,7 +54,9 @@ pub struct Scene<'t> {
     /// Whether the scenario's own steps give empty servers a token.
     pub(crate) bootstraps_itself: bool,
     /// Lets another process undo changes if this one is killed.
-    journal: Option<Arc<Journal>>,
+    pub(super) journal: Option<Arc<Journal>>,
+    /// The namespace of the jobs that name none.
+    pub(super) home: String,
     /// The region of the steps, if one was set by a step.
     region: Option<String>,
     /// The current agent of a `for_each`.
@@ -74,12 +77,13 @@ pub(super) struct SharedState {
     /// The values of earlier steps, by their placeholders.
     pub saved: BTreeMap<String, String>,
     /// By region and job.
-    pub submitted: BTreeMap<(Option<String>, String), super::submitted::Submission>,
+    pub submitted: BTreeMap<(Option<String>, JobName), super::submitted::Submission>,
     /// The agents whose API this machine did not reach before the first step.
     pub out_of_reach: BTreeSet<AgentName>,
     pub changes: super::changes::Changes,
-    /// By job.
-    pub output_marks: BTreeMap<String, Option<super::OutputMark>>,
+    /// The jobs whose output a step searches, as the steps name them.
+    pub searched_outputs: BTreeSet<String>,
+    pub output_marks: BTreeMap<JobName, super::OutputMark>,
     pub has_excused_step: bool,
     /// The state before an upgrade.
     pub before: Option<super::upgrade_check::Before>,
@@ -96,7 +100,8 @@ pub(super) struct SharedState {
     /// Whether a job with containers was submitted.
     pub has_containers: bool,
     pub measures: Vec<Measure>,
-    jobs: Vec<Left>,
+    pub jobs: Vec<RunJob>,
+    pub registered: Vec<Registered>,
     /// The last snapshot of the servers' state.
     pub snapshot: Option<Arc<[u8]>>,
     /// The version to which agents are upgraded.
@@ -114,24 +119,15 @@ pub(super) struct SharedState {
     pub not_simulated: bool,
 }
 
-/// A job that must be removed at the end of the run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Left {
-    /// Its ID.
-    pub id: String,
-    /// Its region, unless it is the cluster's first.
-    pub region: Option<String>,
-    /// The job with the same ID that it replaced, as it was registered.
-    pub before: Option<Value>,
-}
-
 impl<'t> Scene<'t> {
     /// Creates the state of a run without faults and workloads.
     #[must_use]
     pub fn new(target: &'t dyn Target, recorder: Recorder, ledger: Ledger, seed: u64) -> Self {
+        let agents = Directory::of(target).of_region(None);
         Self {
             target,
-            agents: Directory::of(target).of_region(None),
+            home: agents.namespace().to_owned(),
+            agents,
             recorder,
             ledger,
             inputs: Arc::default(),
@@ -412,6 +408,16 @@ impl<'t> Scene<'t> {
             .untouched(),
             _ => self.untouched(),
         };
+        let (pick, among) = match pick.job() {
+            Some(job) => {
+                let name = self.find_job(job).map_err(|error| PickError::RunsNowhere {
+                    job: job.to_owned(),
+                    seen: error.to_string(),
+                })?;
+                (pick.by_job(&name.id), among.in_namespace(&name.namespace))
+            }
+            None => (pick, among),
+        };
         let picked = match self.choose_free_client(&pick, &among, &mut rng).await {
             Some(picked) => picked,
             None => pick.choose(&among, &mut rng).await?,
@@ -463,56 +469,9 @@ impl<'t> Scene<'t> {
         self.lock().measures.clone()
     }
 
-    /// Records a job that must be removed at the end of the run. `before` is the job that it replaced; it is
-    /// restored then.
-    pub(super) fn record_job(&self, id: &str, before: Option<Value>) -> Result<(), JournalError> {
-        let left = Left {
-            id: id.to_owned(),
-            region: self.region_of_agents(),
-            before,
-        };
-        if let Some(journal) = &self.journal {
-            journal.record_job(&left)?;
-        }
-        self.lock().jobs.push(left);
-        Ok(())
-    }
-
-    /// Records a job that another run did not remove.
-    pub(crate) fn adopt_job(&self, left: Left) {
-        self.lock().jobs.push(left);
-    }
-
-    /// Marks a job as removed, or as replaced by the earlier one.
-    pub(crate) async fn mark_job_removed(&self, left: &Left) {
-        if let Some(journal) = &self.journal {
-            journal.mark_job_removed(left);
-        }
-        if let Some(guard) = self.guard() {
-            guard
-                .lease
-                .record(|changes| changes.jobs.retain(|id, _| *id != left.id))
-                .await;
-        }
-    }
-
-    /// Returns whether this job is already recorded.
-    pub(super) fn has_recorded_job(&self, id: &str) -> bool {
-        let region = self.region_of_agents();
-        let jobs = &self.lock().jobs;
-        jobs.iter()
-            .any(|left| left.id == id && left.region == region)
-    }
-
     pub(super) fn region_of_agents(&self) -> Option<String> {
         let mut agents = self.agents.all().iter();
         agents.next().and_then(|entry| entry.info.region.clone())
-    }
-
-    /// Returns the jobs that the run registered.
-    #[must_use]
-    pub fn jobs(&self) -> Vec<Left> {
-        self.lock().jobs.clone()
     }
 
     /// Returns the version to which agents were upgraded, if any.

@@ -72,9 +72,11 @@ pub(super) async fn run(
             scene.target.fit_sample_job(&mut job);
         }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
+        let job_scene = &target_scene.in_namespace(scene.namespace_for(&job));
+        let api = api.in_namespace(job_scene.agents.namespace());
         let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
-        let sent = send(target_scene, &api, id, &job, submission).await?;
-        Ok(sent.map(|reply| accepted(target_scene, id, &job, &reply)))
+        let sent = send(job_scene, &api, id, &job, submission).await?;
+        Ok(sent.map(|reply| accepted(job_scene, id, &job, &reply)))
     };
     // Registering the same text twice creates only one version.
     write(scene, &what, Resend::Always, |api| async move {
@@ -106,6 +108,7 @@ pub(super) async fn register(
     job: &Value,
 ) -> Result<String, StepError> {
     let what = format!("registering `{id}`");
+    let scene = &scene.in_namespace(scene.namespace_for(job));
     let reply = write(scene, &what, Resend::Always, |api| async move {
         send(scene, &api, id, job, submission_of(scene, id, job)).await
     })
@@ -129,6 +132,7 @@ fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
 
 /// Records a registration, and returns a description of the servers' reply.
 fn accepted(scene: &Scene<'_>, id: &str, job: &Value, reply: &JobRegistered) -> String {
+    scene.note_registered(id, job);
     scene.await_deployment(id, reply.job_modify_index);
     scene.record_registration(id, job, reply.job_modify_index);
     let mut seen = format!("`{id}` registered at index {}", reply.job_modify_index);
@@ -150,6 +154,7 @@ async fn send(
     if let Err(error) = claim(scene, api, id).await? {
         return Ok(Err(error));
     }
+    scene.record_change_of(id, false).await;
     scene.lock().has_containers |= crate::adapt::has_containers(job);
     let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = scene.guard() else {

@@ -3,8 +3,12 @@
 //! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
 //! after the scenario has expected the failure, or has changed the job again.
 
+use serde_json::Value;
+
 use super::{Call, Scene, Step};
+use crate::adapt::json::text;
 use crate::directory::Directory;
+use crate::job::JobName;
 use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::probe::{Condition, deployment};
@@ -20,7 +24,7 @@ pub(super) struct Submission {
 impl Scene<'_> {
     /// Remembers the index at which a job was registered.
     pub(super) fn await_deployment(&self, job: &str, index: u64) {
-        let key = (self.region_of_agents(), job.to_owned());
+        let key = (self.region_of_agents(), self.job_name(job));
         self.lock().submitted.insert(
             key,
             Submission {
@@ -42,14 +46,14 @@ impl Scene<'_> {
                 ..
             }
             | Step::Revert { job, .. } => {
-                let key = (self.region_of_agents(), job.clone());
+                let key = (self.region_of_agents(), self.job_name(job));
                 self.lock().submitted.remove(&key);
             }
             Step::Expect {
                 that: Condition::Version { job, number },
                 ..
             } => {
-                let key = (self.region_of_agents(), job.clone());
+                let key = (self.region_of_agents(), self.job_name(job));
                 if let Some(submission) = self.lock().submitted.get_mut(&key) {
                     submission.expected_version = Some(*number);
                 }
@@ -65,16 +69,17 @@ impl Scene<'_> {
 }
 
 /// Returns whether a call changes this job, or fails a deployment on purpose.
-fn replaces_deployment(call: &Call, job: &str) -> bool {
+pub(super) fn replaces_deployment(call: &Call, job: &JobName) -> bool {
     if call.method == "GET" || call.status != Some(200) {
         return false;
     }
+    let sent = call.body.as_ref().map_or(&Value::Null, |body| &body["Job"]);
+    let namespace = call
+        .parameter("namespace")
+        .unwrap_or(text(sent, "Namespace"));
     match call.segments()[..] {
-        ["jobs"] => call
-            .body
-            .as_ref()
-            .is_some_and(|body| body["Job"]["ID"] == job),
-        ["job", id] | ["job", id, "revert" | "scale"] => id == job,
+        ["jobs"] => JobName::new(namespace, text(sent, "ID")) == *job,
+        ["job", id] | ["job", id, "revert" | "scale"] => JobName::new(namespace, id) == *job,
         ["deployment", "fail", _] => true,
         _ => false,
     }
@@ -88,7 +93,7 @@ pub(super) async fn look(
     wanted: &str,
 ) -> Look<String> {
     let latest = deployment::look(agents, job, wanted).await;
-    let key = (scene.region_of_agents(), job.to_owned());
+    let key = (scene.region_of_agents(), scene.job_name(job));
     let Some(submission) = scene.lock().submitted.get(&key).copied() else {
         return latest;
     };
@@ -121,11 +126,16 @@ mod tests {
             ("/v1/job/web/revert", 403, false),
             ("/v1/job/web/plan", 200, false),
             ("/v1/job/web2", 200, false),
+            ("/v1/job/web?namespace=shop", 200, false),
             ("/v1/jobs/parse", 200, false),
         ] {
             let mut call = crate::step::call::tests::call(Some(status));
             (call.method, call.path) = ("POST".to_owned(), path.to_owned());
-            assert_eq!(replaces_deployment(&call, "web"), expected, "{path}");
+            assert_eq!(
+                replaces_deployment(&call, &JobName::new("", "web")),
+                expected,
+                "{path}"
+            );
         }
     }
 }

@@ -1,27 +1,28 @@
-//! Keeps a list of a job's instances. It asks the leader every 100 ms. If that fails, it accepts a stale answer, so
-//! that instances are also found while there is no leader.
+//! Keeps a list of a job's instances, which it reads every 100 ms. It accepts a stale one, so that instances are also
+//! found while there is no leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use tokio::sync::Notify;
 
 use super::{Context, Load};
+use crate::directory::Read;
 use crate::job::Endpoint;
 use crate::job::request::Question;
 use crate::mutex::lock;
+use crate::nomad::Api;
 use crate::nomad::types::AllocStub;
-use crate::nomad::{Api, Query};
 use crate::poll;
 use crate::probe::http::Port;
-use crate::probe::service;
+use crate::probe::service::{self, Placed};
 
 /// How often the list is read.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// How long one server may take to answer before the next one is asked.
+/// How long a server may take to answer before the others are asked.
 const ANSWER_WITHIN: Duration = Duration::from_millis(500);
 
 /// For how long a service of the user still gets requests after Nomad has begun to stop it. No proxy learns of that at
@@ -88,14 +89,15 @@ pub(super) struct Instances<'l> {
     last_refresh: Mutex<Option<Instant>>,
     /// When it was last read from the leader.
     last_from_leader: Mutex<Option<Instant>>,
-    /// The position of the server through which the leader is asked first.
-    forwarder: AtomicUsize,
+    /// The last list.
+    listed: Mutex<Vec<AllocStub>>,
+    has_new_list: Notify,
+    /// The running allocations that have no such service or port.
+    unrelated: Mutex<BTreeSet<String>>,
     /// The highest index of all answers so far.
     highest_index: Mutex<u64>,
-    /// The version of the job when the load began.
-    first_version: OnceLock<u64>,
-    /// With [`Load::route`]: the load for each version of the job.
-    routes: Mutex<BTreeMap<u64, Load>>,
+    /// The list when the load began.
+    first_list: OnceLock<Vec<AllocStub>>,
 }
 
 /// Returns the healthy instances. If there are none, a new instance gets requests as soon as it runs, because its
@@ -125,10 +127,11 @@ impl<'l> Instances<'l> {
             known: Mutex::default(),
             last_refresh: Mutex::default(),
             last_from_leader: Mutex::default(),
-            forwarder: AtomicUsize::new(0),
+            listed: Mutex::default(),
+            has_new_list: Notify::new(),
+            unrelated: Mutex::default(),
             highest_index: Mutex::default(),
-            first_version: OnceLock::new(),
-            routes: Mutex::default(),
+            first_list: OnceLock::new(),
         }
     }
 
@@ -163,6 +166,17 @@ impl<'l> Instances<'l> {
             .is_some_and(|after| ended >= after)
     }
 
+    /// Returns whether the list is older than a proxy's would be, because the API is slow.
+    pub(super) fn is_outdated(&self) -> bool {
+        let last_refresh = *lock(&self.last_refresh);
+        last_refresh.is_some_and(|read| read.elapsed() > self.interval().max(PROXY_DELAY))
+    }
+
+    /// Returns whether an allocation runs whose address has not been read yet.
+    pub(super) fn awaits_address(&self) -> bool {
+        self.without_address().iter().any(AllocStub::is_running)
+    }
+
     /// Returns when each allocation first passed its check.
     pub(super) fn ready_ms(&self) -> BTreeMap<String, f64> {
         let mut ready_ms = BTreeMap::new();
@@ -174,25 +188,33 @@ impl<'l> Instances<'l> {
         ready_ms
     }
 
-    /// Updates the list forever.
-    pub(super) async fn keep_updated(&self) {
+    fn interval(&self) -> Duration {
         // Few health checks need no exact list, and many jobs would keep the servers busy.
         let is_sparse = self.load.is_check && self.load.rate <= super::load::SPARSE_RATE;
-        let interval = if is_sparse { 5 * INTERVAL } else { INTERVAL };
+        if is_sparse { 5 * INTERVAL } else { INTERVAL }
+    }
+
+    /// Updates the list forever. No part waits for another.
+    pub(super) async fn keep_updated(&self) {
         let list = async {
             loop {
-                // Without a leader, each attempt takes its whole time limit.
-                self.refresh_through(1).await;
-                poll::rest(interval).await;
+                self.read_list().await;
+                poll::rest(self.interval()).await;
+            }
+        };
+        let add = async {
+            loop {
+                self.has_new_list.notified().await;
+                self.add_new().await;
             }
         };
         let check = async {
             loop {
                 self.check_new().await;
-                poll::rest(interval).await;
+                poll::rest(self.interval()).await;
             }
         };
-        let ((), ()) = tokio::join!(list, check);
+        let ((), (), ()) = tokio::join!(list, add, check);
     }
 
     /// Asks the health check of each instance that has not passed it yet.
@@ -219,117 +241,98 @@ impl<'l> Instances<'l> {
         join_all(checks).await;
     }
 
-    /// Reads the list once. If that fails, it stays as it was.
+    /// Reads the list and the new addresses once.
     pub(super) async fn refresh(&self) {
-        self.refresh_through(self.context.agents().servers().count())
-            .await;
+        self.read_list().await;
+        self.add_new().await;
     }
 
-    /// Reads the list once, and tries to reach the leader through this many servers.
-    async fn refresh_through(&self, servers: usize) {
-        let started_at = Instant::now();
-        if let Some(listed) = self.list_from_leader(servers).await {
-            self.apply(&listed).await;
-            *lock(&self.last_from_leader) = Some(started_at);
-        } else if let Some(listed) = self.stale_list().await {
-            self.apply(&listed).await;
-        } else {
+    /// If that fails, the list stays as it was.
+    async fn read_list(&self) {
+        let (agents, started_at) = (self.context.agents(), Instant::now());
+        let job = &self.load.job;
+        let read =
+            |api: Api| async move { api.job_allocations_since(job, 0, Duration::ZERO).await };
+        let Ok(list) = (agents.read_or_stale(self.context.allowed(ANSWER_WITHIN), read)).await
+        else {
+            return;
+        };
+        let is_from_leader = matches!(list, Read::Consistent(_));
+        let list = list.into_value();
+        // A server that has just been restarted may return an old state.
+        let index = list.index.unwrap_or(0);
+        if index < *lock(&self.highest_index) {
             return;
         }
+        *lock(&self.highest_index) = index;
+        self.first_list.get_or_init(|| list.value.clone());
+        for alloc in &list.value {
+            self.update(alloc);
+        }
+        *lock(&self.listed) = list.value;
         *lock(&self.last_refresh) = Some(started_at);
+        if is_from_leader {
+            *lock(&self.last_from_leader) = Some(started_at);
+        }
+        self.has_new_list.notify_one();
     }
 
-    async fn apply(&self, listed: &[AllocStub]) {
-        let first_version = *self.first_version.get_or_init(|| {
-            let versions = listed.iter().map(|alloc| alloc.job_version);
-            versions.max().unwrap_or(0)
+    fn without_address(&self) -> Vec<AllocStub> {
+        let (known, unrelated) = (lock(&self.known), lock(&self.unrelated));
+        let listed = lock(&self.listed);
+        let new = listed.iter().filter(|alloc| {
+            alloc.client_status == "running"
+                && !known.contains_key(&alloc.id)
+                && !unrelated.contains(&alloc.id)
         });
-        for alloc in listed {
-            if self.update(alloc) || alloc.client_status != "running" {
-                continue;
-            }
-            let next = self
-                .load
-                .next
-                .as_deref()
-                .filter(|_| alloc.job_version > first_version);
-            let load = match &self.load.route {
-                Some(name) => self.load_of_version(alloc, name).await,
-                None => Some(next.unwrap_or(self.load).clone()),
+        new.cloned().collect()
+    }
+
+    /// Reads the addresses of the new allocations.
+    async fn add_new(&self) {
+        let agents = &self.context.agents();
+        let reads = self.without_address().into_iter().map(|alloc| async move {
+            let Ok(placed) = Placed::read(agents, &alloc.id).await else {
+                return;
             };
-            let Some(load) = load else { continue };
-            let belongs = load
-                .endpoint
-                .as_ref()
-                .is_none_or(|endpoint| endpoint.belongs_to(alloc));
-            if belongs {
-                self.add(alloc, &load).await;
-            }
-        }
+            let Some(instance) = self.instance_of(&alloc, &placed) else {
+                lock(&self.unrelated).insert(alloc.id);
+                return;
+            };
+            lock(&self.known).insert(alloc.id.clone(), instance);
+            // The list may have changed meanwhile.
+            let listed = lock(&self.listed).clone();
+            self.update(
+                listed
+                    .iter()
+                    .find(|now| now.id == alloc.id)
+                    .unwrap_or(&alloc),
+            );
+        });
+        join_all(reads).await;
     }
 
     /// In another version, the service may have another group, port or check.
-    async fn load_of_version(&self, alloc: &AllocStub, name: &str) -> Option<Load> {
-        if let Some(load) = lock(&self.routes).get(&alloc.job_version) {
-            return Some(load.clone());
+    fn load_for(&self, alloc: &AllocStub, placed: &Placed) -> Option<Load> {
+        if let Some(name) = &self.load.route {
+            let endpoint = Endpoint::named(&placed.job, name).ok()?;
+            let mut load = self.load.clone();
+            (load.port, load.endpoint) = (endpoint.service.port.clone(), Some(endpoint));
+            return Some(load);
         }
-        let path = &format!("allocation/{}", alloc.id);
-        let query = &Query::default().timeout(self.context.allowed(service::ANSWER_WITHIN));
-        let agents = self.context.agents();
-        let whole = agents.ask(|api| async move { api.get_value(path, query).await });
-        let endpoint = Endpoint::named(&whole.await.ok()?.value["Job"], name).ok()?;
-        let mut load = self.load.clone();
-        (load.port, load.endpoint) = (endpoint.service.port.clone(), Some(endpoint));
-        lock(&self.routes).insert(alloc.job_version, load.clone());
-        Some(load)
+        let first_versions = self.first_list.get()?.iter().map(|first| first.job_version);
+        let is_next = alloc.job_version > first_versions.max().unwrap_or(0);
+        let next = self.load.next.as_deref().filter(|_| is_next);
+        Some(next.unwrap_or(self.load).clone())
     }
 
-    async fn list_from_leader(&self, attempts: usize) -> Option<Vec<AllocStub>> {
-        let agents = self.context.agents();
-        let servers: Vec<_> = agents.servers().collect();
-        for _ in 0..attempts {
-            let position = self
-                .forwarder
-                .load(Ordering::Relaxed)
-                .checked_rem(servers.len())?;
-            if let Some(listed) = self.list(&servers[position].api).await {
-                return Some(listed);
-            }
-            self.forwarder.store(position + 1, Ordering::Relaxed);
-        }
-        None
-    }
-
-    async fn stale_list(&self) -> Option<Vec<AllocStub>> {
-        for server in self.context.agents().servers() {
-            if let Some(listed) = self.list(&server.api.stale()).await {
-                return Some(listed);
-            }
-        }
-        None
-    }
-
-    /// A server that has just been restarted may return an old state. So answers with a lower index are ignored.
-    async fn list(&self, api: &Api) -> Option<Vec<AllocStub>> {
-        let api = api.timeout(self.context.allowed(ANSWER_WITHIN));
-        let answer = api.job_allocations_since(&self.load.job, 0, Duration::ZERO);
-        let answer = answer.await.ok()?;
-        let index = answer.index.unwrap_or(0);
-        let mut highest_index = lock(&self.highest_index);
-        if index < *highest_index {
-            return None;
-        }
-        *highest_index = index;
-        Some(answer.value)
-    }
-
-    /// Updates a known instance. Returns whether it is known.
-    fn update(&self, alloc: &AllocStub) -> bool {
+    /// Updates an instance, if it is known.
+    fn update(&self, alloc: &AllocStub) {
         let last_refresh = *lock(&self.last_refresh);
         let last_from_leader = *lock(&self.last_from_leader);
         let mut known = lock(&self.known);
         let Some(instance) = known.get_mut(&alloc.id) else {
-            return false;
+            return;
         };
         instance.was_healthy |= alloc.is_healthy();
         let reported_health = alloc
@@ -350,29 +353,26 @@ impl<'l> Instances<'l> {
                 .filter(|_| !has_crashed)
                 .or(instance.stopping_since);
         }
-        true
     }
 
-    async fn add(&self, alloc: &AllocStub, load: &Load) {
-        let agents = &self.context.agents();
-        let Ok(place) = service::place(agents, &alloc.id, &load.port).await else {
-            return;
-        };
-        let Some(at) = place.at else { return };
+    /// Returns `None` if the allocation has no such service or port.
+    fn instance_of(&self, alloc: &AllocStub, placed: &Placed) -> Option<Instance> {
+        let load = self.load_for(alloc, placed)?;
+        let place = placed.address(&load.port);
         let check_at = match &load.endpoint {
-            Some(endpoint) => match service::place(agents, &alloc.id, &endpoint.check_port).await {
-                Ok(place) => place.at,
-                Err(_) => return,
-            },
+            Some(endpoint) if !endpoint.belongs_to(alloc) => return None,
+            Some(endpoint) => placed.address(&endpoint.check_port).at,
             None => None,
         };
-        let is_replacement = !place.in_deployment && lock(&self.last_refresh).is_some();
-        let instance = Instance {
+        let mut first_list = self.first_list.get()?.iter();
+        let was_running = first_list.any(|first| first.id == alloc.id && first.is_running());
+        let is_replacement = !place.in_deployment && !was_running;
+        Some(Instance {
             alloc: alloc.id.clone(),
             name: alloc.name.clone(),
             node: alloc.node_name.clone(),
-            at,
-            load: Arc::new(load.clone()),
+            at: place.at?,
+            load: Arc::new(load),
             in_deployment: place.in_deployment,
             was_healthy: false,
             running: false,
@@ -385,9 +385,7 @@ impl<'l> Instances<'l> {
             has_passed_check: false,
             first_passed: None,
             restarts: 0,
-        };
-        lock(&self.known).insert(alloc.id.clone(), instance);
-        self.update(alloc);
+        })
     }
 }
 

@@ -276,8 +276,13 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
             }
         }
         let mut routable = instances.routable();
+        let is_blind = instances.is_outdated();
         if routable.is_empty() {
-            log.without_instance.push(Instant::now());
+            if instances.awaits_address() {
+                log.unsent_for_api += 1;
+            } else {
+                log.without_instance.push(Instant::now());
+            }
             continue;
         }
         let first = turn % routable.len();
@@ -287,7 +292,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
         let ports = routable
             .into_iter()
             .map(|instance| (Port::of(&context.agents(), instance.at), instance));
-        pending.spawn(attempt(ports.collect(), within));
+        pending.spawn(attempt(ports.collect(), within, is_blind));
     }
     log.time = Some((began, Instant::now()));
     while let Some(request) = pending.join_next().await {
@@ -296,7 +301,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
 }
 
 /// Asks the first of these instances that accepts a connection, like a load balancer. There is at least one.
-async fn attempt(instances: Vec<(Port, Instance)>, within: Duration) -> Attempt {
+async fn attempt(instances: Vec<(Port, Instance)>, within: Duration, is_blind: bool) -> Attempt {
     let sent = Instant::now();
     let (last, others) = instances.split_last().expect("the caller has an instance");
     let mut to = &last.1;
@@ -324,6 +329,7 @@ async fn attempt(instances: Vec<(Port, Instance)>, within: Duration) -> Attempt 
         to: to.clone(),
         sent,
         ended: Instant::now(),
+        is_blind,
         error,
     }
 }

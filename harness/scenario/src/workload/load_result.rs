@@ -30,6 +30,8 @@ pub(super) struct Attempt {
     pub(super) to: Instance,
     pub(super) sent: Instant,
     pub(super) ended: Instant,
+    /// Whether its instance was chosen from a list that was outdated, because the API was slow.
+    pub(super) is_blind: bool,
     pub(super) error: Option<Refusal>,
 }
 
@@ -88,6 +90,8 @@ pub(super) struct RequestLog {
     done: Vec<Attempt>,
     /// When a request was due, but there was no healthy instance.
     pub(super) without_instance: Vec<Instant>,
+    /// How many requests were due while the API had not yet given the address of any running instance.
+    pub(super) unsent_for_api: usize,
     /// Allocations whose last request failed. Only the first of several failures in a row is recorded in the
     /// timeline.
     failing: HashSet<String>,
@@ -116,12 +120,37 @@ impl RequestLog {
         self.done.push(request);
     }
 
+    /// Leaves out the requests that failed only because the API had not yet told of a stop.
     pub(super) fn summarize(
-        &self,
+        mut self,
         context: &Context,
         load: &Load,
         instances: &Instances<'_>,
     ) -> Outcome {
+        let sent = self.done.len();
+        self.done.retain(|request| {
+            !(request.is_blind
+                && request.error.is_some()
+                && instances.was_being_stopped(&request.to.alloc, request.ended))
+        });
+        let mut outcome = self.judge(context, load, instances);
+        if let left_out @ 1.. = sent - self.done.len() + self.unsent_for_api {
+            outcome.summary +=
+                &format!("; {left_out} more are not counted, because Nomad's API was late");
+        }
+        // An outage could hide in so long a time.
+        let unsent_for = super::interval_for(load.rate).mul_f64(self.unsent_for_api as f64);
+        if load.loss != Loss::Any && unsent_for > longest_allowed_gap(context, load) {
+            let (name, seconds) = (load.name(), unsent_for.as_secs_f64());
+            let why = format!(
+                "for {seconds:.1} s, Nomad's API gave no address of an instance of `{name}`"
+            );
+            outcome.breaches.push(FailureKind::NoAnswer.breach(why));
+        }
+        outcome
+    }
+
+    fn judge(&self, context: &Context, load: &Load, instances: &Instances<'_>) -> Outcome {
         let (name, recorder) = (load.name(), &context.recorder);
         recorder.keep_series(Series::of(
             format!("requests to `{name}`"),

@@ -214,7 +214,9 @@ impl Context {
     /// Returns the agents of its region, with those that steps have added since its start.
     pub(crate) fn agents(&self) -> Directory {
         match (self.ledger.grown_cluster(), self.first_agents.all().first()) {
-            (Some(all), Some(first)) => all.of_region(first.info.region.as_deref()),
+            (Some(all), Some(first)) => all
+                .of_region(first.info.region.as_deref())
+                .in_namespace(self.first_agents.namespace()),
             _ => self.first_agents.clone(),
         }
     }

@@ -9,6 +9,7 @@ use super::{Context, Load, Outcome, Running};
 use crate::directory::Directory;
 use crate::job::Endpoint;
 use crate::job::request::{Question, Request};
+use crate::nomad::SERVER_HOLD;
 use crate::probe::http::Port;
 use crate::target::Target;
 use crate::timeline::Recorder;
@@ -31,9 +32,11 @@ pub async fn route(
     name: &str,
     requests: Requests,
 ) -> Result<Running, String> {
-    let agents = Directory::of(target);
-    let whole = agents.ask(|api| async move { api.stale().job_whole(job).await });
-    let endpoint = Endpoint::named(&whole.await.map_err(|error| error.to_string())?, name)?;
+    let agents = Directory::of(target).of_region(None);
+    let within = target.engine().slowness.allowed(SERVER_HOLD);
+    let whole = agents.read_or_stale(within, |api| async move { api.job_whole(job).await });
+    let whole = whole.await.map_err(|error| error.to_string())?;
+    let endpoint = Endpoint::named(&whole.into_value(), name)?;
     let question = match &requests {
         Requests::Get(path) if !path.starts_with('/') || Request::get(path).build("").is_err() => {
             return Err(format!("expected a path such as `/orders`, not `{path}`"));

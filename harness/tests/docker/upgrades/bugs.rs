@@ -6,7 +6,13 @@ use crate::Sandbox;
 use crate::needs::{Need, Test, find};
 
 /// A scenario, a version with the bug, and a fixed one if conda-forge has it.
-const BUGS: [(&str, &str, Option<&str>); 6] = [
+const BUGS: [(&str, &str, Option<&str>); 12] = [
+    ("bug-auto-promote-hangs", "1.11.3", None),
+    ("bug-canaries-never-placed", "1.11.3", None),
+    ("bug-disconnected-before-promotion", "1.11.3", None),
+    ("bug-failed-not-replaced", "1.11.3", None),
+    ("bug-lost-before-promotion", "1.11.3", None),
+    ("bug-purged-service-stays", "1.11.3", None),
     ("bug-batch-lost", "1.11.3", None),
     ("bug-not-stopped-when-cut-off", "1.9.7", Some("1.11.3")),
     ("bug-paused-deadline", "1.11.3", None),

@@ -138,7 +138,7 @@ pub(super) fn collisions(view: &View, job: &Job, group: &Group, node: &Node) -> 
     );
     booked_on(view, node)
         .filter(|alloc| {
-            alloc.job_id == job.id && (in_job || in_group && alloc.task_group == group.name)
+            alloc.job() == job.name() && (in_job || in_group && alloc.task_group == group.name)
         })
         .count()
 }
@@ -152,9 +152,7 @@ fn has_distinct_hosts(constraints: &[Constraint]) -> bool {
 /// Returns whether a node could get an allocation of the group, if it were empty.
 pub(super) fn is_feasible(view: &View, job: &Job, group: &Group, node: &Node) -> bool {
     let info = &node.info;
-    info.status == "ready"
-        && info.scheduling_eligibility == "eligible"
-        && !view.faulty.contains(&info.name)
+    view.takes_work(node)
         && group.tasks.iter().all(|task| {
             info.drivers
                 .get(&task.driver)
@@ -174,10 +172,16 @@ pub(super) fn has_room(view: &View, job: &Job, group: &Group, node: &Node) -> bo
 
 /// Returns whether Nomad may be right to reject a node with room: for ports, disk, cores, devices or volumes.
 pub(super) fn has_unmodelled_reason(view: &View, job: &Job, group: &Group) -> bool {
-    let failures = view
-        .evaluations_of(job)
-        .filter_map(|eval| eval.info.failed_tg_allocs.get(&group.name));
-    let Some(failure) = failures.last() else {
+    // Without a blocked evaluation, only the newest one can still be right.
+    let evaluations = Vec::from_iter(view.evaluations_of(job));
+    let current = if view.is_blocked(job) {
+        evaluations.len()
+    } else {
+        1
+    };
+    let mut newest_first = evaluations.iter().rev().take(current);
+    let failure = newest_first.find_map(|eval| eval.info.failed_tg_allocs.get(&group.name));
+    let Some(failure) = failure else {
         return false;
     };
     let mut exhausted = failure["DimensionExhausted"]
@@ -189,5 +193,9 @@ pub(super) fn has_unmodelled_reason(view: &View, job: &Job, group: &Group) -> bo
         || group.tasks.iter().any(|task| {
             task.resources["Devices"][0].is_object() || amount(&task.resources, "/Cores") > 0
         })
-        || constraints(job, group).any(|constraint| constraint.operand == "distinct_property")
+        || has_distinct_property(job, group)
+}
+
+pub(super) fn has_distinct_property(job: &Job, group: &Group) -> bool {
+    constraints(job, group).any(|constraint| constraint.operand == "distinct_property")
 }

@@ -4,17 +4,33 @@ use semver::Version;
 
 use super::feasibility::{CPU, booked_on};
 use super::rules::Rule;
-use super::view::{Alloc, Job, Registration, Scheduler, View};
+use super::view::{Alloc, Group, Job, Presence, Registration, Scheduler, View};
+use crate::nomad::types::DeploymentState;
 
-pub(super) struct KnownBug {
+pub(crate) struct KnownBug {
+    /// It identifies the bug in stored reports, so it must not change, and has no parentheses.
     title: &'static str,
     /// The first affected version, as far as it is known.
     since: Version,
-    /// The first fixed version, and the pull request that Nomad's changelog links to.
-    pub fix: Option<(Version, u32)>,
+    pub(super) fix: Fix,
     rules: &'static [Rule],
     shows_in: fn(&View, &Job) -> bool,
 }
+
+pub(super) enum Fix {
+    /// The first fixed version, and the pull request that Nomad's changelog links to.
+    In(Version, u32),
+    /// The built-in scenario that shows the bug, and Nomad's issue if there is one.
+    Unknown(&'static str, Option<u32>),
+}
+
+const NOT_REPLACED: &str =
+    "an allocation that fails during its deployment without becoming unhealthy is not replaced";
+/// What stored reports may call [`NOT_REPLACED`].
+const FORMER_TITLES: [&str; 2] = [
+    "a healthy allocation that fails during its deployment is not replaced",
+    "an allocation that is updated in place as it fails is not replaced",
+];
 
 const ALWAYS: Version = Version::new(0, 0, 0);
 const SYSTEM_DEPLOYMENTS: Version = Version::new(1, 11, 0);
@@ -24,7 +40,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "an allocation that is updated in place as it starts never becomes healthy",
         since: ALWAYS,
-        fix: None,
+        fix: Fix::Unknown("bug-updated-while-starting", None),
         rules: &[Rule::Deployment],
         shows_in: |view, job| {
             view.allocations_of(job)
@@ -37,39 +53,60 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         },
     },
     KnownBug {
-        title: "a healthy allocation that fails during its deployment is not replaced",
+        title: "`auto_promote` hangs after a healthy canary is replaced",
         since: ALWAYS,
-        fix: None,
-        rules: &[Rule::Count, Rule::Deployment],
+        fix: Fix::Unknown("bug-auto-promote-hangs", None),
+        rules: &[Rule::Deployment],
         shows_in: |view, job| {
-            failed(view, job).any(|alloc| {
-                alloc.health() == Some(true)
-                    && alloc.followup_eval_id.is_empty()
-                    && alloc.desired_transition["Reschedule"] != true
-            }) && view.deployment_of(job).is_some()
+            with_canaries(view, job).any(|(group, state)| {
+                let healthy = view.allocations_in(job, group).filter(|alloc| {
+                    alloc.is_healthy() && state.placed_canaries.contains(&alloc.id)
+                });
+                group
+                    .update
+                    .as_ref()
+                    .is_some_and(|update| update.auto_promote)
+                    && healthy.count() > state.desired_canaries as usize
+            })
         },
     },
     KnownBug {
-        title: "an allocation that is updated in place as it fails is not replaced",
+        title: NOT_REPLACED,
         since: ALWAYS,
-        fix: None,
-        rules: &[Rule::Deployment],
-        shows_in: |view, job| {
-            failed(view, job)
-                .any(|alloc| alloc.health().is_none() && is_updated_in_place(view, job, alloc))
-        },
+        fix: Fix::Unknown("bug-failed-not-replaced", None),
+        rules: &[Rule::Count, Rule::Deployment],
+        shows_in: has_unmarked_failure,
     },
     KnownBug {
         title: "a deployment waits for canaries that are never placed, once the old allocations are gone",
         since: ALWAYS,
-        fix: None,
-        rules: &[Rule::Deployment],
+        fix: Fix::Unknown("bug-canaries-never-placed", None),
+        rules: &[Rule::Count, Rule::Deployment],
         shows_in: lacks_canaries_and_old_allocations,
+    },
+    KnownBug {
+        title: "before a promotion, an old allocation that is disconnected is never replaced",
+        since: ALWAYS,
+        fix: Fix::Unknown("bug-disconnected-before-promotion", Some(16644)),
+        rules: &[Rule::Count, Rule::Deployment, Rule::Blocked],
+        shows_in: |view, job| {
+            unreplaced_before_promotion(view, job).any(|(_, alloc)| view.is_unknown(alloc))
+        },
+    },
+    KnownBug {
+        title: "before a promotion, an old allocation that ends and finds no node at first is never replaced",
+        since: ALWAYS,
+        fix: Fix::Unknown("bug-lost-before-promotion", Some(8671)),
+        rules: &[Rule::Count, Rule::Deployment, Rule::Blocked],
+        shows_in: |view, job| {
+            unreplaced_before_promotion(view, job)
+                .any(|(group, alloc)| !alloc.is_live() && view.has_failed_to_place(job, group))
+        },
     },
     KnownBug {
         title: "the services of a purged job stay registered on a disconnected node",
         since: ALWAYS,
-        fix: None,
+        fix: Fix::Unknown("bug-purged-service-stays", None),
         rules: &[Rule::Services],
         shows_in: |view, job| {
             registered(view, job).any(|(service, status)| {
@@ -77,14 +114,19 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
                     .nodes
                     .iter()
                     .find(|node| node.info.id == service.node_id);
-                status.is_none() && node.is_some_and(|node| node.info.status == "disconnected")
+                // A disconnected node is down once it has no allocation left.
+                match node.map(|node| node.info.status.as_str()) {
+                    Some("disconnected") => status.is_none() || job.presence == Presence::Purged,
+                    Some("down") => status.is_none() && job.presence == Presence::Purged,
+                    _ => false,
+                }
             })
         },
     },
     KnownBug {
         title: "a system job does not return to a node on which it has run",
         since: Version::new(1, 11, 2),
-        fix: Some((Version::new(1, 11, 3), 27499)),
+        fix: Fix::In(Version::new(1, 11, 3), 27499),
         rules: &[Rule::Count],
         shows_in: |view, job| {
             job.scheduler == Scheduler::System
@@ -96,7 +138,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "a job's status depends on the jobs whose IDs begin with its ID",
         since: Version::new(1, 9, 6),
-        fix: Some((Version::new(1, 11, 3), 27516)),
+        fix: Fix::In(Version::new(1, 11, 3), 27516),
         rules: &[Rule::Status],
         shows_in: |view, job| {
             job.status == "pending"
@@ -111,7 +153,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "a reconnect does not cancel the follow-up evaluation, which delays a later reschedule",
         since: ALWAYS,
-        fix: Some((Version::new(1, 10, 2), 25923)),
+        fix: Fix::In(Version::new(1, 10, 2), 25923),
         rules: &[Rule::Count, Rule::Deployment, Rule::Timers],
         shows_in: |view, job| {
             view.allocations_of(job).any(|alloc| {
@@ -124,7 +166,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "the resources of poststart tasks are not counted",
         since: ALWAYS,
-        fix: Some((Version::new(1, 9, 2), 24297)),
+        fix: Fix::In(Version::new(1, 9, 2), 24297),
         rules: &[Rule::Capacity],
         shows_in: |view, _| {
             let overbooked = view.nodes.iter().filter(|node| CPU.free(view, node) < 0);
@@ -137,14 +179,14 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "a system job with constraints reports a placement failure although it runs",
         since: ALWAYS,
-        fix: Some((Version::new(1, 10, 2), 25850)),
+        fix: Fix::In(Version::new(1, 10, 2), 25850),
         rules: &[Rule::Placement],
         shows_in: |_, job| job.scheduler == Scheduler::System,
     },
     KnownBug {
         title: "a plan overwrites the health count of a system job's deployment",
         since: SYSTEM_DEPLOYMENTS,
-        fix: Some((Version::new(1, 11, 3), 27497)),
+        fix: Fix::In(Version::new(1, 11, 3), 27497),
         rules: &[Rule::Deployment],
         shows_in: |view, job| {
             job.scheduler == Scheduler::System && counts_too_few_healthy(view, job)
@@ -153,14 +195,14 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
     KnownBug {
         title: "service registrations follow the node's status, so those of a lost allocation can stay",
         since: ALWAYS,
-        fix: Some((Version::new(1, 10, 4), 26424)),
+        fix: Fix::In(Version::new(1, 10, 4), 26424),
         rules: &[Rule::Services],
         shows_in: |view, job| registered(view, job).any(|(_, status)| status == Some("lost")),
     },
     KnownBug {
         title: "service registrations outlive their allocation",
         since: ALWAYS,
-        fix: Some((Version::new(1, 8, 0), 20590)),
+        fix: Fix::In(Version::new(1, 8, 0), 20590),
         rules: &[Rule::Services],
         shows_in: |view, job| {
             registered(view, job)
@@ -203,27 +245,71 @@ fn counts_too_few_healthy(view: &View, job: &Job) -> bool {
     })
 }
 
-fn lacks_canaries_and_old_allocations(view: &View, job: &Job) -> bool {
-    let mut groups = view
+/// Returns the groups of a service whose running deployment has not promoted their canaries.
+fn with_canaries<'v>(
+    view: &'v View,
+    job: &'v Job,
+) -> impl Iterator<Item = (&'v Group, &'v DeploymentState)> {
+    let deployment = view
         .deployment_of(job)
-        .into_iter()
-        .flat_map(|deployment| &deployment.task_groups);
-    groups.any(|(name, state)| {
+        .filter(|deployment| deployment.status == "running" && job.scheduler == Scheduler::Service);
+    job.task_groups.iter().filter_map(move |group| {
+        let state = deployment?.task_groups.get(&group.name)?;
+        (state.desired_canaries > 0 && !state.promoted).then_some((group, state))
+    })
+}
+
+fn lacks_canaries_and_old_allocations(view: &View, job: &Job) -> bool {
+    with_canaries(view, job).any(|(group, state)| {
         let mut running = view
-            .allocations_of(job)
-            .filter(|alloc| alloc.is_running() && alloc.task_group == *name);
-        !state.promoted
-            && state.placed_canaries.len() < state.desired_canaries as usize
+            .allocations_in(job, group)
+            .filter(|alloc| alloc.is_running());
+        state.placed_canaries.len() < state.desired_canaries as usize
             && running.all(|alloc| alloc.job_version == job.version)
     })
 }
 
-/// Returns the failed allocations of a job's current version that have no replacement.
-fn failed<'v>(view: &'v View, job: &'v Job) -> impl Iterator<Item = &'v Alloc> {
-    view.allocations_of(job).filter(|alloc| {
+fn is_replaced(view: &View, job: &Job, alloc: &Alloc) -> bool {
+    !alloc.next_allocation.is_empty()
+        || view.allocations_of(job).any(|other| {
+            view.runs(other) && other.name == alloc.name && other.is_canary() == alloc.is_canary()
+        })
+}
+
+/// Returns the old allocations that should have been replaced.
+fn unreplaced_before_promotion<'v>(
+    view: &'v View,
+    job: &'v Job,
+) -> impl Iterator<Item = (&'v Group, &'v Alloc)> {
+    let all = with_canaries(view, job).flat_map(|(group, _)| {
+        view.allocations_in(job, group)
+            .map(move |alloc| (group, alloc))
+    });
+    all.filter(|(group, alloc)| {
+        !alloc.is_canary()
+            && !view.is_of_deployment(job, alloc)
+            && alloc.awaits_replacement()
+            && !is_replaced(view, job, alloc)
+            && !(view.is_unknown(alloc) && group.disconnect["Replace"] == false)
+    })
+}
+
+/// During a deployment, the scheduler replaces only what the deployment has marked, and that marks only what is unhealthy.
+fn has_unmarked_failure(view: &View, job: &Job) -> bool {
+    let Some(deployment) = view
+        .deployment_of(job)
+        .filter(|_| job.scheduler == Scheduler::Service)
+    else {
+        return false;
+    };
+    view.allocations_of(job).any(|alloc| {
         alloc.client_status == "failed"
             && alloc.job_version == job.version
-            && alloc.next_allocation.is_empty()
+            && (deployment.status == "running" || alloc.modify_index < deployment.modify_index)
+            && alloc.health() != Some(false)
+            && alloc.followup_eval_id.is_empty()
+            && alloc.desired_transition["Reschedule"] != true
+            && !is_replaced(view, job, alloc)
     })
 }
 
@@ -236,20 +322,56 @@ pub(super) fn identify(
 ) -> Option<&'static KnownBug> {
     KNOWN_BUGS.iter().find(|bug| {
         let is_affected =
-            bug.since <= *version && bug.fix.as_ref().is_none_or(|(fixed, _)| version < fixed);
+            bug.since <= *version && bug.fixed_in().is_none_or(|fixed| version < fixed);
         is_affected && bug.rules.contains(&rule) && (bug.shows_in)(view, job)
     })
 }
 
+impl KnownBug {
+    /// Returns the bug that a report names.
+    pub(crate) fn named(name: &str) -> Option<&'static Self> {
+        let title = name.split(" (").next()?;
+        let title = if FORMER_TITLES.contains(&title) {
+            NOT_REPLACED
+        } else {
+            title
+        };
+        KNOWN_BUGS.iter().find(|bug| bug.title == title)
+    }
+
+    pub(crate) fn title(&self) -> &'static str {
+        self.title
+    }
+
+    /// Returns the version whose changelog has the fix.
+    pub(crate) fn fixed_in(&self) -> Option<&Version> {
+        match &self.fix {
+            Fix::In(version, _) => Some(version),
+            Fix::Unknown(..) => None,
+        }
+    }
+
+    pub(crate) fn link(&self) -> Option<String> {
+        const REPOSITORY: &str = "https://github.com/hashicorp/nomad";
+        match self.fix {
+            Fix::In(_, pull) => Some(format!("{REPOSITORY}/pull/{pull}")),
+            Fix::Unknown(_, issue) => Some(format!("{REPOSITORY}/issues/{}", issue?)),
+        }
+    }
+}
+
 impl std::fmt::Display for KnownBug {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let title = self.title;
+        let link = self
+            .link()
+            .map_or(String::new(), |link| format!(": {link}"));
         match &self.fix {
-            Some((version, pull)) => write!(
+            Fix::In(version, _) => write!(f, "{} (fixed in {version}{link})", self.title),
+            Fix::Unknown(scenario, _) => write!(
                 f,
-                "{title} (fixed in {version}: https://github.com/hashicorp/nomad/pull/{pull})"
+                "{} (no fix is known; `rehearse run {scenario}` shows it{link})",
+                self.title
             ),
-            None => write!(f, "{title} (no fix is known: see docs/nomad-versions.md)"),
         }
     }
 }

@@ -2,20 +2,29 @@
 
 mod feasibility;
 mod known;
+mod read;
 mod rules;
 #[cfg(test)]
 mod tests;
 mod view;
+mod violation;
+mod wanted;
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::known::KnownBug;
+use self::read::Selection;
 pub(crate) use self::rules::Rule;
-use self::view::{Alloc, Job, View};
+use self::view::View;
+pub(crate) use self::violation::{Violation, Violations};
+use self::wanted::{State, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
+use super::health::Checks;
 use super::look::answer;
 use super::{AnyProbe, Probe};
 use crate::directory::Directory;
@@ -23,7 +32,6 @@ use crate::grammar::{Arg, Type, Word};
 use crate::lists::first_few;
 use crate::need::ClusterNeed;
 use crate::nomad::ApiError;
-use crate::nomad::types::Evaluation;
 use crate::plural::counted;
 use crate::poll::{self, Look};
 use crate::step::{Scene, fresh};
@@ -36,13 +44,13 @@ const STALLED_AFTER: Duration = Duration::from_secs(9);
 
 pub(super) const WORD: Word<AnyProbe> = Word {
     name: "settled",
-    about: "on real Nomad, the cluster is as its registered jobs say, and does not change for a moment: see \
+    about: "on real Nomad, each allocation that the jobs want works or rightly waits, and nothing changes for a moment: see \
             [the rules](scheduler-soak.md#the-rules)",
     args: &[
         Arg::optional(
             "job",
             Type::Job,
-            "only this job; default: all jobs of the namespace",
+            "only this job; default: all jobs, and on a live cluster those of the run's namespace",
         ),
         Arg::optional(
             "keep_going",
@@ -57,6 +65,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
         AnyProbe::Settled(Settled {
             job: args.opt_text("job"),
             keep_going: args.is_on("keep_going"),
+            must_be_whole: false,
         })
     },
 };
@@ -65,84 +74,9 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 pub(crate) struct Settled {
     job: Option<String>,
     pub(crate) keep_going: bool,
-}
-
-/// A job that breaks a rule, with the evidence, which a later garbage collection would remove.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Violation {
-    pub rule: Rule,
-    /// The ID under which the job was submitted.
-    pub job: String,
-    pub text: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub known_bug: Option<String>,
-    /// The number of the step that found it.
-    pub step: usize,
-    pub allocations: Vec<String>,
+    /// Whether an allocation that rightly waits is not enough.
     #[serde(skip)]
-    pub evaluations: Vec<Evaluation>,
-}
-
-/// What the checks of a run have found.
-#[derive(Default)]
-pub(crate) struct Violations {
-    /// Those of the last look.
-    pub latest: Vec<Violation>,
-    /// Those that have failed a step.
-    pub confirmed: Vec<Violation>,
-}
-
-impl Violations {
-    /// Ends a step. If it has failed, what its last look found is confirmed. Returns whether there is any.
-    pub(crate) fn end_step(&mut self, step: usize, has_failed: bool) -> bool {
-        let latest = std::mem::take(&mut self.latest);
-        let confirms = has_failed && !latest.is_empty();
-        if confirms {
-            self.confirmed
-                .extend(latest.into_iter().map(|found| Violation { step, ..found }));
-        }
-        confirms
-    }
-}
-
-impl Violation {
-    fn find(view: &View, job: &Job, version: &str) -> Option<Self> {
-        let (rule, text) = rules::first_broken(view, job)?;
-        Some(Self {
-            rule,
-            job: job.root().to_owned(),
-            text,
-            known_bug: version
-                .parse()
-                .ok()
-                .and_then(|version| known::identify(&version, rule, view, job))
-                .map(ToString::to_string),
-            step: 0,
-            allocations: view.allocations_of(job).map(Alloc::describe).collect(),
-            evaluations: view
-                .evaluations_of(job)
-                .map(|eval| eval.info.clone())
-                .collect(),
-        })
-    }
-
-    /// Returns what equal failures of other jobs and runs have in common.
-    pub(crate) fn signature(&self) -> String {
-        match &self.known_bug {
-            Some(bug) => format!("rule `{}`, like a known bug: {bug}", self.rule),
-            None => format!("rule `{}`, like no known bug", self.rule),
-        }
-    }
-}
-
-impl fmt::Display for Violation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "job `{}` breaks the rule `{}`: {}",
-            self.job, self.rule, self.text
-        )
-    }
+    must_be_whole: bool,
 }
 
 impl fmt::Display for Settled {
@@ -156,32 +90,31 @@ impl fmt::Display for Settled {
 
 impl Settled {
     async fn read(&self, scene: &Scene<'_>, agents: &Directory) -> Result<View, ApiError> {
-        let broken = Vec::from_iter(
-            scene
-                .violations()
-                .confirmed
-                .iter()
-                .map(|found| found.job.clone()),
-        );
-        let is_judged = &|id: &str| match &self.job {
-            Some(job) => job == id,
-            None => broken.iter().all(|job| job != id),
-        };
-        let mut view = agents
-            .ask(|api| async move { View::read(&api, is_judged).await })
-            .await?;
-        view.faulty = scene
-            .clients_out_of_contact()
+        let must_exist = scene
+            .registered_jobs()
             .into_iter()
-            .map(|name| name.0)
-            .collect();
-        let agents = fresh::with_ended_tasks(scene, agents).await;
-        for alloc in &mut view.allocations {
-            if agents.has_ended_with_client(alloc) {
-                "pending".clone_into(&mut alloc.stub.client_status);
-            }
+            .filter(|job| job.must_exist);
+        let faulty = scene.clients_out_of_contact().into_iter();
+        let mut selection = Selection {
+            only: self.job.as_ref().map(|id| scene.job_name(id)),
+            without: BTreeSet::new(),
+            must_exist: must_exist.map(|job| job.name).collect(),
+            faulty: faulty.map(|name| name.0).collect(),
+        };
+        let mut agents = fresh::with_ended_tasks(scene, agents).await;
+        if self.job.is_none() {
+            selection.without = scene.violations().broken_jobs();
+            agents = scene.in_all_namespaces(&agents);
         }
-        Ok(view)
+        View::read(&agents, &selection).await
+    }
+
+    /// A job that the run has stopped may be gone. Of any other, nobody can tell then how it has ended.
+    fn names_unknown_job(&self, scene: &Scene<'_>, view: &View) -> bool {
+        let Some(id) = &self.job else { return false };
+        let mut submitted = scene.registered_jobs().into_iter();
+        view.registered_jobs() == 0
+            && !submitted.any(|job| job.is_stopped && job.name == scene.job_name(id))
     }
 
     /// Returns whether the state stays the same for some time. That also shows that `view` is consistent.
@@ -231,12 +164,22 @@ impl Probe for Settled {
             .await
             .inspect_err(|_| scene.violations().latest.clear());
         let view = answer!(view);
-        let version = &scene.target.engine().version;
-        let found = Vec::from_iter(
-            view.jobs
-                .iter()
-                .filter_map(|job| Violation::find(&view, job, version)),
-        );
+        let (mut found, mut waits, mut unknown) = (Vec::new(), Vec::new(), None);
+        for job in &view.jobs {
+            let (wanted, label) = (Wanted::of(&view, job), job.name().label());
+            found.extend(Violation::find(scene, &view, job, &wanted));
+            waits.extend(
+                wanted
+                    .waits()
+                    .iter()
+                    .map(|what| format!("`{label}` waits for {what}")),
+            );
+            for state in wanted.states() {
+                if let State::Unknown(why) = state {
+                    unknown = Some(why.clone());
+                }
+            }
+        }
         scene.violations().latest.clone_from(&found);
         let node = unsettled_node(scene, &view);
         if !found.is_empty() || node.is_some() {
@@ -256,23 +199,35 @@ impl Probe for Settled {
             {
                 return Look::Never(seen);
             }
-            // A view costs three requests for each job.
+            // A view costs two requests for each job.
             poll::rest(MOMENT).await;
             return Look::NotYet(seen);
         }
-        if self.job.is_some() && view.jobs.is_empty() {
+        if let Some(why) = unknown {
+            return Look::Silent(why);
+        }
+        if self.must_be_whole && !waits.is_empty() {
+            return Look::NotYet(waits.join("; "));
+        }
+        if self.names_unknown_job(scene, &view) {
             return Look::NotYet("the job is not registered".to_owned());
         }
         if !answer!(self.stays(scene, agents, &view, MOMENT).await) {
             return Look::NotYet("no rule is broken, but the state keeps changing".to_owned());
         }
-        let mut seen = format!("{} settled", counted(view.jobs.len(), "job"));
-        for job in &view.jobs {
-            if let Some(what) = rules::waits_for(&view, job) {
-                seen += &format!("; `{}` waits for {what}", job.id);
-            }
+        let mut seen = vec![format!(
+            "{} settled",
+            counted(view.registered_jobs(), "job")
+        )];
+        seen.extend(waits);
+        if view
+            .checks
+            .values()
+            .any(|checks| *checks == Checks::OutOfReach)
+        {
+            seen.push("checks in Consul were not read".to_owned());
         }
-        Look::Done(seen)
+        Look::Done(seen.join("; "))
     }
 
     async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds {
@@ -281,6 +236,10 @@ impl Probe for Settled {
 
     fn jobs(&self) -> Vec<&str> {
         Vec::from_iter(self.job.as_deref())
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        self.job.as_mut()
     }
 
     fn needs(&self) -> Vec<ClusterNeed> {
@@ -292,7 +251,7 @@ impl Probe for Settled {
 pub fn wait_until_whole<'a>(
     target: &'a dyn Target,
     job: &'a str,
-    faulty: &'a std::collections::BTreeSet<crate::spec::AgentName>,
+    faulty: &'a BTreeSet<crate::spec::AgentName>,
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
     Box::pin(async move {
@@ -313,16 +272,10 @@ pub fn wait_until_whole<'a>(
             Settled {
                 job: Some(job.to_owned()),
                 keep_going: false,
+                must_be_whole: true,
             },
         );
-        let look = || async {
-            let seen = probe.look(&scene, &agents).await;
-            let view = answer!(probe.read(&scene, &agents).await);
-            view.jobs
-                .iter()
-                .find_map(|job| rules::waits_for(&view, job))
-                .map_or(seen, |what| Look::NotYet(format!("it waits for {what}")))
-        };
+        let look = || probe.look(&scene, &agents);
         poll::eventually(within, Duration::ZERO, &probe.to_string(), look)
             .await
             .map(drop)

@@ -2,8 +2,15 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::rules::{RULES, Rule, first_broken, is_in_progress, waits_for};
-use super::view::{Scheduler, View};
+use super::known::{Fix, KNOWN_BUGS, KnownBug};
+use super::rules::{self, RULES, Rule, is_in_progress};
+use super::view::{Fit, Job, Presence, Scheduler, View};
+use super::wanted::{State, Wanted};
+use crate::probe::health::Checks;
+
+fn first_broken(view: &View, job: &Job) -> Option<(Rule, String)> {
+    rules::first_broken(view, job, &Wanted::of(view, job))
+}
 
 fn parsed<T: serde::de::DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).unwrap()
@@ -27,7 +34,8 @@ fn healthy() -> View {
         "jobs": [{
             "ID": "web", "Type": "service", "Status": "running", "Version": 1, "Datacenters": ["*"],
             "TaskGroups": [{
-                "Name": "a", "Count": 2, "Services": [{ "Provider": "nomad" }],
+                "Name": "a", "Count": 2, "ReschedulePolicy": { "Unlimited": true },
+                "Services": [{ "Provider": "nomad" }],
                 "Tasks": [{ "Name": "main", "Driver": "raw_exec", "Resources": { "CPU": 600 } }],
             }],
         }],
@@ -64,25 +72,60 @@ fn add_task(view: &mut View, hook: &str) {
 
 const FAIL: Change = |view| end_one(view, "failed");
 const COMPLETE: Change = |view| end_one(view, "complete");
-const BLOCK: Change = |view| view.evaluations[0].info.status = "blocked".into();
+const LOST: Change = |view| end_one(view, "lost");
+const BLOCK: Change = |view| {
+    view.evaluations[0].info.status = "blocked".into();
+    view.evaluations[0].info.failed_tg_allocs = parsed(json!({ "a": {} }));
+};
 const PENDING: Change = |view| view.evaluations[0].info.status = "pending".into();
 const FAULT: Change = |view| view.faulty = ["n1".into()].into();
 const UNKNOWN: Change = |view| view.allocations[1].stub.client_status = "unknown".into();
 const INELIGIBLE: Change = |view| view.nodes[1].info.scheduling_eligibility = "ineligible".into();
-const SYSTEM: Change = |view| view.jobs[0].scheduler = Scheduler::System;
+const SYSTEM: Change = |view| {
+    view.jobs[0].scheduler = Scheduler::System;
+    view.fits
+        .insert((view.jobs[0].name(), "a".into(), "n1".into()), Fit::Room);
+};
+const SMALL: Change = |view| view.jobs[0].task_groups[0].tasks[0].resources = json!({ "CPU": 100 });
+const FINISH: Change = |view| {
+    let events =
+        json!([{ "Type": "Started" }, { "Type": "Terminated", "Details": { "exit_code": "0" } }]);
+    view.allocations[1].stub.task_states =
+        parsed(json!({ "main": { "State": "dead", "Events": events } }));
+};
+const KILL: Change = |view| {
+    let events = json!([{ "Type": "Started" }, { "Type": "Killing" }]);
+    view.allocations[1].stub.task_states =
+        parsed(json!({ "main": { "State": "dead", "Events": events } }));
+};
+/// No node can run the second group.
+const SECOND_GROUP: Change = |view| {
+    let group = json!({ "Name": "gpu", "Count": 1, "Tasks": [{ "Driver": "none" }] });
+    view.jobs[0].task_groups.push(parsed(group));
+};
+const PURGED: Change = |view| view.jobs[0] = Job::absent(view.jobs[0].name(), Presence::Purged);
+const NOTHING_RUNS: Change = |view| view.allocations.clear();
 const BATCH: Change = |view| view.jobs[0].scheduler = Scheduler::Batch;
-const DEPLOYING: Change = |view| view.deployments[0].status = "running".into();
+const DEPLOYING: Change = |view| view.deployments[0].item.status = "running".into();
 const SAME_NAME: Change = |view| view.allocations[1].stub.name = "web.a[0]".into();
 const OLD: Change = |view| view.allocations[1].stub.job_version = 0;
 const FOLLOW_UP: Change = |view| {
     view.evaluations[0].wait = 1;
     view.allocations[1].followup_eval_id = "e0".into();
 };
+/// `a0` is a healthy canary beside `a1`, the only old allocation.
 const CANARY: Change = |view| {
+    view.jobs[0].task_groups[0].count = 1;
     view.jobs[0].task_groups[0].update = parsed(json!({ "Canary": 1 }));
-    view.deployments[0].task_groups =
-        parsed(json!({ "a": { "DesiredCanaries": 1, "HealthyAllocs": 1 } }));
+    view.deployments[0].item.status = "running".into();
+    view.deployments[0].item.task_groups = parsed(
+        json!({ "a": { "DesiredCanaries": 1, "HealthyAllocs": 1, "PlacedCanaries": ["a0"] } }),
+    );
+    view.allocations[0].stub.deployment_status = parsed(json!({ "Healthy": true, "Canary": true }));
+    view.allocations[1].stub.job_version = 0;
 };
+const AUTO_PROMOTE: Change =
+    |view| view.jobs[0].task_groups[0].update = parsed(json!({ "Canary": 1, "AutoPromote": true }));
 
 const UNPLACED: Change = |view| {
     let eval = &mut view.evaluations[0].info;
@@ -104,28 +147,84 @@ const PLANTED: &[(Rule, &[Change])] = &[
     (Rule::Deployment, &[DEPLOYING]),
     (
         Rule::Deployment,
-        &[|view| view.deployments[0].status = "failed".into()],
+        &[|view| view.deployments[0].item.status = "failed".into()],
+    ),
+    (Rule::Deployment, &[CANARY, AUTO_PROMOTE]),
+    (
+        Rule::Health,
+        &[|view| drop(view.checks.insert("a1".into(), Checks::Fail("503".into())))],
     ),
     (
-        Rule::Deployment,
-        &[DEPLOYING, CANARY, |view| {
-            view.jobs[0].task_groups[0]
-                .update
-                .as_mut()
-                .unwrap()
-                .auto_promote = true
+        Rule::Health,
+        &[|view| {
+            view.allocations[1].stub.task_states = parsed(json!({ "main": { "State": "pending" } }))
         }],
+    ),
+    (
+        Rule::Health,
+        &[FAIL, |view| view.jobs[0].scheduler = Scheduler::Sysbatch],
+    ),
+    // A wait excuses only the allocations that it explains.
+    (Rule::Count, &[SECOND_GROUP, FAIL]),
+    (Rule::Version, &[SECOND_GROUP, OLD]),
+    (Rule::Count, &[CANARY, LOST]),
+    (
+        Rule::Count,
+        &[FAIL, |view| {
+            view.deployments[0].item.status = "paused".into()
+        }],
+    ),
+    // An old allocation has the tasks of its own version.
+    (
+        Rule::Health,
+        &[CANARY, |view| {
+            view.allocations[1].own_group =
+                parsed(json!({ "Name": "a", "Tasks": [{ "Name": "former" }] }));
+            view.allocations[1].stub.task_states =
+                parsed(json!({ "former": { "State": "pending" } }));
+        }],
+    ),
+    (
+        Rule::Count,
+        &[CANARY, FAULT, UNKNOWN, SMALL, |view| {
+            view.allocations[1].stub.job_version = 1;
+            view.allocations[1].deployment_id = Some("earlier".into());
+        }],
+    ),
+    (Rule::Count, &[CANARY, FAULT, UNKNOWN, SMALL]),
+    (
+        Rule::Count,
+        &[CANARY, |view| {
+            view.allocations[0].stub.client_status = "lost".into()
+        }],
+    ),
+    (
+        Rule::Count,
+        &[FAIL, INELIGIBLE, |view| {
+            view.jobs[0].task_groups[0].reschedule_policy.unlimited = false
+        }],
+    ),
+    (Rule::Count, &[BATCH, COMPLETE, KILL]),
+    (Rule::Count, &[BATCH, COMPLETE, FINISH, OLD]),
+    (Rule::Count, &[PURGED]),
+    (Rule::Services, &[PURGED, NOTHING_RUNS]),
+    (
+        Rule::Status,
+        &[PURGED, NOTHING_RUNS, |view| {
+            view.registrations.clear();
+            view.jobs[0].presence = Presence::Missing;
+        }],
+    ),
+    // The same ID in another namespace is another job.
+    (
+        Rule::Count,
+        &[|view| view.allocations[1].namespace = "shop".into(), SMALL],
     ),
     (Rule::Count, &[FAIL]),
     (Rule::Count, &[COMPLETE]),
     (Rule::Count, &[FAIL, SYSTEM]),
     (Rule::Count, &[FAIL, BATCH]),
-    (
-        Rule::Count,
-        &[FAULT, UNKNOWN, |view| {
-            view.jobs[0].task_groups[0].tasks[0].resources = json!({ "CPU": 100 })
-        }],
-    ),
+    (Rule::Count, &[FAULT, UNKNOWN, SMALL]),
     (Rule::Timers, &[PENDING, FOLLOW_UP]),
     (Rule::Count, &[|view| view.jobs[0].task_groups[0].count = 1]),
     (Rule::Count, &[|view| view.jobs[0].stop = true]),
@@ -179,17 +278,35 @@ fn each_rule_finds_its_planted_violations() {
         );
     }
     let planted = BTreeSet::from_iter(PLANTED.iter().map(|(rule, _)| *rule));
-    assert_eq!(planted, RULES.map(|(rule, _)| rule).into());
+    assert_eq!(planted, RULES.into());
 }
 
 #[test]
 fn what_nomad_is_right_to_do_breaks_no_rule() {
     let no_node = Some("a node for its group `a`");
-    let cases: [(Option<&str>, &[Change]); 11] = [
+    let cases: [(Option<&str>, &[Change]); 16] = [
         (None, &[]),
         (None, &[SYSTEM, SAME_NAME]),
         (None, &[SYSTEM, FAIL, INELIGIBLE]),
-        (None, &[BATCH, COMPLETE]),
+        (None, &[SYSTEM, COMPLETE, |view| view.fits.clear()]),
+        (
+            no_node,
+            &[SYSTEM, COMPLETE, |view| {
+                view.fits.values_mut().for_each(|fit| *fit = Fit::Exhausted)
+            }],
+        ),
+        (Some("a node for its group `gpu`"), &[SECOND_GROUP]),
+        (
+            Some("a promotion"),
+            &[CANARY, SMALL, |view| view.jobs[0].task_groups[0].count = 3],
+        ),
+        (
+            Some("its deployment to be resumed"),
+            &[OLD, |view| {
+                view.deployments[0].item.status = "paused".into()
+            }],
+        ),
+        (None, &[BATCH, COMPLETE, FINISH]),
         (None, &[|view| add_task(view, "prestart")]),
         (
             None,
@@ -209,7 +326,7 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
                     parsed(json!({ "a": { "DimensionExhausted": { "disk": 1 } } }))
             }],
         ),
-        (Some("a promotion"), &[DEPLOYING, CANARY, OLD, SAME_NAME]),
+        (Some("a promotion"), &[CANARY, SAME_NAME]),
         (
             Some("`n1` to reconnect"),
             &[FAULT, UNKNOWN, |view| {
@@ -221,11 +338,37 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
     for (case, (awaited, changes)) in cases.into_iter().enumerate() {
         let view = changed(changes);
         assert_eq!(first_broken(&view, &view.jobs[0]), None, "case {case}");
-        assert_eq!(
-            waits_for(&view, &view.jobs[0]).as_deref(),
-            awaited,
-            "case {case}"
-        );
+        let wanted = Wanted::of(&view, &view.jobs[0]);
+        let waits = Vec::from_iter(wanted.waits().iter().map(ToString::to_string));
+        assert_eq!(waits, Vec::from_iter(awaited), "case {case}");
+    }
+}
+
+#[test]
+fn an_allocation_whose_checks_cannot_be_read_neither_works_nor_is_broken() {
+    let view = changed(&[|view| {
+        drop(
+            view.checks
+                .insert("a1".into(), Checks::Unknown("EOF".into())),
+        )
+    }]);
+    assert_eq!(first_broken(&view, &view.jobs[0]), None);
+    let wanted = Wanted::of(&view, &view.jobs[0]);
+    assert!(
+        wanted
+            .states()
+            .any(|state| matches!(state, State::Unknown(_)))
+    );
+}
+
+#[test]
+fn each_bug_is_known_by_its_name_and_has_a_fix_or_a_scenario() {
+    for bug in KNOWN_BUGS {
+        let named = KnownBug::named(&bug.to_string());
+        assert_eq!(named.map(KnownBug::title), Some(bug.title()));
+        if let Fix::Unknown(name, _) = bug.fix {
+            crate::scenario::chosen(&[name.to_owned()], "missing".as_ref()).unwrap();
+        }
     }
 }
 
@@ -234,12 +377,10 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
     let named = |version: &str, changes: &[Change]| {
         let view = changed(changes);
         let (rule, _) = first_broken(&view, &view.jobs[0]).expect("a violation");
-        Some(
-            super::known::identify(&version.parse().unwrap(), rule, &view, &view.jobs[0])?
-                .fix
-                .as_ref()?
-                .1,
-        )
+        match super::known::identify(&version.parse().unwrap(), rule, &view, &view.jobs[0])?.fix {
+            Fix::In(_, pull) => Some(pull),
+            Fix::Unknown(..) => None,
+        }
     };
     // The pull request, an affected version, a violation, and what shows that this bug is its cause.
     let cases: [(u32, &str, &[Change], Change); 8] = [
@@ -253,8 +394,9 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
             |view| view.jobs.push(parsed(json!({ "ID": "web-2" }))),
         ),
         (25923, "1.9.7", &[PENDING, FOLLOW_UP], |view| {
-            view.allocations[1].stub.task_states =
-                parsed(json!({ "main": { "Events": [{ "Type": "Reconnected" }] } }))
+            view.allocations[1].stub.task_states = parsed(
+                json!({ "main": { "State": "running", "Events": [{ "Type": "Reconnected" }] } }),
+            )
         }),
         (
             24297,
@@ -267,9 +409,13 @@ fn a_known_bug_is_named_only_with_its_evidence_and_on_its_versions() {
             27497,
             "1.11.2",
             &[SYSTEM, DEPLOYING, |view| {
-                view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 2 } }))
+                view.deployments[0].item.task_groups =
+                    parsed(json!({ "a": { "HealthyAllocs": 2 } }))
             }],
-            |view| view.deployments[0].task_groups = parsed(json!({ "a": { "HealthyAllocs": 1 } })),
+            |view| {
+                view.deployments[0].item.task_groups =
+                    parsed(json!({ "a": { "HealthyAllocs": 1 } }))
+            },
         ),
         (
             26424,
@@ -307,28 +453,32 @@ fn a_bug_without_a_fix_is_named_only_with_its_evidence() {
         super::known::identify(&semver::Version::new(1, 11, 3), rule, &view, &view.jobs[0])
             .map(ToString::to_string)
     };
-    let cases: [(&str, &[Change], Change); 5] = [
-        (
-            "as it fails",
-            &[DEPLOYING, FAIL, |view| {
-                view.allocations[1].stub.deployment_status = None
-            }],
-            |view| view.deployments[0].create_index = 1,
-        ),
+    let cases: [(&str, &[Change], Change); 7] = [
+        ("`auto_promote` hangs", &[CANARY, AUTO_PROMOTE], |view| {
+            let mut drained = view.allocations[0].clone();
+            (drained.stub.id, drained.next_allocation) = ("a2".into(), "a0".into());
+            drained.stub.client_status = "complete".into();
+            view.allocations.insert(0, drained);
+            let state = view.deployments[0].item.task_groups.get_mut("a").unwrap();
+            state.placed_canaries.push("a2".into());
+        }),
+        ("issues/8671", &[CANARY, LOST], UNPLACED),
+        ("issues/16644", &[CANARY, FAULT, LOST, SMALL], UNKNOWN),
         (
             "as it starts",
             &[DEPLOYING, |view| {
                 view.allocations[0].stub.deployment_status = parsed(json!({ "Healthy": false }))
             }],
-            |view| view.deployments[0].create_index = 1,
+            |view| view.deployments[0].item.create_index = 1,
         ),
-        ("is not replaced", &[COMPLETE], |view| {
-            view.allocations[1].stub.client_status = "failed".into()
+        ("is not replaced", &[FAIL], |view| {
+            view.deployments[0].item.modify_index = 1
         }),
         (
             "never placed",
-            &[DEPLOYING, OLD, |view| {
-                view.deployments[0].task_groups = parsed(json!({ "a": { "DesiredCanaries": 1 } }))
+            &[DEPLOYING, OLD, SMALL, |view| {
+                view.deployments[0].item.task_groups =
+                    parsed(json!({ "a": { "DesiredCanaries": 1 } }))
             }],
             |view| view.allocations = healthy().allocations,
         ),

@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use futures::future::try_join_all;
 use rehearse_jobspec::types::Constraint;
 use serde::Deserialize;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::adapt::json::text;
+use crate::job::{InNamespace, JobName};
 use crate::nomad::types::{AllocStub, Deployment, Evaluation, Node as NodeInfo, UpdateStrategy};
-use crate::nomad::{Api, ApiError, Query, segment};
+use crate::probe::health::{self, Checks, Health};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
@@ -20,11 +18,35 @@ pub(super) struct View {
     pub nodes: Vec<Node>,
     /// Also the live ones of all other jobs, because they take resources.
     pub allocations: Vec<Alloc>,
-    pub deployments: Vec<Deployment>,
+    pub deployments: Vec<InNamespace<Deployment>>,
     pub evaluations: Vec<Eval>,
     pub registrations: Vec<Registration>,
     /// The names of the clients whose allocations do not count.
     pub faulty: BTreeSet<String>,
+    /// By the ID of a running allocation.
+    #[serde(skip)]
+    pub checks: BTreeMap<String, Checks>,
+    /// By a system job, its group and the ID of a node that lacks it. The nodes that are not listed are filtered.
+    #[serde(skip)]
+    pub fits: BTreeMap<(JobName, String, String), Fit>,
+}
+
+/// What Nomad's scheduler says about a node.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum Fit {
+    Room,
+    Exhausted,
+    Filtered,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) enum Presence {
+    #[default]
+    Registered,
+    /// It has left an allocation or a service behind.
+    Purged,
+    /// The run has submitted it, and not stopped it.
+    Missing,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -47,6 +69,11 @@ pub(super) struct Job {
     pub parameterized_job: Option<Value>,
     pub constraints: Vec<Constraint>,
     pub task_groups: Vec<Group>,
+    #[serde(skip)]
+    pub presence: Presence,
+    /// All its fields.
+    #[serde(skip)]
+    pub whole: Value,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
@@ -65,11 +92,19 @@ pub(super) struct Group {
     pub name: String,
     pub count: usize,
     pub update: Option<UpdateStrategy>,
+    pub reschedule_policy: ReschedulePolicy,
     pub disconnect: Value,
     pub constraints: Vec<Constraint>,
     pub services: Vec<Service>,
     pub volumes: BTreeMap<String, Value>,
     pub tasks: Vec<Task>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub(super) struct ReschedulePolicy {
+    pub attempts: u32,
+    pub unlimited: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -94,6 +129,14 @@ pub(super) struct Lifecycle {
 #[serde(rename_all = "PascalCase", default)]
 pub(super) struct Service {
     pub provider: String,
+    pub checks: Vec<Check>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub(super) struct Check {
+    pub name: String,
+    pub on_update: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
@@ -111,6 +154,12 @@ pub(super) struct Alloc {
     #[serde(flatten)]
     pub stub: AllocStub,
     pub namespace: String,
+    /// Lists lack it, so it is only read for a live allocation that is unknown, or of an older version.
+    #[serde(skip)]
+    pub deployment_id: Option<String>,
+    /// Its group in its own version of the job, if that was read with it.
+    #[serde(skip)]
+    pub own_group: Option<Group>,
     pub next_allocation: String,
     #[serde(rename = "FollowupEvalID")]
     pub followup_eval_id: String,
@@ -130,13 +179,18 @@ pub(super) struct Allocated {
 pub(super) struct Eval {
     #[serde(flatten)]
     pub info: Evaluation,
+    pub namespace: String,
+    /// In nanoseconds since 1970.
+    pub create_time: u64,
     pub wait: u64,
     pub wait_until: String,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(default)]
 pub(super) struct Registration {
+    #[serde(rename = "Namespace")]
+    pub namespace: String,
     #[serde(rename = "JobID")]
     pub job_id: String,
     #[serde(rename = "AllocID")]
@@ -153,7 +207,45 @@ impl std::ops::Deref for Alloc {
     }
 }
 
+impl Registration {
+    pub fn job(&self) -> JobName {
+        JobName::new(&self.namespace, &self.job_id)
+    }
+}
+
+impl Group {
+    /// Returns the services that an allocation should have now.
+    pub fn services_of<'g>(&'g self, alloc: &'g Alloc) -> impl Iterator<Item = &'g Service> {
+        let running = self.tasks.iter().filter(|task| alloc.runs_task(&task.name));
+        self.services
+            .iter()
+            .chain(running.flat_map(|task| &task.services))
+    }
+}
+
 impl Alloc {
+    pub fn job(&self) -> JobName {
+        JobName::new(&self.namespace, &self.job_id)
+    }
+
+    pub fn group_in<'a>(&'a self, job: &'a Job) -> Option<&'a Group> {
+        let mut groups = self.own_group.iter().chain(&job.task_groups);
+        groups.find(|group| group.name == self.task_group)
+    }
+
+    pub fn runs_task(&self, name: &str) -> bool {
+        let task = self.task_states.get(name);
+        task.is_some_and(|task| task.state == "running")
+    }
+
+    /// Returns whether a crash, a lost node or a drain has ended it, and not a change of its job.
+    pub fn awaits_replacement(&self) -> bool {
+        self.next_allocation.is_empty()
+            && (self.client_status == "lost"
+                || self.desired_transition["Migrate"] == true
+                || !self.is_told_to_stop())
+    }
+
     /// Returns whether its client has not reported an end.
     pub fn is_live(&self) -> bool {
         matches!(
@@ -231,17 +323,67 @@ impl Job {
         self.parent_id.is_empty() && (self.periodic.is_some() || self.parameterized_job.is_some())
     }
 
-    /// Returns the ID under which it was submitted.
-    pub fn root(&self) -> &str {
-        if self.parent_id.is_empty() {
-            &self.id
-        } else {
-            &self.parent_id
+    pub fn absent(JobName { namespace, id }: JobName, presence: Presence) -> Self {
+        let parent = ["/periodic-", "/dispatch-"]
+            .iter()
+            .find_map(|mark| id.split_once(mark));
+        Self {
+            parent_id: parent.map_or("", |(parent, _)| parent).to_owned(),
+            id,
+            namespace,
+            presence,
+            ..Self::default()
         }
+    }
+
+    pub fn name(&self) -> JobName {
+        JobName::new(&self.namespace, &self.id)
+    }
+
+    /// Returns the name under which it was submitted.
+    pub fn root(&self) -> JobName {
+        match self.parent_id.as_str() {
+            "" => self.name(),
+            parent => JobName::new(&self.namespace, parent),
+        }
+    }
+
+    /// Returns the groups that should have allocations.
+    pub fn wanted_groups(&self) -> &[Group] {
+        if self.stop || self.is_parent() {
+            &[]
+        } else {
+            &self.task_groups
+        }
+    }
+
+    pub fn is_per_node(&self) -> bool {
+        matches!(self.scheduler, Scheduler::System | Scheduler::Sysbatch)
+    }
+
+    /// Returns whether an object with this namespace and job ID is its own.
+    fn owns(&self, namespace: &str, id: &str) -> bool {
+        id == self.id && JobName::new(namespace, id) == self.name()
     }
 }
 
 impl Eval {
+    pub fn describe(&self) -> String {
+        let Evaluation {
+            id,
+            triggered_by,
+            status,
+            ..
+        } = &self.info;
+        let mut text = format!("{id:.8} for {triggered_by}: {status}");
+        if let Some(details) =
+            crate::lists::joined_if_any(crate::probe::evaluation_details(&self.info))
+        {
+            text += &format!(" ({details})");
+        }
+        text
+    }
+
     /// Returns whether it waits for a retry, a reschedule delay, or for the end of `disconnect.lost_after`.
     pub fn is_delayed(&self) -> bool {
         // Go writes the year 1 for a time that is not set.
@@ -250,84 +392,50 @@ impl Eval {
 }
 
 impl View {
-    /// Nomad has no read across tables, so the result is consistent only if a second one equals it.
-    /// `is_judged` gets the ID under which a job was submitted.
-    pub async fn read(
-        api: &Api,
-        is_judged: &(impl Fn(&str) -> bool + Sync),
-    ) -> Result<Self, ApiError> {
-        let mut stubs: Vec<Value> = get(api, "jobs").await?;
-        stubs.retain(|stub| match text(stub, "ParentID") {
-            "" => is_judged(text(stub, "ID")),
-            parent => is_judged(parent),
-        });
-        let jobs: Vec<Job> = get_each(api, "job", &stubs, "").await?;
-        let ids = BTreeSet::from_iter(jobs.iter().map(|job| job.id.clone()));
-        let listed: Vec<Value> = get(api, "nodes").await?;
-        let mut nodes: Vec<Node> = get_each(api, "node", &listed, "").await?;
-        for node in &mut nodes {
-            // On a live cluster, only the list has the agents' names.
-            if let Some(stub) = listed.iter().find(|stub| stub["ID"] == node.info.id) {
-                text(stub, "Name").clone_into(&mut node.info.name);
-            }
-            // Heartbeats change these, and so does the timer of a disconnected node.
-            (node.info.status_updated_at, node.info.modify_index) = (0, 0);
-            node.info.events.clear();
-        }
-        let with_resources = Query::default().param("resources", "true");
-        let mut allocations: Vec<Alloc> = api
-            .in_namespace("*")
-            .get_pages("allocations", &with_resources)
-            .await?;
-        allocations.retain(|alloc| alloc.is_live() || ids.contains(&alloc.job_id));
-        allocations.sort_by_key(|alloc| alloc.create_index);
-        let mut deployments = api.deployments().await?;
-        deployments.retain(|deployment| ids.contains(&deployment.job_id));
-        let mut evaluations = get_each::<Vec<Eval>>(api, "job", &stubs, "/evaluations")
-            .await?
-            .concat();
-        evaluations.sort_by_key(|eval| eval.info.create_index);
-        Ok(Self {
-            registrations: get_each::<Vec<_>>(api, "job", &stubs, "/services")
-                .await?
-                .concat(),
-            faulty: BTreeSet::new(),
-            jobs,
-            nodes,
-            allocations,
-            deployments,
-            evaluations,
-        })
+    pub fn registered_jobs(&self) -> usize {
+        let jobs = self.jobs.iter();
+        jobs.filter(|job| job.presence == Presence::Registered)
+            .count()
     }
 
     /// Leaves out the ended allocations of a purged job with the same ID.
     pub fn allocations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Alloc> + Clone {
         self.allocations.iter().filter(|alloc| {
-            alloc.job_id == job.id
-                && alloc.namespace == job.namespace
+            job.owns(&alloc.namespace, &alloc.job_id)
                 && (alloc.is_live() || alloc.create_index >= job.create_index)
         })
+    }
+
+    pub fn allocations_in<'v>(
+        &'v self,
+        job: &'v Job,
+        group: &'v Group,
+    ) -> impl Iterator<Item = &'v Alloc> + Clone {
+        self.allocations_of(job)
+            .filter(|alloc| alloc.task_group == group.name)
     }
 
     pub fn evaluations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Eval> {
         self.evaluations
             .iter()
-            .filter(|eval| eval.info.job_id == job.id)
+            .filter(|eval| job.owns(&eval.namespace, &eval.info.job_id))
     }
 
     pub fn registrations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Registration> {
         self.registrations
             .iter()
-            .filter(|service| service.job_id == job.id)
+            .filter(|service| job.owns(&service.namespace, &service.job_id))
     }
 
     /// Returns the latest deployment of a job's current version.
     pub fn deployment_of(&self, job: &Job) -> Option<&Deployment> {
-        let own = self.deployments.iter().filter(|deployment| {
-            deployment.job_id == job.id
-                && deployment.job_version == job.version
-                && deployment.create_index >= job.create_index
+        let own = self.deployments.iter().filter(|listed| {
+            job.presence == Presence::Registered
+                && job.owns(&listed.namespace, &listed.item.job_id)
+                && listed.item.job_version == job.version
+                && listed.item.create_index >= job.create_index
         });
+        let own = own.map(|listed| &listed.item);
         own.max_by_key(|deployment| deployment.create_index)
     }
 
@@ -340,38 +448,80 @@ impl View {
         alloc.client_status == "unknown" || alloc.is_live() && is_away
     }
 
+    /// Returns whether an allocation belongs to the deployment of its job's current version. The version alone does not
+    /// tell, because Nomad gives the current one to an allocation that it marks as unknown.
+    pub fn is_of_deployment(&self, job: &Job, alloc: &Alloc) -> bool {
+        self.deployment_of(job)
+            .is_some_and(|deployment| match &alloc.deployment_id {
+                Some(id) => *id == deployment.id,
+                None => alloc.job_version == job.version,
+            })
+    }
+
+    /// Returns whether an allocation runs, as far as the servers know, and should.
+    pub fn runs(&self, alloc: &Alloc) -> bool {
+        alloc.is_running() && !self.is_unknown(alloc)
+    }
+
+    pub fn health(&self, job: &Job, alloc: &Alloc) -> Health {
+        let tasks = alloc.group_in(job).map_or(&[][..], |group| &group.tasks);
+        let is_main = |name: &str| {
+            tasks
+                .iter()
+                .any(|task| task.name == name && task.lifecycle.is_none())
+        };
+        let is_batch = matches!(job.scheduler, Scheduler::Batch | Scheduler::Sysbatch);
+        let checks = self.checks.get(&alloc.id).unwrap_or(&Checks::Pass);
+        health::judge(alloc, is_main, is_batch, checks)
+    }
+
+    pub fn is_blocked(&self, job: &Job) -> bool {
+        self.evaluations_of(job)
+            .any(|eval| eval.info.status == "blocked")
+    }
+
+    pub fn has_failed_to_place(&self, job: &Job, group: &Group) -> bool {
+        self.evaluations_of(job)
+            .any(|eval| eval.info.failed_tg_allocs.contains_key(&group.name))
+    }
+
+    /// Returns whether the deployment of a system job has failed for a true reason.
+    pub fn has_failed_rightly(&self, job: &Job) -> bool {
+        job.is_per_node()
+            && self
+                .deployment_of(job)
+                .is_some_and(|deployment| deployment.status == "failed")
+            && !self.allocations_of(job).any(Alloc::is_wrongly_unhealthy)
+    }
+
     pub fn node_of(&self, alloc: &Alloc) -> Option<&Node> {
         self.nodes.iter().find(|node| node.info.id == alloc.node_id)
     }
-}
 
-async fn get<T: DeserializeOwned + Default>(api: &Api, path: &str) -> Result<T, ApiError> {
-    let reply = api.get::<Option<T>>(path, &Query::default()).await?;
-    Ok(reply.value.unwrap_or_default())
-}
-
-/// Reads `KIND/ID` and `suffix` for each stub. An object that was garbage collected meanwhile is left out.
-async fn get_each<T: DeserializeOwned + Default>(
-    api: &Api,
-    kind: &str,
-    stubs: &[Value],
-    suffix: &str,
-) -> Result<Vec<T>, ApiError> {
-    const AT_ONCE: usize = 8;
-    let mut objects = Vec::new();
-    for chunk in stubs.chunks(AT_ONCE) {
-        let reads = chunk.iter().map(|stub| async move {
-            match get(
-                api,
-                &format!("{kind}/{}{suffix}", segment(text(stub, "ID"))),
-            )
-            .await
-            {
-                Err(error) if error.status() == Some(404) => Ok(None),
-                object => object.map(Some),
-            }
-        });
-        objects.extend(try_join_all(reads).await?.into_iter().flatten());
+    pub fn takes_work(&self, node: &Node) -> bool {
+        let info = &node.info;
+        info.status == "ready"
+            && info.scheduling_eligibility == "eligible"
+            && !self.faulty.contains(&info.name)
     }
-    Ok(objects)
+
+    /// Returns the nodes that take work, but do not run the current version of a system job's group.
+    pub fn uncovered<'v>(
+        &'v self,
+        job: &'v Job,
+        group: &'v Group,
+    ) -> impl Iterator<Item = &'v Node> + use<'v> {
+        let current = self
+            .allocations_in(job, group)
+            .filter(|alloc| self.runs(alloc) && alloc.job_version == job.version);
+        let covered = BTreeSet::from_iter(current.map(|alloc| &alloc.node_id));
+        self.nodes.iter().filter(move |node| {
+            group.count > 0 && self.takes_work(node) && !covered.contains(&node.info.id)
+        })
+    }
+
+    pub fn fit(&self, job: &Job, group: &Group, node: &Node) -> Fit {
+        let key = (job.name(), group.name.clone(), node.info.id.clone());
+        self.fits.get(&key).copied().unwrap_or(Fit::Filtered)
+    }
 }

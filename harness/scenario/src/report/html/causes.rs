@@ -1,8 +1,9 @@
 //! What the scheduler and the agents said in a run that did not pass.
 
 use super::escaped;
-use super::tables::{code, section, table, table_row};
+use super::tables::{code, enclosed, section, table, table_row};
 use crate::nomad::types::Evaluation;
+use crate::probe::evaluation_details;
 use crate::spec::AgentName;
 
 const EVALUATIONS_PER_JOB: usize = 8;
@@ -22,7 +23,7 @@ pub(super) fn evaluations(all: &[Evaluation]) -> String {
                     code(&format!("{:.8}", eval.id)),
                     escaped(&eval.triggered_by),
                     escaped(&eval.status),
-                    escaped(&details(eval)),
+                    escaped(&evaluation_details(eval).join("; ")),
                 ]);
             }
         }
@@ -30,25 +31,9 @@ pub(super) fn evaluations(all: &[Evaluation]) -> String {
     let table = table(&["job", "ID", "triggered by", "status", "details"], &rows);
     section(
         "Last evaluations",
-        &(table + "<p>The newest first. <code>evaluations.json</code> has all.</p>\n"),
+        &(enclosed("<div class=\"words\">", &table, "</div>")
+            + "<p>The newest first. <code>evaluations.json</code> has all.</p>\n"),
     )
-}
-
-fn details(eval: &Evaluation) -> String {
-    let mut parts = vec![eval.status_description.clone()];
-    for (group, metrics) in &eval.failed_tg_allocs {
-        parts.push(format!("failed to place {group}"));
-        for (key, verb) in [
-            ("ConstraintFiltered", "filtered by"),
-            ("DimensionExhausted", "out of"),
-        ] {
-            for (what, nodes) in metrics[key].as_object().into_iter().flatten() {
-                parts.push(format!("nodes {verb} {what}: {nodes}"));
-            }
-        }
-    }
-    parts.retain(|part| !part.is_empty());
-    parts.join("; ")
 }
 
 pub(super) fn errors(logs: &[(AgentName, String)]) -> String {

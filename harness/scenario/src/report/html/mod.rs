@@ -33,7 +33,10 @@ pub(crate) fn with_evidence(
 ) -> String {
     let mut body = head::head(report);
     body.push_str(&super::scheduler::html([report].into_iter()));
-    body.push_str(&causes::evaluations(&report.evaluations));
+    // The history of a job that broke a rule has them.
+    if report.scheduler.violations.is_empty() {
+        body.push_str(&causes::evaluations(&report.evaluations));
+    }
     body.push_str(&causes::errors(logs));
     body.push_str(&measures::measures(&report.measures));
     body.push_str(&lanes::timeline(report, timeline, all));

@@ -888,3 +888,36 @@ impl Lateness {
         millis(*self.1.lock().unwrap())
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
+    use crate::directory::{Directory, Read};
+    let target = fake(Defects::default()).await;
+    let asked = &std::sync::Mutex::new(Vec::new());
+    let nodes = |api: crate::nomad::Api| async move {
+        crate::mutex::lock(asked).push(api.addr().to_owned());
+        api.timeout(Duration::from_secs(1)).nodes().await
+    };
+    let first = Directory::of(&target).all()[0].clone();
+    Directory::of(&target).ask(nodes).await.unwrap();
+    lock(&target.cluster).hanging = Some(first.info.name);
+    for _ in 0..3 {
+        let read = Directory::of(&target)
+            .read_or_stale(Duration::from_secs(1), nodes)
+            .await;
+        assert!(matches!(read, Ok(Read::Consistent(_))), "{read:?}");
+        Directory::of(&target).ask(nodes).await.unwrap();
+    }
+    let times = crate::mutex::lock(asked)
+        .iter()
+        .filter(|addr| *addr == first.api.addr())
+        .count();
+    assert_eq!(times, 2);
+
+    lock(&target.cluster).leader = None;
+    let read = Directory::of(&target)
+        .read_or_stale(Duration::from_secs(1), nodes)
+        .await;
+    assert!(matches!(read, Ok(Read::Stale(_))), "{read:?}");
+    Directory::of(&target).ask(nodes).await.unwrap_err();
+}

@@ -5,6 +5,7 @@ use hcl_edit::structure::{Block, Body};
 
 use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Args, Value, Word, suggest};
+use crate::nomad::DEFAULT_NAMESPACE;
 use crate::pick::{self, Pick, has_role};
 use crate::probe::{PROBES, probe_words};
 use crate::scenario::Problem;
@@ -256,7 +257,9 @@ impl Reader<'_> {
             ("sample_job", _) => {
                 if let Some(id) = statement.args.opt_text("job") {
                     let groups = crate::step::sample_job::GROUPS.map(str::to_owned);
-                    self.jobs.entry(id).or_default().groups = groups.into();
+                    for name in [format!("{id}@{DEFAULT_NAMESPACE}"), id] {
+                        self.jobs.entry(name).or_default().groups = groups.clone().into();
+                    }
                 }
             }
             ("add_client", _) => self.clients = self.clients.saturating_add(1),

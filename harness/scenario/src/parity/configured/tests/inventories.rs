@@ -85,6 +85,7 @@ fn inventory(kind: &str, clients: &[Value]) -> Run {
         report,
         findings,
         inventory: Some(details),
+        scheduler: Default::default(),
         timeline: None,
     }
 }

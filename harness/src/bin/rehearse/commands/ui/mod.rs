@@ -43,8 +43,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let servers = proxy::servers_of(&cluster);
     let token = servers
+        .all()
         .first()
-        .and_then(|api| api.token())
+        .and_then(|server| server.api.token())
         .map(|token| token.secret().parse());
     let token = token.transpose().map_err(Failure::environment)?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))

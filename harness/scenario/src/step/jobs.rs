@@ -1,0 +1,354 @@
+//! The jobs that a run has registered, and which of them a step means. A step that names a job runs with the agents of
+//! that job's namespace, so no probe or workload needs to know about namespaces.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::submitted::replaces_deployment;
+use super::{AddedStep, Scene, Step, StepError};
+use crate::adapt::json::{list, services, text};
+use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
+use crate::job::JobName;
+use crate::journal::JournalError;
+use crate::lists::quoted;
+use crate::probe::{AnyProbe, Condition};
+use crate::workload::Workload;
+
+/// A job that must be removed at the end of the run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Left {
+    /// Its ID.
+    pub id: String,
+    /// Its region, unless it is the cluster's first.
+    pub region: Option<String>,
+    /// The job with the same ID that it replaced, as it was registered.
+    pub before: Option<Value>,
+}
+
+/// A [`Left`] with its namespace.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct RunJob {
+    /// `None` for that of the whole run: `default`, or the one that a live cluster was opened with.
+    pub namespace: Option<String>,
+    pub left: Left,
+}
+
+/// What the steps have made of a job that the servers have accepted.
+#[derive(Clone, Debug)]
+pub(crate) struct Registered {
+    pub name: JobName,
+    region: Option<String>,
+    services: BTreeSet<String>,
+    /// Whether `sample_job` has built it.
+    pub is_sample: bool,
+    /// Whether only a fault can have removed it: it has not been stopped, and garbage collection spares it.
+    pub must_exist: bool,
+    /// Whether a step may have stopped or purged it.
+    pub is_stopped: bool,
+}
+
+impl Scene<'_> {
+    /// Returns the jobs that the run registered.
+    #[must_use]
+    pub fn jobs(&self) -> Vec<Left> {
+        self.run_jobs().into_iter().map(|job| job.left).collect()
+    }
+
+    pub(crate) fn run_jobs(&self) -> Vec<RunJob> {
+        self.lock().jobs.clone()
+    }
+
+    pub(crate) fn name_of(&self, job: &RunJob) -> JobName {
+        JobName::new(job.namespace.as_ref().unwrap_or(&self.home), &job.left.id)
+    }
+
+    /// Returns the jobs that the run registered, and the user's, which an earlier run may have started.
+    pub(crate) fn names_of_jobs(&self) -> BTreeSet<JobName> {
+        let mut names = BTreeSet::from_iter(self.run_jobs().iter().map(|job| self.name_of(job)));
+        let own = self.inputs.own_jobs();
+        names.extend(own.map(|job| JobName::new(&self.home, &job.id)));
+        names
+    }
+
+    /// Returns the name of the job with this ID in the namespace of the current step.
+    pub(crate) fn job_name(&self, id: &str) -> JobName {
+        JobName::new(self.agents.namespace(), id)
+    }
+
+    /// Returns a copy for a job's namespace.
+    pub(super) fn in_namespace(&self, namespace: &str) -> Self {
+        let mut scene = self.clone();
+        scene.agents = self.agents.in_namespace(namespace);
+        scene
+    }
+
+    /// Returns these agents with lists of all namespaces. A run on a live cluster stays in its own.
+    pub(crate) fn in_all_namespaces(&self, agents: &Directory) -> Directory {
+        agents.in_namespace(if self.target.is_live() {
+            &self.home
+        } else {
+            "*"
+        })
+    }
+
+    /// Returns the namespace in which a job is registered.
+    pub(super) fn namespace_for<'a>(&'a self, job: &'a Value) -> &'a str {
+        match text(job, "Namespace") {
+            named if named.is_empty() || self.target.is_live() => &self.home,
+            named => named,
+        }
+    }
+
+    /// Records a job that must be removed at the end of the run. `before` is the job that it replaced; it is
+    /// restored then.
+    pub(super) fn record_job(&self, id: &str, before: Option<Value>) -> Result<(), JournalError> {
+        let namespace = self.agents.namespace();
+        let job = RunJob {
+            namespace: (namespace != self.home).then(|| namespace.to_owned()),
+            left: Left {
+                id: id.to_owned(),
+                region: self.region_of_agents(),
+                before,
+            },
+        };
+        if let Some(journal) = &self.journal {
+            journal.record_job(&job)?;
+        }
+        self.adopt_job(job);
+        Ok(())
+    }
+
+    /// Records a job that another run did not remove.
+    pub(crate) fn adopt_job(&self, job: RunJob) {
+        self.lock().jobs.push(job);
+    }
+
+    /// Marks a job as removed, or as replaced by the earlier one.
+    pub(crate) async fn mark_job_removed(&self, job: &RunJob) {
+        if let Some(journal) = &self.journal {
+            journal.mark_job_removed(job);
+        }
+        if let Some(guard) = self.guard() {
+            guard
+                .lease
+                .record(|changes| changes.jobs.retain(|id, _| *id != job.left.id))
+                .await;
+        }
+    }
+
+    /// Returns whether this job is already recorded.
+    pub(super) fn has_recorded_job(&self, id: &str) -> bool {
+        let (name, region) = (self.job_name(id), self.region_of_agents());
+        let jobs = self.run_jobs();
+        jobs.iter()
+            .any(|job| self.name_of(job) == name && job.left.region == region)
+    }
+
+    /// Records that the servers have accepted a job.
+    pub(super) fn note_registered(&self, id: &str, job: &Value) {
+        let (name, region) = (self.job_name(id), self.region_of_agents());
+        let all_services = list(job, "TaskGroups").iter().flat_map(services);
+        let is_batch = text(job, "Type").ends_with("batch");
+        let is_parent = job["Periodic"].is_object() || job["ParameterizedJob"].is_object();
+        let registered = &mut self.lock().registered;
+        registered.retain(|job| job.name != name || job.region != region);
+        registered.push(Registered {
+            name,
+            region,
+            services: all_services
+                .map(|(_, service)| text(service, "Name").to_owned())
+                .collect(),
+            is_sample: false,
+            is_stopped: false,
+            must_exist: job["Stop"] != true && (is_parent || !is_batch),
+        });
+    }
+
+    /// Records what a step may have done to the jobs, also if it has failed.
+    pub(super) fn note_effect_on_jobs(&self, step: &Step) {
+        let sample = step.sample_job().map(|sample| self.job_name(&sample.job));
+        let may_stop = |job: &JobName| match step {
+            // An older version may be a stopped one.
+            Step::StopJob { job: id, .. } | Step::Revert { job: id, .. } => {
+                self.job_name(id) == *job
+            }
+            Step::Call(call) | Step::CallAndSave { call, .. } => replaces_deployment(call, job),
+            Step::Restore | Step::Exec { .. } | Step::Check { .. } => true,
+            _ => false,
+        };
+        for job in &mut self.lock().registered {
+            job.is_stopped |= may_stop(&job.name);
+            job.must_exist &= !job.is_stopped;
+            job.is_sample |= sample.as_ref() == Some(&job.name);
+        }
+    }
+
+    /// Returns the jobs that the servers of this region have accepted.
+    pub(crate) fn registered_jobs(&self) -> Vec<Registered> {
+        let (mut jobs, region) = (self.lock().registered.clone(), self.region_of_agents());
+        jobs.retain(|job| job.region == region);
+        jobs
+    }
+
+    /// Returns the job that a script means by `ID` or `ID@NAMESPACE`.
+    pub(crate) fn find_job(&self, written: &str) -> Result<JobName, StepError> {
+        let jobs = self.registered_jobs().into_iter().map(|job| job.name);
+        resolve(written, &jobs.collect(), &self.home)
+    }
+
+    fn find_service(&self, written: &str) -> Result<JobName, StepError> {
+        let (jobs, mut services) = (self.registered_jobs(), BTreeSet::new());
+        for job in &jobs {
+            let names = job.services.iter();
+            services.extend(names.map(|name| JobName::new(&job.name.namespace, name)));
+        }
+        // Only a client knows a name with a variable in it.
+        let name = written.split('@').next().unwrap_or_default();
+        if services.iter().all(|service| service.id != name) {
+            let namespaces = jobs.iter().map(|job| &job.name.namespace);
+            services.extend(namespaces.map(|namespace| JobName::new(namespace, name)));
+        }
+        resolve(written, &services, &self.home)
+    }
+
+    /// Returns the scene for the namespace of a step's job, and the step with the bare ID.
+    pub(super) fn follow_job(&self, step: &Step) -> Result<(Self, Step), StepError> {
+        let (mut step, mut namespace) = (step.clone(), None);
+        match step.plain_mut() {
+            Step::PutVariable { path, .. } => {
+                let job = path.strip_prefix("nomad/jobs/");
+                if let Some(written) = job.and_then(|rest| rest.split('/').next()) {
+                    // The variable may come before its job, and no path has an `@`.
+                    let name = match written.split_once('@') {
+                        Some((id, namespace)) if !self.target.is_live() => {
+                            JobName::new(namespace, id)
+                        }
+                        _ => self.find_job(written)?,
+                    };
+                    *path = path.replacen(written, &name.id, 1);
+                    namespace = Some(name.namespace);
+                }
+            }
+            Step::Expect {
+                that: Condition::Registered { service, .. },
+                ..
+            }
+            | Step::Never {
+                that: Condition::Registered { service, .. },
+                ..
+            }
+            | Step::Hold {
+                that: Some(Condition::Registered { service, .. }),
+                ..
+            } => {
+                let name = self.find_service(service)?;
+                (*service, namespace) = (name.id, Some(name.namespace));
+            }
+            other => {
+                if let Some(job) = job_mut(other) {
+                    let name = self.find_job(job)?;
+                    (*job, namespace) = (name.id, Some(name.namespace));
+                }
+            }
+        }
+        Ok((
+            self.in_namespace(namespace.as_ref().unwrap_or(&self.home)),
+            step,
+        ))
+    }
+}
+
+/// An ID alone means the one in the `home` namespace if that is known, or else the only one. An unknown one is looked
+/// for in `home`.
+fn resolve(written: &str, known: &BTreeSet<JobName>, home: &str) -> Result<JobName, StepError> {
+    let at_home = JobName::new(home, written);
+    let same_id = Vec::from_iter(known.iter().filter(|name| name.id == written));
+    match (&same_id[..], written.rsplit_once('@')) {
+        _ if known.contains(&at_home) => Ok(at_home),
+        ([only], _) => Ok((*only).clone()),
+        ([_, _, ..], _) => Err(FailureKind::NotFound.error(format!(
+            "`{written}` is in several namespaces: write one of {}",
+            quoted(same_id.iter().map(|name| name.label()))
+        ))),
+        ([], Some((id, namespace))) if known.iter().any(|name| name.id == id) => {
+            let name = JobName::new(namespace, id);
+            if known.contains(&name) {
+                return Ok(name);
+            }
+            let why = format!("no step has submitted `{id}` to the namespace `{namespace}`");
+            Err(FailureKind::NotFound.error(why))
+        }
+        ([], _) => Ok(at_home),
+    }
+}
+
+/// Returns the job that a step names. The steps for the user's own jobs need none, because those share a namespace.
+fn job_mut(step: &mut Step) -> Option<&mut String> {
+    match step {
+        Step::Scale { job, .. }
+        | Step::Promote { job }
+        | Step::PromoteWhenHealthy { job, .. }
+        | Step::Launch { job }
+        | Step::PauseDeployment { job, .. }
+        | Step::Revert { job, .. }
+        | Step::StopJob { job, .. }
+        | Step::Dispatch { job, .. }
+        | Step::Signal { job, .. }
+        | Step::WatchRollout { job, .. }
+        | Step::Start {
+            workload: Workload::Load { job, .. } | Workload::Rollout { job },
+        } => Some(job),
+        Step::Load(load) => Some(&mut load.job),
+        Step::Expect { that, .. }
+        | Step::Never { that, .. }
+        | Step::Hold {
+            that: Some(that), ..
+        } => that.job_mut(),
+        Step::Cluster(cluster) => match cluster.carried.as_deref_mut()? {
+            AddedStep::Expect { that, .. } => AnyProbe::job_mut(that),
+            _ => None,
+        },
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_id_alone_is_enough_unless_it_is_in_several_other_namespaces() {
+        let known = [
+            ("shop", "till"),
+            ("shop", "web"),
+            ("default", "web"),
+            ("shop", "db"),
+            ("team", "db"),
+            ("default", "a@shop"),
+        ];
+        let known = known
+            .map(|(namespace, id)| JobName::new(namespace, id))
+            .into();
+        for (written, meant) in [
+            ("till", Some("till@shop")),
+            ("till@shop", Some("till@shop")),
+            ("web", Some("web")),
+            ("web@default", Some("web")),
+            ("web@shop", Some("web@shop")),
+            ("db@team", Some("db@team")),
+            ("unknown", Some("unknown")),
+            ("db", None),
+            ("till@team", None),
+        ] {
+            let found = resolve(written, &known, "default").ok();
+            assert_eq!(
+                found.map(|name| name.label()).as_deref(),
+                meant,
+                "{written}"
+            );
+        }
+        assert_eq!(resolve("a@shop", &known, "default").unwrap().id, "a@shop");
+    }
+}
