@@ -29,6 +29,7 @@ variable "stuck_on" {
 }
 
 variable "providers" {
+  type    = list(string)
   default = ["nomad"]
 }
 

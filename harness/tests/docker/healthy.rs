@@ -81,12 +81,15 @@ async fn with_consul(sandbox: &Sandbox, clients: u16) -> Cluster {
     builder.consul(consul).start().await.unwrap()
 }
 
-/// Parses steps that may name the jobs in `tests/checks`, also if an earlier call has submitted them.
+/// Parses steps that may name the jobs in `tests/checks`, also if an earlier call has submitted them, and may
+/// leave a workload running.
 fn steps(text: &str) -> Vec<Step> {
     let known = "submit { job = \"desk.nomad.hcl\" }\nsubmit { job = \"chore.nomad.hcl\" }";
-    let text = format!("scenario \"t\" {{\ndescription = \"a\"\n{known}\n{text}\n}}\n");
+    let end = "start \"leader_watch\" {}\nstop {}";
+    let text = format!("scenario \"t\" {{\ndescription = \"a\"\n{known}\n{text}\n{end}\n}}\n");
     let scenario = scenario::read("t.scenario.hcl", &text, Some(&folder()), &BTreeMap::new());
-    scenario.unwrap().steps.split_off(2)
+    let all = scenario.unwrap().steps;
+    all[2..all.len() - 2].to_vec()
 }
 
 async fn play(scene: &Scene<'_>, text: &str) -> Result<String, StepError> {
