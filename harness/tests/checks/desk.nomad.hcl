@@ -28,9 +28,8 @@ variable "stuck_on" {
   default = "none"
 }
 
-variable "providers" {
-  type    = list(string)
-  default = ["nomad"]
+variable "provider" {
+  default = "nomad"
 }
 
 job "desk" {
@@ -60,20 +59,16 @@ job "desk" {
       port "http" {}
     }
 
-    dynamic "service" {
-      for_each = var.providers
+    service {
+      name     = "desk"
+      provider = var.provider
+      port     = "http"
 
-      content {
-        name     = "desk"
-        provider = service.value
-        port     = "http"
-
-        check {
-          type     = "http"
-          path     = "/health"
-          interval = "1s"
-          timeout  = "1s"
-        }
+      check {
+        type     = "http"
+        path     = "/health"
+        interval = "1s"
+        timeout  = "1s"
       }
     }
 

@@ -28,6 +28,8 @@ crate::tests! {
     no_isolated_server_costs_a_request_on_nomad_itself: [Nightly, Agents, Namespaces, Nomad],
 }
 
+const JOBS: [&str; 3] = ["desk", "chore", "sign"];
+
 /// Each probe, and its arguments with commas between them. They are true after the first version of a healthy job.
 const FIRST_VERSION: [(&str, &str); 12] = [
     ("deployment", r#"job = "desk@NS""#),
@@ -41,7 +43,7 @@ const FIRST_VERSION: [(&str, &str); 12] = [
     ("task_event", r#"job = "desk@NS", contains = "Started""#),
     ("task_output", r#"job = "desk@NS", contains = "listening""#),
     ("registered", r#"service = "desk@NS", instances = 1"#),
-    ("consul_services", r#"job = "desk@NS""#),
+    ("consul_services", r#"job = "sign@NS""#),
     ("placement", r#"job = "desk@NS", on = "client-1""#),
     ("settled", r#"job = "desk@NS""#),
     ("completed", r#"job = "chore@NS", allocations = 1"#),
@@ -84,12 +86,12 @@ async fn with_consul(sandbox: &Sandbox, clients: u16) -> Cluster {
 /// Parses steps that may name the jobs in `tests/checks`, also if an earlier call has submitted them, and may
 /// leave a workload running.
 fn steps(text: &str) -> Vec<Step> {
-    let known = "submit { job = \"desk.nomad.hcl\" }\nsubmit { job = \"chore.nomad.hcl\" }";
+    let known = submit_all("");
     let end = "start \"leader_watch\" {}\nstop {}";
     let text = format!("scenario \"t\" {{\ndescription = \"a\"\n{known}\n{text}\n{end}\n}}\n");
     let scenario = scenario::read("t.scenario.hcl", &text, Some(&folder()), &BTreeMap::new());
     let all = scenario.unwrap().steps;
-    all[2..all.len() - 2].to_vec()
+    all[JOBS.len()..all.len() - 2].to_vec()
 }
 
 async fn play(scene: &Scene<'_>, text: &str) -> Result<String, StepError> {
@@ -106,6 +108,10 @@ fn scene_of(cluster: &Cluster) -> Scene<'_> {
 
 fn submit(job: &str, variables: &str) -> String {
     format!("submit {{\njob = \"{job}.nomad.hcl\"\nvariables = {{ {variables} }}\n}}\n")
+}
+
+fn submit_all(variables: &str) -> String {
+    JOBS.map(|job| submit(job, variables)).concat()
 }
 
 fn expect((word, args): (&str, &str), at: &str, within: &str) -> String {
@@ -146,7 +152,7 @@ async fn settled_waits_for_checks_on_nomad_itself() {
 
 async fn settled_waits_for_checks_in_consul_on_nomad_itself() {
     let sandbox = Sandbox::new().await;
-    let job = desk().var("providers", r#"["consul"]"#);
+    let job = desk().var("provider", "consul");
     settle_on_a_deaf_client(with_consul(&sandbox, 2).await, job).await;
 }
 
@@ -196,17 +202,12 @@ async fn probes_follow_a_job_into_its_namespace_on_nomad_itself() {
         let scene = scene_of(&cluster);
         let create = "call {\npath = \"/v1/namespace/shop\"\nmethod = \"POST\"\nbody = { Name = \"shop\" }\n}\n";
         play(&scene, create).await.unwrap();
-        let good = format!(r#"namespace = "{works}", providers = ["nomad", "consul"], canary = 1"#);
-        let chore = submit("chore", &format!(r#"namespace = "{works}""#));
-        play(&scene, &(submit("desk", &good) + &chore))
-            .await
-            .unwrap();
+        let good = format!(r#"namespace = "{works}""#);
+        play(&scene, &submit_all(&good)).await.unwrap();
         check_rows(&scene, &FIRST_VERSION, "", None).await;
 
         let bad = format!(r#"namespace = "{broken}", shell = "/missing""#);
-        play(&scene, &(submit("desk", &bad) + &submit("chore", &bad)))
-            .await
-            .unwrap();
+        play(&scene, &submit_all(&bad)).await.unwrap();
         let (works, broken) = (format!("@{works}"), format!("@{broken}"));
         let has_failed = ("failed_allocations", r#"job = "desk@NS", count = 1"#);
         play(&scene, &expect(has_failed, &broken, "60s"))
@@ -218,7 +219,7 @@ async fn probes_follow_a_job_into_its_namespace_on_nomad_itself() {
             .unwrap_err();
         play(
             &scene,
-            &submit("desk", &format!(r#"{good}, version = "2""#)),
+            &submit("desk", &format!(r#"{good}, version = "2", canary = 1"#)),
         )
         .await
         .unwrap();
