@@ -138,9 +138,13 @@ async fn the_ui_of_nomad_itself_is_served_to_one_browser() {
         .unwrap();
     assert!(page.contains("nomad-ui"), "{page}");
     // This needs the token, and another server.
-    sandbox.run_ok(&["inject", "kill", "server-1"]).await;
-    let answer = get(&members, cookie).await.text().await.unwrap();
-    assert!(answer.contains("\"ServerName\":\"server-2\""), "{answer}");
+    let server_name = async || {
+        let answer: serde_json::Value = get(&members, cookie).await.json().await.unwrap();
+        answer["ServerName"].as_str().unwrap().to_owned()
+    };
+    let first = server_name().await;
+    sandbox.run_ok(&["inject", "kill", &first]).await;
+    assert_ne!(server_name().await, first);
     ui.kill().await.unwrap();
     sandbox.run_ok(&["down"]).await;
 }

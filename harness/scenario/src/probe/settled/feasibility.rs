@@ -4,7 +4,8 @@ use rehearse_jobspec::constraint::{matches_datacenter, meets_constraint};
 use rehearse_jobspec::types::{self, Constraint};
 use serde_json::Value;
 
-use super::view::{Alloc, Group, Job, Lifecycle, Node, View};
+use super::objects::{Alloc, Group, Job, Lifecycle, Node};
+use super::view::View;
 
 /// A resource, and where the API has its amount.
 pub(super) struct Dimension {

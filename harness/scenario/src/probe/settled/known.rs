@@ -3,8 +3,9 @@
 use semver::Version;
 
 use super::feasibility::{CPU, booked_on};
+use super::objects::{Alloc, Group, Job, Presence, Registration, Scheduler};
 use super::rules::Rule;
-use super::view::{Alloc, Group, Job, Presence, Registration, Scheduler, View};
+use super::view::View;
 use crate::nomad::types::DeploymentState;
 
 pub(crate) struct KnownBug {
@@ -286,11 +287,9 @@ fn unreplaced_before_promotion<'v>(
             .map(move |alloc| (group, alloc))
     });
     all.filter(|(group, alloc)| {
-        !alloc.is_canary()
-            && !view.is_of_deployment(job, alloc)
-            && alloc.awaits_replacement()
-            && !is_replaced(view, job, alloc)
-            && !(view.is_unknown(alloc) && group.disconnect["Replace"] == false)
+        let is_old = !alloc.is_canary() && !view.is_of_deployment(job, alloc);
+        let keeps_place = view.is_unknown(alloc) && group.disconnect["Replace"] == false;
+        is_old && !keeps_place && alloc.awaits_replacement() && !is_replaced(view, job, alloc)
     })
 }
 

@@ -2,6 +2,7 @@
 
 mod feasibility;
 mod known;
+mod objects;
 mod read;
 mod rules;
 #[cfg(test)]

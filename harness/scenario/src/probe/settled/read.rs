@@ -8,9 +8,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::feasibility::has_distinct_property;
-use super::view::{
-    Alloc, Eval, Fit, Group, Job, Node, Presence, Registration, Scheduler, Service, View,
-};
+use super::objects::{Alloc, Eval, Group, Job, Node, Presence, Registration, Scheduler, Service};
+use super::view::{Fit, View};
 use crate::adapt::json::{list, text};
 use crate::companion::{Companion, Product};
 use crate::directory::Directory;

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::feasibility::{DIMENSIONS, booked_on, collisions, is_feasible, unmet_constraint};
-use super::view::{Alloc, Group, Job, Presence, View};
+use super::objects::{Alloc, Group, Job, Presence};
+use super::view::View;
 use super::wanted::Wanted;
 use crate::lists::tally;
 use crate::probe::deployment::in_words;

@@ -3,8 +3,9 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::known::{Fix, KNOWN_BUGS, KnownBug};
+use super::objects::{Job, Presence, Scheduler};
 use super::rules::{self, RULES, Rule, is_in_progress};
-use super::view::{Fit, Job, Presence, Scheduler, View};
+use super::view::{Fit, View};
 use super::wanted::{State, Wanted};
 use crate::probe::health::Checks;
 

@@ -6,7 +6,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
-use super::view::{Alloc, Eval, Job, View};
+use super::objects::{Alloc, Eval, Job};
+use super::view::View;
 use super::wanted::Wanted;
 use super::{Rule, known, rules};
 use crate::job::JobName;

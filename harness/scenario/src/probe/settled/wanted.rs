@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use super::feasibility::{has_room, has_unmodelled_reason};
+use super::objects::{Alloc, Group, Job, Scheduler};
 use super::rules::Rule;
-use super::view::{Alloc, Fit, Group, Job, Scheduler, View};
+use super::view::{Fit, View};
 use crate::nomad::types::{Deployment, DeploymentState};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries};
 use crate::probe::health::Health;
