@@ -1,6 +1,7 @@
 //! The jobs that a run has registered, and which of them a step means. A step that names a job runs with the agents of
 //! that job's namespace, so no probe or workload needs to know about namespaces.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use serde_json::Value;
@@ -43,10 +44,18 @@ pub(crate) struct Registered {
     services: BTreeSet<String>,
     /// Whether `sample_job` has built it.
     pub is_sample: bool,
-    /// Whether only a fault can have removed it: it has not been stopped, and garbage collection spares it.
-    pub must_exist: bool,
-    /// Whether a step may have stopped or purged it.
-    pub is_stopped: bool,
+    pub lifetime: Lifetime,
+}
+
+/// What it means if the servers no longer have a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Lifetime {
+    /// Only a fault can have removed it.
+    Lasting,
+    /// Nobody can tell how it has ended: garbage collection removes a batch job, and a user's command any job.
+    Unknown,
+    /// A step has asked for that.
+    Stopped,
 }
 
 impl Scene<'_> {
@@ -152,6 +161,13 @@ impl Scene<'_> {
         let all_services = list(job, "TaskGroups").iter().flat_map(services);
         let is_batch = text(job, "Type").ends_with("batch");
         let is_parent = job["Periodic"].is_object() || job["ParameterizedJob"].is_object();
+        let lifetime = if job["Stop"] == true {
+            Lifetime::Stopped
+        } else if is_batch && !is_parent {
+            Lifetime::Unknown
+        } else {
+            Lifetime::Lasting
+        };
         let registered = &mut self.lock().registered;
         registered.retain(|job| job.name != name || job.region != region);
         registered.push(Registered {
@@ -161,26 +177,29 @@ impl Scene<'_> {
                 .map(|(_, service)| text(service, "Name").to_owned())
                 .collect(),
             is_sample: false,
-            is_stopped: false,
-            must_exist: job["Stop"] != true && (is_parent || !is_batch),
+            lifetime,
         });
     }
 
     /// Records what a step may have done to the jobs, also if it has failed.
     pub(super) fn note_effect_on_jobs(&self, step: &Step) {
         let sample = step.sample_job().map(|sample| self.job_name(&sample.job));
-        let may_stop = |job: &JobName| match step {
+        let effect_on = |job: &JobName| match step {
+            Step::StopJob { job: id, .. } if self.job_name(id) == *job => Lifetime::Stopped,
             // An older version may be a stopped one.
-            Step::StopJob { job: id, .. } | Step::Revert { job: id, .. } => {
-                self.job_name(id) == *job
+            Step::Revert { job: id, .. } if self.job_name(id) == *job => Lifetime::Unknown,
+            Step::Call(call) | Step::CallAndSave { call, .. } if replaces_deployment(call, job) => {
+                if call.method == "DELETE" {
+                    Lifetime::Stopped
+                } else {
+                    Lifetime::Unknown
+                }
             }
-            Step::Call(call) | Step::CallAndSave { call, .. } => replaces_deployment(call, job),
-            Step::Restore | Step::Exec { .. } | Step::Check { .. } => true,
-            _ => false,
+            Step::Restore | Step::Exec { .. } | Step::Check { .. } => Lifetime::Unknown,
+            _ => Lifetime::Lasting,
         };
         for job in &mut self.lock().registered {
-            job.is_stopped |= may_stop(&job.name);
-            job.must_exist &= !job.is_stopped;
+            job.lifetime = job.lifetime.max(effect_on(&job.name));
             job.is_sample |= sample.as_ref() == Some(&job.name);
         }
     }
@@ -214,7 +233,14 @@ impl Scene<'_> {
     }
 
     /// Returns the scene for the namespace of a step's job, and the step with the bare ID.
-    pub(super) fn follow_job(&self, step: &Step) -> Result<(Self, Step), StepError> {
+    pub(super) fn follow_job<'s>(
+        &self,
+        step: &'s Step,
+    ) -> Result<(Self, Cow<'s, Step>), StepError> {
+        // Each step inside follows its own job.
+        if !step.inner().is_empty() {
+            return Ok((self.in_namespace(&self.home), Cow::Borrowed(step)));
+        }
         let (mut step, mut namespace) = (step.clone(), None);
         match step.plain_mut() {
             Step::PutVariable { path, .. } => {
@@ -255,7 +281,7 @@ impl Scene<'_> {
         }
         Ok((
             self.in_namespace(namespace.as_ref().unwrap_or(&self.home)),
-            step,
+            Cow::Owned(step),
         ))
     }
 }

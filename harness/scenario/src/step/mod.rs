@@ -101,7 +101,7 @@ pub use heal::heal_all;
 pub(crate) use heartbeats::last_heartbeat;
 pub(crate) use inject::inject_and_check;
 pub use jobs::Left;
-pub(crate) use jobs::RunJob;
+pub(crate) use jobs::{Lifetime, RunJob};
 pub use json_path::check_path;
 pub(crate) use ledger::ActiveFault;
 pub use ledger::Ledger;

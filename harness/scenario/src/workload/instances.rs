@@ -301,13 +301,11 @@ impl<'l> Instances<'l> {
             };
             lock(&self.known).insert(alloc.id.clone(), instance);
             // The list may have changed meanwhile.
-            let listed = lock(&self.listed).clone();
-            self.update(
-                listed
-                    .iter()
-                    .find(|now| now.id == alloc.id)
-                    .unwrap_or(&alloc),
-            );
+            let now = lock(&self.listed)
+                .iter()
+                .find(|now| now.id == alloc.id)
+                .cloned();
+            self.update(&now.unwrap_or(alloc));
         });
         join_all(reads).await;
     }

@@ -35,7 +35,7 @@ use crate::need::ClusterNeed;
 use crate::nomad::ApiError;
 use crate::plural::counted;
 use crate::poll::{self, Look};
-use crate::step::{Scene, fresh};
+use crate::step::{Lifetime, Scene, fresh};
 use crate::target::{Capability, Target};
 
 /// Longer than the 200 ms for which clients batch their updates, and the 250 ms of the deployment watcher.
@@ -94,7 +94,7 @@ impl Settled {
         let must_exist = scene
             .registered_jobs()
             .into_iter()
-            .filter(|job| job.must_exist);
+            .filter(|job| job.lifetime == Lifetime::Lasting);
         let faulty = scene.clients_out_of_contact().into_iter();
         let mut selection = Selection {
             only: self.job.as_ref().map(|id| scene.job_name(id)),
@@ -115,7 +115,8 @@ impl Settled {
         let Some(id) = &self.job else { return false };
         let mut submitted = scene.registered_jobs().into_iter();
         view.registered_jobs() == 0
-            && !submitted.any(|job| job.is_stopped && job.name == scene.job_name(id))
+            && !submitted
+                .any(|job| job.lifetime == Lifetime::Stopped && job.name == scene.job_name(id))
     }
 
     /// Returns whether the state stays the same for some time. That also shows that `view` is consistent.

@@ -150,9 +150,8 @@ impl View {
                     beside.extend(running.filter_map(|alloc| self.node_of(alloc)));
                     beside.retain(|node| self.takes_work(node) && !nodes.contains(node));
                 }
-                // Most often, the job runs wherever it may.
-                if nodes.is_empty()
-                    || plan(api, job, group, &nodes, &beside).await? == Fit::Filtered
+                // Most often, the job runs wherever it may, and one plan shows that for all nodes.
+                if nodes.len() > 1 && plan(api, job, group, &nodes, &beside).await? == Fit::Filtered
                 {
                     continue;
                 }
@@ -293,19 +292,13 @@ async fn checks_of(api: &Api, consul: Option<&Companion>, group: &Group, alloc: 
             .services_of(alloc)
             .filter(|service| !service.checks.is_empty()),
     );
-    let (in_nomad, in_consul): (Vec<&Service>, Vec<&Service>) = services
-        .into_iter()
-        .partition(|service| service.provider == "nomad");
-    let mut found = Ok(None);
-    if !in_nomad.is_empty() {
-        found = failure_in_nomad(api, alloc).await;
-    }
-    if matches!(found, Ok(None)) && !in_consul.is_empty() {
-        let Some(consul) = consul else {
-            return Checks::OutOfReach;
-        };
-        found = failure_in_consul(consul, &in_consul, alloc).await;
-    }
+    // Nomad rejects a group whose services have different providers.
+    let found = match (services.first(), consul) {
+        (None, _) => Ok(None),
+        (Some(service), _) if service.provider == "nomad" => failure_in_nomad(api, alloc).await,
+        (Some(_), Some(consul)) => failure_in_consul(consul, &services, alloc).await,
+        (Some(_), None) => return Checks::OutOfReach,
+    };
     match found {
         Ok(None) => Checks::Pass,
         Ok(Some(why)) => Checks::Fail(why),

@@ -9,9 +9,10 @@ use serde_json::{Value, json};
 
 use super::PROGRESS;
 use super::refusal::{ask, without_values};
-use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of, state};
+use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of};
 use crate::adapt::json::{drop_nulls, list, list_mut, text};
 use crate::finding::Kind;
+use crate::job::JobName;
 use crate::nomad::{Api, ApiError, Exchange, cause, segment};
 use crate::timeline::{self, Recorder};
 
@@ -121,7 +122,7 @@ async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<Job, ApiError>
     let submission = ask(api, Exchange::new("GET", &submission))
         .await?
         .unwrap_or_default();
-    let label = state::label(namespace, id);
+    let label = JobName::new(namespace, id).label();
     // Each scaling makes a new version.
     let was_scaled = stored["Version"] != 0 && has_scaling_event(api, namespace, id).await?;
     for source in parse_requests(&submission) {

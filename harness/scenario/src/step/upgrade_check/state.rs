@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::{AT_ONCE, Forecast, some_of};
 use crate::adapt::json::text;
 use crate::finding::Kind;
+use crate::job::JobName;
 use crate::lists::joined;
 use crate::nomad::{Api, ApiError, Query};
 
@@ -48,13 +49,6 @@ impl std::fmt::Display for State {
     }
 }
 
-pub(super) fn label(namespace: &str, name: &str) -> String {
-    match namespace {
-        "" | "default" => name.to_owned(),
-        _ => format!("{name}@{namespace}"),
-    }
-}
-
 pub(super) async fn read(api: &Api) -> Result<State, ApiError> {
     let mut state = State::default();
     let query = Query::default()
@@ -74,7 +68,7 @@ pub(super) async fn read(api: &Api) -> Result<State, ApiError> {
             if *path == "nodes" && entry["Status"] != "down" {
                 state.live_nodes.push(place.1.clone());
             }
-            all.insert(label(&place.0, &place.1), place);
+            all.insert(JobName::new(&place.0, &place.1).label(), place);
         }
     }
     let [.., variables] = &state.all;
