@@ -93,8 +93,8 @@ impl Directory {
         Err(last)
     }
 
-    /// Reads from the leader, or stale if no server reaches one. Each request gets `within`. `read` must change nothing,
-    /// because several servers may get it at once.
+    /// Reads from the leader, or stale if no server reaches one in time. Each request gets `within`.
+    /// `read` must change nothing, because several servers may get it at once.
     ///
     /// # Errors
     /// The same as for [`Directory::ask`].
@@ -141,7 +141,9 @@ impl Directory {
             reads.push(async move {
                 let api = api.timeout(within);
                 // A server that knows no leader would hold the read for as long as it may take.
-                api.stale().leader().await.ok()??;
+                if !api.knows_leader().await {
+                    return None;
+                }
                 Some(api.note_contact(read(api.clone()).await))
             });
         }
@@ -160,7 +162,10 @@ impl Directory {
         Fut: Future<Output = Result<T, ApiError>>,
     {
         let mut servers = self.ranked();
-        servers.sort_by_cached_key(|api| Reverse(api.contact().last_consistent));
+        servers.sort_by_cached_key(|api| {
+            let contact = api.contact();
+            (contact.is_silent, Reverse(contact.last_consistent))
+        });
         let mut reads = FuturesOrdered::new();
         for api in servers {
             reads.push_back(read(api.stale().timeout(within)));
