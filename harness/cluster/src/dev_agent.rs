@@ -1,6 +1,6 @@
 //! A single development agent as a `testcontainers` image: server and client in one container, without
-//! TLS and ACLs, removed with the test. Use it if you only need an API. For a cluster as in production,
-//! use [`Cluster`](crate::Cluster).
+//! TLS and ACLs, removed with the test, even if that is killed.
+//! Use it if you only need an API. For a cluster as in production, use [`Cluster`](crate::Cluster).
 //!
 //! ```no_run
 //! use rehearse_cluster::dev_agent::DevAgent;
@@ -22,8 +22,8 @@ use testcontainers::bollard::models::PortBinding;
 use testcontainers::core::{ContainerPort, CopyToContainer, WaitFor};
 use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, TestcontainersError};
 
-use crate::agent_config::{CONFIG_DIR, DATA_DIR, alloc_mounts_line};
-use crate::docker::{self, ConnectError};
+use crate::agent_config::{CONFIG_DIR, DATA_DIR, DENIED_FINGERPRINTS, alloc_mounts_line};
+use crate::docker::{self, ConnectError, labels};
 use crate::engine::{self, AGENT_USER, EngineError, EngineRequest, Program};
 use crate::environment::Environment;
 use crate::nomad::{Api, ApiConfig, ApiError};
@@ -67,6 +67,8 @@ pub struct DevAgent {
     program: Program,
     name: String,
     tag: String,
+    /// The reaper and `rehearse sweep` find its containers by this.
+    run: String,
     files: Vec<CopyToContainer>,
 }
 
@@ -112,7 +114,11 @@ impl DevAgent {
             .filter(|(_, tag)| !tag.contains('/'))
             .unwrap_or((&program.image, "latest"));
         let file = format!("{CONFIG_DIR}/nomad.hcl");
+        let run = labels::new_run();
+        #[cfg(feature = "simulator")]
+        crate::cluster::reaper::watch_containers(&run, environment);
         Ok(Self {
+            run,
             name: name.to_owned(),
             tag: tag.to_owned(),
             files: vec![CopyToContainer::new(
@@ -135,6 +141,8 @@ impl DevAgent {
         self.clone()
             .with_user(AGENT_USER.to_string())
             .with_hostname("dev-1")
+            .with_labels(labels::of_tool(&self.run))
+            .with_labels([(labels::EPHEMERAL, "true"), (labels::READY, "true")])
             .with_host_config_modifier(|host| {
                 let port = PortBinding {
                     host_ip: Some("127.0.0.1".to_owned()),
@@ -228,6 +236,11 @@ fn configuration(version: &Version) -> String {
     format!(
         r#"data_dir = "{DATA_DIR}"
 disable_update_check = true
+consul {{
+  auto_advertise   = false
+  server_auto_join = false
+  client_auto_join = false
+}}
 server {{
   enabled          = true
   bootstrap_expect = 1
@@ -237,6 +250,9 @@ client {{
   network_interface = "eth0"
   cpu_total_compute = 4000
   {alloc_mounts}
+  options = {{
+    "fingerprint.denylist" = "{DENIED_FINGERPRINTS}"
+  }}
 }}
 plugin "raw_exec" {{
   config {{

@@ -1,15 +1,22 @@
 //! If a command is killed, its cluster of plain processes disappears, without `sweep`.
 
+use std::path::PathBuf;
 use std::process::Stdio;
 
 use nomad_harness::poll::{Look, eventually};
 use nomad_harness::target::Target as _;
 
-use super::{SOON, Sandbox, TICK};
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::{Child, Command};
+
+use super::needs::find;
+use super::{COMMAND_MAX, SOON, Sandbox, TICK, in_kernel};
 
 crate::tests! {
     a_killed_up_leaves_nothing: [Agents],
     a_killed_run_leaves_nothing: [Agents],
+    a_killed_run_saves_the_logs_of_its_tasks: [Agents],
+    a_client_keeps_its_cgroups_to_itself_on_nomad_itself: [Agents, Namespaces, Nomad],
     the_cluster_of_a_successful_up_keeps_running: [Agents],
     a_failed_test_ends_although_it_did_not_remove_its_cluster: [Agents],
 }
@@ -57,6 +64,110 @@ async fn a_killed_run_leaves_nothing() {
             .await;
         sandbox.assert_nothing_left().await;
     }
+}
+
+/// Starts a run, and returns when each of its two clients runs a task with these resources.
+async fn run_tasks(sandbox: &Sandbox, resources: &str, mut command: Command) -> Child {
+    let job = format!(
+        r#"job "talk" {{
+          type = "system"
+          group "talk" {{
+            task "main" {{
+              driver = "raw_exec"
+              config {{
+                command = "/bin/sh"
+                args    = ["-c", "echo last words; exec sleep 9999"]
+              }}
+              resources {{ {resources} }}
+            }}
+          }}
+        }}"#
+    );
+    let scenario = r#"scenario "idle" {
+      description = "waits to be killed"
+      needs {
+        servers = 1
+        clients = 2
+      }
+      submit { job = "talk.nomad.hcl" }
+      expect "allocations" {
+        job     = "talk"
+        running = 2
+        within  = "60s"
+      }
+      expect "task_output" {
+        job      = "talk"
+        contains = "last words"
+        within   = "60s"
+      }
+      call {
+        path   = "/v1/job/never-registered"
+        within = "10m"
+      }
+    }"#;
+    std::fs::write(sandbox.folder.path().join("talk.nomad.hcl"), job).unwrap();
+    std::fs::write(sandbox.folder.path().join("idle.hcl"), scenario).unwrap();
+    command.args("idle.hcl --servers=1 --clients=2 --verbose --report=reports".split(' '));
+    let mut child = command
+        .envs(super::needs::MUST_PASS)
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(child.stderr.as_mut().unwrap()).lines();
+    let mut printed = String::new();
+    while !printed.contains("never-registered") {
+        let line = tokio::time::timeout(COMMAND_MAX, lines.next_line()).await;
+        printed += &line.expect(&printed).unwrap().expect(&printed);
+        printed.push('\n');
+    }
+    child
+}
+
+async fn a_killed_run_saves_the_logs_of_its_tasks() {
+    let sandbox = Sandbox::new();
+    let mut run = run_tasks(&sandbox, "cpu = 100", sandbox.rehearse(&["run"])).await;
+    run.kill().await.unwrap();
+    sandbox.assert_nothing_left().await;
+    let mut reports = std::fs::read_dir(sandbox.folder.path().join("reports")).unwrap();
+    let logs = reports.find(|entry| entry.as_ref().unwrap().path().join("server-1.log").exists());
+    let of_job = std::fs::read_to_string(logs.unwrap().unwrap().path().join("job-talk.log"));
+    assert!(of_job.unwrap().contains("standard output\nlast words"));
+}
+
+/// Returns the cgroups of tasks below a folder, without those of clusters that have their own.
+fn groups_of_tasks(folder: &std::path::Path) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        let name = entry.file_name().to_string_lossy().into_owned();
+        let is_of_run = name.starts_with("rehearse-") && !name.ends_with(".tasks");
+        if name.ends_with(".main") || name.ends_with(".main.scope") {
+            found.push(entry.path());
+        } else if entry.file_type().unwrap().is_dir() && !is_of_run {
+            found.extend(groups_of_tasks(&entry.path()));
+        }
+    }
+    found
+}
+
+/// Both clients reserve the same core.
+async fn a_client_keeps_its_cgroups_to_itself_on_nomad_itself() {
+    let sandbox = Sandbox::new();
+    let of_host = groups_of_tasks("/sys/fs/cgroup".as_ref());
+    let mut command = sandbox.rehearse(&["run", "--engine=binary", "--nomad-binary"]);
+    command.arg(find::nomad().unwrap());
+    let mut run = run_tasks(&sandbox, "cores = 1", command).await;
+    assert_eq!(groups_of_tasks("/sys/fs/cgroup".as_ref()), of_host);
+    let runs = std::fs::read_dir(sandbox.folder.path().join("rehearse/.processes"));
+    let id = runs.unwrap().next().unwrap().unwrap().file_name();
+    let mut own = in_kernel();
+    own.retain(|group| group.ends_with(format!("rehearse-{}", id.display())));
+    assert!(
+        own.iter().any(|group| !groups_of_tasks(group).is_empty()),
+        "{own:?}"
+    );
+    run.kill().await.unwrap();
+    sandbox.assert_nothing_left().await;
+    assert!(own.iter().all(|group| !group.exists()), "{own:?}");
 }
 
 async fn the_cluster_of_a_successful_up_keeps_running() {

@@ -73,22 +73,25 @@ fn in_kernel() -> Vec<PathBuf> {
 }
 
 /// Returns those of these interfaces and control groups that no running cluster has, so that other tests may run at the
-/// same time. Each such cluster has one interface, and one process `hold` that names its run.
+/// same time. Its processes name its run, and for an interface it has one process `hold`.
 fn without_cluster(in_kernel: Vec<PathBuf>) -> Vec<PathBuf> {
     let processes = std::fs::read_dir("/proc").expect("Linux has it").flatten();
-    let holders: Vec<String> = processes
+    let commands: Vec<String> = processes
         .filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok())
         .filter(|command| command.contains("\0hold\0"))
         .collect();
+    let holders = commands
+        .iter()
+        .filter(|command| command.contains("\0hold\0"));
     let (interfaces, mut left): (Vec<_>, Vec<_>) = in_kernel
         .into_iter()
         .partition(|path| path.starts_with("/sys/class/net"));
     left.retain(|group| {
         let name = group.file_name().unwrap_or_default().to_string_lossy();
         let run = name.trim_start_matches("rehearse-");
-        !holders.iter().any(|command| command.contains(run))
+        !commands.iter().any(|command| command.contains(run))
     });
-    if interfaces.len() > holders.len() {
+    if interfaces.len() > holders.count() {
         left.extend(interfaces);
     }
     left

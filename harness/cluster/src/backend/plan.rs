@@ -60,7 +60,7 @@ pub(super) struct Common {
 
 impl Common {
     pub(super) fn new(spec: &ClusterSpec, folder: &std::path::Path, ephemeral: bool) -> Self {
-        let run = uuid::Uuid::new_v4().simple().to_string()[..12].to_owned();
+        let run = labels::new_run();
         let owner = Owner::this();
         let mut labels: Labels = [
             (labels::CLUSTER, spec.name.clone()),

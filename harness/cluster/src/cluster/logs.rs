@@ -26,6 +26,7 @@ const ALLOCATIONS_MAX: usize = 50;
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns `target/rehearsals/PROGRAM/TEST/KIND-NUMBER`, and removes what an earlier run of the test has left there.
+/// When nextest retries the test, `-try-NUMBER` follows.
 #[must_use]
 pub fn folder_for_test(kind: &str) -> PathBuf {
     static COUNTS: Mutex<BTreeMap<PathBuf, usize>> = Mutex::new(BTreeMap::new());
@@ -39,10 +40,24 @@ pub fn folder_for_test(kind: &str) -> PathBuf {
     let mut counts = COUNTS.lock().unwrap_or_else(PoisonError::into_inner);
     let count = counts.entry(folder.join(&kind)).or_default();
     *count += 1;
-    let folder = folder.join(format!("{kind}-{count}"));
-    // There is usually none. Other problems show when it is written.
-    drop(fs::remove_dir_all(&folder));
-    folder
+    let attempt = std::env::var("NEXTEST_ATTEMPT").ok();
+    let attempt = attempt.and_then(|number| number.parse().ok());
+    folder_for_attempt(&folder, &format!("{kind}-{count}"), attempt.unwrap_or(1))
+}
+
+fn folder_for_attempt(parent: &Path, name: &str, attempt: u32) -> PathBuf {
+    let of_retry = format!("{name}-try-");
+    if attempt > 1 {
+        return parent.join(format!("{of_retry}{attempt}"));
+    }
+    // There are usually none. Other problems show when it is written.
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let old = entry.file_name();
+        if old == name || old.to_string_lossy().starts_with(&of_retry) {
+            drop(fs::remove_dir_all(entry.path()));
+        }
+    }
+    parent.join(name)
 }
 
 pub(super) fn report_root() -> PathBuf {
@@ -187,4 +202,24 @@ async fn allocation_log(cluster: &DockerCluster, alloc: &AllocStub) -> String {
 
 fn no_log(error: &(dyn std::error::Error + 'static)) -> String {
     format!("(no log: {})\n", with_causes(error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_try_keeps_its_logs_until_the_next_run() {
+        let parent = tempfile::tempdir().unwrap();
+        let start = |name, attempt| {
+            let folder = folder_for_attempt(parent.path(), name, attempt);
+            fs::create_dir(&folder).unwrap();
+            folder
+        };
+        let other = start("cluster-10", 1);
+        let tries = [1, 2, 3].map(|attempt| start("cluster-1", attempt));
+        assert!(tries.iter().all(|folder| folder.exists()));
+        start("cluster-1", 1);
+        assert!(!tries[1].exists() && !tries[2].exists() && other.exists());
+    }
 }

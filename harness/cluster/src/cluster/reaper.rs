@@ -6,10 +6,13 @@ use std::fs::{self, File};
 use std::io;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{ChildStdin, Command, Stdio};
+use std::sync::Arc;
 use std::time::Duration;
 
+use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
+use waitpid_any::WaitHandle;
 
 use super::{Error, block_on, logs};
 use crate::backend::lifecycle::remove_run;
@@ -23,6 +26,9 @@ use crate::progress::Progress;
 
 /// Holds a [`Reaper`] as JSON.
 const VARIABLE: &str = "REHEARSE_INTERNAL_REAPER";
+/// When a job ends, a GitHub runner kills all processes that have this variable.
+const RUNNER_TRACKING_ID: &str = "RUNNER_TRACKING_ID";
+/// How often it checks whether the owner has removed the cluster itself.
 const INTERVAL: Duration = Duration::from_millis(100);
 const LOGS_WITHIN: Duration = Duration::from_secs(15);
 /// Docker completes the requests of a killed process, and nothing shows which are still open.
@@ -40,7 +46,8 @@ ctor::declarative::ctor! {
 
 #[derive(Serialize, Deserialize)]
 struct Reaper {
-    cluster: String,
+    /// `None` for a container that belongs to no cluster.
+    cluster: Option<String>,
     /// A later cluster may have the same name.
     run: String,
     owner: String,
@@ -55,42 +62,79 @@ pub(super) fn turn_file(state_root: &Path, cluster: &str) -> PathBuf {
     state_root.join(format!(".{cluster}.turn"))
 }
 
-/// Starts the reaper of an ephemeral cluster, before anything of it is created.
+/// Starts the reaper of an ephemeral cluster, before anything of it is created. Drop the result when the start is over.
 pub(crate) fn watch(
     request: &ClusterRequest,
     run: &str,
     environment: &Environment,
     docker: &dyn DockerEngine,
     progress: &Progress,
-) {
+) -> Option<ChildStdin> {
+    if !request.options.ephemeral {
+        return None;
+    }
     let reaper = Reaper {
-        cluster: request.spec.name.clone(),
-        run: run.to_owned(),
-        owner: request.owner.to_string(),
+        cluster: Some(request.spec.name.clone()),
         runtime: Runtime::of(docker),
-        state_root: environment.state_root.clone(),
-        docker_host: environment.docker_host.clone(),
         // Servers log why they reject a job, which may quote a secret of the snapshot.
         log_folder: request
             .log_folder
             .clone()
             .filter(|_| request.snapshot.is_none()),
+        ..Reaper::new(run, &request.owner, environment)
     };
-    // Agents that are processes end with their owner by themselves.
-    let is_needed = reaper.runtime == Runtime::Docker
-        || turn_file(&reaper.state_root, &reaper.cluster).exists();
-    if request.options.ephemeral
-        && is_needed
-        && let Err(error) = reaper.spawn()
-    {
-        progress.note(format!(
-            "if this process is killed, its cluster stays until `rehearse sweep`: {error}"
-        ));
+    let spawned = match docker.processes() {
+        // The guard must not end the agents before their logs are saved.
+        Some(processes) => processes
+            .lifeline_of(run)
+            .and_then(|lifeline| reaper.spawn(lifeline.into())),
+        None => reaper.spawn(Stdio::null()),
+    };
+    spawned
+        .inspect_err(|error| progress.note(no_reaper(error)))
+        .ok()
+}
+
+/// Starts the reaper of the containers that have this run in their labels.
+#[cfg(feature = "testcontainers")]
+pub(crate) fn watch_containers(run: &str, environment: &Environment) {
+    if let Err(error) = Reaper::new(run, &Owner::this(), environment).spawn(Stdio::null()) {
+        super::disclose(&no_reaper(&error));
+    }
+}
+
+fn no_reaper(error: &io::Error) -> String {
+    format!("if this process is killed, its agents may stay until `rehearse sweep`: {error}")
+}
+
+/// Returns the kernel's handle of a process, or `None` if that has ended. A pipe or a lock would not do: the owner of a
+/// shared cluster may be nextest, which holds none of ours.
+fn handle_of(owner: &Owner) -> io::Result<Option<WaitHandle>> {
+    match WaitHandle::open(owner.pid().cast_signed()) {
+        Err(error) if error.raw_os_error() == Some(Errno::ESRCH as i32) => Ok(None),
+        // Another process has got its ID.
+        Ok(_) if owner.lives_here() == Some(false) => Ok(None),
+        opened => opened.map(Some),
     }
 }
 
 impl Reaper {
-    fn spawn(&self) -> io::Result<()> {
+    fn new(run: &str, owner: &Owner, environment: &Environment) -> Self {
+        Self {
+            cluster: None,
+            run: run.to_owned(),
+            owner: owner.to_string(),
+            runtime: Runtime::Docker,
+            state_root: environment.state_root.clone(),
+            docker_host: environment.docker_host.clone(),
+            log_folder: None,
+        }
+    }
+
+    /// It keeps `held` open until it ends.
+    fn spawn(&self, held: Stdio) -> io::Result<ChildStdin> {
+        // The reaper could not report that this system has no such handles.
+        handle_of(&Owner::this())?;
         let mut command = Command::new(std::env::current_exe()?);
         // If the program did reach `main`, it must not run the tests again.
         command
@@ -99,35 +143,44 @@ impl Reaper {
         // It must survive the signals for the test, and the runner must not wait for its output.
         command
             .process_group(0)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
+            .env_remove(RUNNER_TRACKING_ID)
+            .stdin(Stdio::piped())
+            .stdout(held)
             .stderr(Stdio::null());
         let mut child = command.spawn()?;
+        let starting = child.stdin.take().expect("standard input is piped");
         std::thread::spawn(move || child.wait());
-        Ok(())
+        Ok(starting)
     }
 
     async fn run(self) -> Result<(), Error> {
-        let (owner, root): (Owner, _) = (self.owner.parse()?, StateRoot::new(&self.state_root));
-        let (folder, turn) = (
-            root.cluster(&self.cluster),
-            turn_file(&self.state_root, &self.cluster),
-        );
-        let mut has_existed = false;
-        loop {
-            // A pipe or a lock cannot tell this: the owner of a shared cluster may be nextest, which holds none of ours.
-            let has_ended = owner.lives_here() == Some(false);
-            // An owner that cleans up removes the folder last.
-            if has_existed && !folder.exists() && !turn.exists() {
-                return Ok(());
+        let owner = handle_of(&self.owner.parse()?)?;
+        let Some(cluster) = &self.cluster else {
+            if let Some(mut owner) = owner {
+                owner.wait()?;
             }
-            if has_ended {
-                break;
+            return self
+                .remove_objects(self.connect().await?.as_ref(), true)
+                .await;
+        };
+        let folder = StateRoot::new(&self.state_root).cluster(cluster);
+        let turn = turn_file(&self.state_root, cluster);
+        // Until the start is over, a missing folder means nothing.
+        io::copy(&mut io::stdin(), &mut io::sink())?;
+        if let Some(mut owner) = owner {
+            while owner.wait_timeout(INTERVAL)?.is_none() {
+                // An owner that cleans up removes the folder last.
+                if !folder.exists() && !turn.exists() {
+                    return Ok(());
+                }
             }
-            has_existed = has_existed || folder.read().is_ok_and(|record| record.run == self.run);
-            poll::rest(INTERVAL).await;
         }
-        let mut log_folder = self.log_folder;
+        self.reap(cluster).await
+    }
+
+    async fn reap(&self, cluster: &str) -> Result<(), Error> {
+        let mut log_folder = self.log_folder.as_deref();
+        let turn = turn_file(&self.state_root, cluster);
         // A test may outlive a runner that was killed.
         if let Ok(file) = File::open(&turn) {
             file.lock()?;
@@ -138,29 +191,45 @@ impl Reaper {
             // The reaper of a cluster that this one has replaced may have been first.
             drop(fs::remove_file(&turn));
         }
-        let environment = Environment {
-            state_root: self.state_root,
-            docker_host: self.docker_host,
-            ..Environment::of_process()
-        };
-        let docker = process::connect(Some(self.runtime), &environment, None, &drop).await?;
+        let (docker, root) = (self.connect().await?, StateRoot::new(&self.state_root));
+        let folder = root.cluster(cluster);
         let record = folder.read().ok().filter(|record| record.run == self.run);
         if let Some(log_folder) = log_folder.filter(|_| record.is_some()) {
             let save = async {
-                let cluster = DockerCluster::open(&self.cluster, &root, docker.clone()).await?;
-                logs::write(&cluster, 0, &log_folder).await
+                let opened = DockerCluster::open(cluster, &root, docker.clone()).await?;
+                logs::write(&opened, 0, log_folder).await
             };
             // Without logs, the cluster must still go.
             drop(tokio::time::timeout(LOGS_WITHIN, save).await);
         }
-        let mut removed = remove_run(docker.as_ref(), &self.run).await;
-        if removed.is_err() || record.is_some_and(|record| record.phase == Phase::ComingUp) {
-            poll::rest(LATE_OBJECTS_WITHIN).await;
-            removed = remove_run(docker.as_ref(), &self.run).await;
-        }
+        let was_starting = record.is_some_and(|record| record.phase == Phase::ComingUp);
+        let removed = self.remove_objects(docker.as_ref(), was_starting).await;
         if folder.read().is_ok_and(|record| record.run == self.run) {
-            let _lock = root.lock(&self.cluster)?;
+            let _lock = root.lock(cluster)?;
             folder.remove()?;
+        }
+        removed
+    }
+
+    async fn connect(&self) -> Result<Arc<dyn DockerEngine>, Error> {
+        let environment = Environment {
+            state_root: self.state_root.clone(),
+            docker_host: self.docker_host.clone(),
+            ..Environment::of_process()
+        };
+        Ok(process::connect(Some(self.runtime), &environment, None, &drop).await?)
+    }
+
+    async fn remove_objects(
+        &self,
+        docker: &dyn DockerEngine,
+        was_starting: bool,
+    ) -> Result<(), Error> {
+        let removed = remove_run(docker, &self.run).await;
+        // Of processes, the guard removes what comes late.
+        if self.runtime == Runtime::Docker && (was_starting || removed.is_err()) {
+            poll::rest(LATE_OBJECTS_WITHIN).await;
+            return Ok(remove_run(docker, &self.run).await?);
         }
         Ok(removed?)
     }

@@ -47,6 +47,11 @@ pub(crate) fn matches(labels: &Labels, filter: LabelFilter<'_>) -> bool {
     })
 }
 
+/// Returns a new value for [`RUN`].
+pub(crate) fn new_run() -> String {
+    uuid::Uuid::new_v4().simple().to_string()[..12].to_owned()
+}
+
 pub(crate) fn set(labels: &mut Labels, key: &str, value: impl ToString) {
     labels.insert(key.to_owned(), value.to_string());
 }

@@ -14,7 +14,7 @@ const NO_LIMIT: u64 = 1 << 60;
 
 /// Returns the folders in which the groups of a run can be created: one with cgroup v2; with v1 one for
 /// processors and one for memory.
-fn parent_groups() -> io::Result<Vec<PathBuf>> {
+pub(super) fn parent_groups() -> io::Result<Vec<PathBuf>> {
     let mounts = fs::read_to_string("/proc/self/mountinfo")?;
     let groups = fs::read_to_string("/proc/self/cgroup")?;
     find_parent_groups(&mounts, &groups)
@@ -40,6 +40,27 @@ fn find_parent_groups(mounts: &str, own: &str) -> io::Result<Vec<PathBuf>> {
     new.map(|place| vec![place]).ok_or_else(missing)
 }
 
+/// Like [`parent_groups`], with a folder in each hierarchy below `/sys/fs/cgroup`, where Nomad looks for them.
+pub(super) fn all_parent_groups() -> io::Result<Vec<PathBuf>> {
+    let mounts = fs::read_to_string("/proc/self/mountinfo")?;
+    let groups = fs::read_to_string("/proc/self/cgroup")?;
+    Ok(find_all_parent_groups(&mounts, &groups))
+}
+
+fn find_all_parent_groups(mounts: &str, own: &str) -> Vec<PathBuf> {
+    let of_mount = |line: &str| {
+        let (place, kind) = line.split_once(" - ")?;
+        if kind.starts_with("cgroup2 ") {
+            return Some(PathBuf::from(place.split(' ').nth(4)?));
+        }
+        let mut options = kind.strip_prefix("cgroup ")?.split(' ').nth(1)?.split(',');
+        options.find_map(|controller| own_v1_group(line, own, controller))
+    };
+    let all = mounts.lines().filter_map(of_mount);
+    all.filter(|group| group.starts_with("/sys/fs/cgroup"))
+        .collect()
+}
+
 /// Returns this process's own group for a controller of cgroup v1.
 fn own_v1_group(mounts: &str, own: &str, kind: &str) -> Option<PathBuf> {
     let (root, at) = mounts.lines().find_map(|line| {
@@ -56,26 +77,6 @@ fn own_v1_group(mounts: &str, own: &str, kind: &str) -> Option<PathBuf> {
     })?;
     let below = Path::new(path).strip_prefix(root).unwrap_or(Path::new(""));
     Some(Path::new(at).join(below))
-}
-
-/// Returns the folders for the control groups of a run. With cgroup v1 there may be several.
-pub(super) fn folders(run: &str) -> io::Result<Vec<PathBuf>> {
-    let parent_groups = parent_groups()?.into_iter();
-    Ok(parent_groups
-        .map(|group| group.join(format!("rehearse-{run}")))
-        .collect())
-}
-
-/// Creates these folders.
-pub(super) fn make(folders: &[PathBuf]) -> io::Result<()> {
-    for folder in folders {
-        fs::create_dir(folder)?;
-        let subtree_control = folder.join("cgroup.subtree_control");
-        if subtree_control.exists() {
-            fs::write(subtree_control, "+cpu +memory")?;
-        }
-    }
-    Ok(())
 }
 
 /// The control groups of an agent.
@@ -210,6 +211,7 @@ mod tests {
         assert_eq!(found, expected.map(PathBuf::from));
         let found = find_parent_groups(NEW, "0::/user.slice/x\n").unwrap();
         assert_eq!(found, [PathBuf::from("/sys/fs/cgroup")]);
+        assert_eq!(find_all_parent_groups(NEW, "0::/user.slice\n"), found);
         let error = find_parent_groups("", "0::/\n").unwrap_err();
         assert!(error.to_string().contains("no control groups"), "{error}");
     }

@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
-use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders};
+use nix::unistd::{AccessFlags, access};
+use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders, make_group};
 use tokio::process::Command;
 
 use super::{Processes, io_error, limits, store};
@@ -63,7 +64,7 @@ impl Processes {
         linked.map_err(|error| DockerErrorKind::Other.error(ACTION, &name, error))?;
         // Everything else works without control groups. If they are missing, setting a limit reports
         // it.
-        drop(make_groups(run, &name));
+        drop(limits::parent_groups().and_then(|parents| make_groups(run, &parents)));
         Ok(())
     }
 
@@ -94,14 +95,29 @@ impl Processes {
 
 /// Creates the control groups of a run. Their paths are written down first, so that they can always be
 /// removed.
-fn make_groups(run: &Path, name: &str) -> std::io::Result<()> {
-    let folders = limits::folders(name)?;
+fn make_groups(run: &Path, parents: &[PathBuf]) -> std::io::Result<()> {
+    let name = format!("rehearse-{}", run.file_name().unwrap_or_default().display());
+    // On a read-only mount, even the removal of a group that does not exist would fail.
+    for parent in parents {
+        access(parent, AccessFlags::W_OK)?;
+    }
+    let folders = Vec::from_iter(parents.iter().map(|parent| parent.join(&name)));
     let lines: Vec<String> = folders
         .iter()
         .map(|folder| folder.display().to_string())
         .collect();
     std::fs::write(run.join(GROUPS), lines.join("\n"))?;
-    limits::make(&folders)
+    folders.iter().try_for_each(|folder| make_group(folder))
+}
+
+/// Creates the control groups of an agent's run in all hierarchies, unless it has them.
+pub(super) fn make_groups_for_tasks(agent: &Path) -> std::io::Result<()> {
+    let run = agent.parent().ok_or(std::io::ErrorKind::NotFound)?;
+    let folders = group_folders(run);
+    if !folders.is_empty() && folders.iter().all(|folder| folder.exists()) {
+        return Ok(());
+    }
+    make_groups(run, &limits::all_parent_groups()?)
 }
 
 /// Creates the control groups of an agent, if its run has any.

@@ -1,10 +1,11 @@
 //! Starts, watches and stops processes.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::fs;
-use std::io;
+use std::io::{self, PipeReader, PipeWriter};
 use std::path::{Path, PathBuf};
-use std::process::{ChildStdin, Stdio};
+use std::process::Stdio;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -13,12 +14,12 @@ use nix::sys::signal::Signal;
 use rehearse_tools::processes::{AgentProcess, HOLDER, STARTED, State, groups};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{Child, Command};
-use tokio::sync::mpsc;
+use tokio::sync::{OnceCell, mpsc};
 
 use super::folders::AgentFolders;
 use super::limits::Groups;
 use super::store::StoredProcess;
-use super::{Processes, io_error};
+use super::{Processes, io_error, namespaces};
 use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
 use crate::engine::{BUILT_IN, NOMAD};
 use crate::poll;
@@ -28,14 +29,24 @@ const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 /// How often a log is read while it is followed.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Pipes to the guards of runs. The operating system closes them when this process ends, and then the
-/// guards stop their runs.
-static GUARDS: Mutex<BTreeMap<PathBuf, ChildStdin>> = Mutex::new(BTreeMap::new());
+/// The pipes to the guards of runs. The operating system closes them when this process ends. A guard stops its run once
+/// nobody can write to its pipe any more.
+static LIFELINES: Mutex<BTreeMap<PathBuf, (PipeReader, PipeWriter)>> = Mutex::new(BTreeMap::new());
+
+/// Returns a copy of both ends of a run's pipe.
+fn lifeline(run: &Path) -> io::Result<(PipeReader, PipeWriter)> {
+    let mut all = LIFELINES.lock().unwrap_or_else(PoisonError::into_inner);
+    let (reader, writer) = match all.entry(run.to_owned()) {
+        Entry::Occupied(entry) => entry.into_mut(),
+        Entry::Vacant(entry) => entry.insert(io::pipe()?),
+    };
+    Ok((reader.try_clone()?, writer.try_clone()?))
+}
 
 /// Forgets a run that was removed. Its guard then exits.
 pub(super) fn release(run: &Path) {
-    let mut guards = GUARDS.lock().unwrap_or_else(PoisonError::into_inner);
-    drop(guards.remove(run));
+    let mut all = LIFELINES.lock().unwrap_or_else(PoisonError::into_inner);
+    drop(all.remove(run));
 }
 
 pub(super) fn state(held: &AgentProcess) -> ContainerState {
@@ -105,17 +116,20 @@ impl Processes {
         install_program(self.program()?, &folder.join("bin/rehearse-agent"))
     }
 
+    /// Returns what keeps the guard of a run waiting for as long as it is open.
+    #[cfg(feature = "simulator")]
+    pub(crate) fn lifeline_of(&self, run: &str) -> io::Result<PipeWriter> {
+        Ok(lifeline(&self.root.join(run))?.1)
+    }
+
     /// Starts the guard of a run. It stops the run if this process ends before the cluster is ready.
     pub(super) fn guard(&self, run: &Path) -> Result<(), DockerError> {
+        const ACTION: &str = "start the guard of";
+        let (pipe, _) = lifeline(run).map_err(io_error(ACTION, "the run"))?;
         let mut command = std::process::Command::new(self.program()?);
-        command.arg("guard").arg(run).env_clear();
-        command.stdin(Stdio::piped());
+        command.arg("guard").arg(run).env_clear().stdin(pipe);
         let started = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
-        let mut guard = started.map_err(io_error("start the guard of", "the run"))?;
-        let pipe = guard.stdin.take().expect("standard input is piped");
-        let mut guards = GUARDS.lock().unwrap_or_else(PoisonError::into_inner);
-        drop(guards.insert(run.to_owned(), pipe));
-        drop(guards);
+        let mut guard = started.map_err(io_error(ACTION, "the run"))?;
         // Wait for it, so that it does not become a zombie. This is not a task of Tokio, whose runtime would wait for it if a
         // test fails: the guard only ends with this process.
         std::thread::spawn(move || guard.wait());
@@ -140,7 +154,7 @@ impl Processes {
         // Nomad does not end with its supervisor. The built-in program does that for it.
         if runs_nomad(plan) {
             command.args([place.word(BUILT_IN).as_str(), "after", "--"]);
-            command.args(wrapper_for_nomad(plan).await);
+            command.args(wrapper_for_nomad(folder, plan).await);
         }
         let mut words = plan.command.iter().map(|word| place.word(word));
         command.args(words.next());
@@ -276,9 +290,7 @@ fn runs_nomad(plan: &StoredProcess) -> bool {
 }
 
 /// Returns the command through which root starts Nomad.
-async fn wrapper_for_nomad(plan: &StoredProcess) -> &'static [&'static str] {
-    // As root, Nomad mounts a file system for the secrets of each task. This way, the mounts disappear when it ends.
-    const WITH_OWN_MOUNTS: &[&str] = &["unshare", "--mount", "--propagation", "private", "--"];
+async fn wrapper_for_nomad(folder: &Path, plan: &StoredProcess) -> Vec<String> {
     // Root in an ordinary container can neither mount nor create control groups, and Nomad insists on both only if it
     // is root. The user `nobody` keeps root's rights to files, because the cluster's folder is in root's home.
     const AS_NOBODY: &[&str] = &[
@@ -291,23 +303,32 @@ async fn wrapper_for_nomad(plan: &StoredProcess) -> &'static [&'static str] {
         "--pdeathsig=keep",
         "--",
     ];
+    static CAN_ISOLATE: OnceCell<bool> = OnceCell::const_new();
     // In the namespaces of a run, it is not root.
     if !nix::unistd::geteuid().is_root() || plan.address.is_some() {
-        return &[];
+        return Vec::new();
     }
-    let mut trial = Command::new(WITH_OWN_MOUNTS[0]);
-    trial
-        .args(&WITH_OWN_MOUNTS[1..])
-        .arg("true")
-        .env("PATH", PATH);
-    if trial
-        .output()
-        .await
-        .is_ok_and(|output| output.status.success())
-    {
-        WITH_OWN_MOUNTS
+    let program = AgentFolders::new(folder, plan).word(BUILT_IN);
+    let isolated = [
+        &program,
+        "namespaces",
+        "own",
+        &folder.display().to_string(),
+        "--",
+    ]
+    .map(str::to_owned);
+    let trial = || async {
+        let mut trial = Command::new(&isolated[0]);
+        trial.args(&isolated[1..]).arg("true").env("PATH", PATH);
+        trial
+            .output()
+            .await
+            .is_ok_and(|output| output.status.success())
+    };
+    if namespaces::make_groups_for_tasks(folder).is_ok() && *CAN_ISOLATE.get_or_init(trial).await {
+        isolated.into()
     } else {
-        AS_NOBODY
+        AS_NOBODY.iter().map(|word| (*word).to_owned()).collect()
     }
 }
 

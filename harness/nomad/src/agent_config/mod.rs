@@ -78,7 +78,8 @@ pub const TEMPLATES_RESTRICTED: Version = Version::new(2, 0, 4);
 #[doc(hidden)]
 pub const CLIENT_CONSUL_TOKEN: &str = "client.template.use_client_consul_token";
 /// Clients would wait for services that are not here.
-const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
+#[doc(hidden)]
+pub const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
 const CLIENT_DISK_MB: u32 = 20_480;
 /// From this version on, Nomad ignores `client.disk_free_mb`, and prints a warning about it at each

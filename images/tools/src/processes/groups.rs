@@ -1,6 +1,6 @@
 //! The control groups of a run's agents, which limit their processors and memory. The file `groups` of
 //! a run contains the folders of the groups, one per line. An agent's own group has the name of its
-//! folder.
+//! folder. A Nomad that runs as root has [`groups_for_tasks`] instead.
 
 use std::fs;
 use std::io;
@@ -34,21 +34,63 @@ pub(super) fn enter(agent: &Path, pid: i32) -> io::Result<()> {
     all.try_for_each(|group| fs::write(group.join("cgroup.procs"), pid.to_string()))
 }
 
+/// Returns the groups that a Nomad takes for the roots of their hierarchies.
+#[cfg(target_os = "linux")]
+pub(super) fn groups_for_tasks(agent: &Path) -> Vec<PathBuf> {
+    let (Some(run), Some(name)) = (agent.parent(), agent.file_name()) else {
+        return Vec::new();
+    };
+    let name = format!("{}.tasks", name.to_string_lossy());
+    let folders = group_folders(run).into_iter();
+    folders.map(|folder| folder.join(&name)).collect()
+}
+
+/// Creates a group whose own groups can have everything that its parent has.
+///
+/// # Errors
+/// If the system refuses it.
+pub fn make_group(group: &Path) -> io::Result<()> {
+    fs::create_dir_all(group)?;
+    let parent = group.parent().unwrap_or(group);
+    if let Ok(controllers) = fs::read_to_string(parent.join("cgroup.controllers")) {
+        for controller in controllers.split_whitespace() {
+            for group in [parent, group] {
+                // Whoever needs a controller that is refused reports that.
+                drop(fs::write(
+                    group.join("cgroup.subtree_control"),
+                    format!("+{controller}"),
+                ));
+            }
+        }
+        return Ok(());
+    }
+    // With cgroup v1, a new cpuset is empty.
+    for name in ["cpuset.cpus", "cpuset.mems"] {
+        if let Ok(value) = fs::read(parent.join(name)) {
+            fs::write(group.join(name), value)?;
+        }
+    }
+    Ok(())
+}
+
 /// Removes the control groups of a run that has ended.
 ///
 /// # Errors
 /// If the system refuses it.
 pub fn remove_groups(run: &Path) -> io::Result<()> {
-    for folder in group_folders(run) {
-        let groups = fs::read_dir(&folder).into_iter().flatten().flatten();
-        let groups = groups.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
-        // The kernel removes the files in them.
-        for group in groups.map(|entry| entry.path()).chain([folder.clone()]) {
-            match fs::remove_dir(&group) {
-                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-                _ => {}
-            }
+    let folders = group_folders(run);
+    folders.iter().try_for_each(|folder| remove_group(folder))
+}
+
+/// Removes a group with those below it. The kernel removes the files in them.
+pub(super) fn remove_group(group: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(group).into_iter().flatten().flatten() {
+        if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            remove_group(&entry.path())?;
         }
     }
-    Ok(())
+    match fs::remove_dir(group) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
+        _ => Ok(()),
+    }
 }

@@ -1,6 +1,6 @@
-//! `guard RUN`: waits until its standard input ends. This happens when the process at the other end has
+//! `guard RUN`: waits until its standard input ends. This happens when the processes at the other end have
 //! ended for any reason. Then it ends all agents of the run and removes their folders, unless the run
-//! should outlive that process.
+//! should outlive them.
 
 use std::fs;
 use std::io;

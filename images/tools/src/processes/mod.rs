@@ -29,6 +29,8 @@ use nix::fcntl::{Flock, FlockArg};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+#[doc(hidden)]
+pub use groups::make_group;
 pub use groups::{GROUPS, group_folders, groups, remove_groups};
 pub use guard::guard;
 pub use namespaces::{HOLDER, namespaces};

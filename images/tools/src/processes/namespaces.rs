@@ -9,11 +9,15 @@
 //! this size at the paths. `namespaces in FOLDER net|data ...` runs a tool in the namespaces of the
 //! process in a folder with all privileges, and `namespaces in FOLDER -- COMMAND...` runs any command
 //! there without them.
+//!
+//! `namespaces own FOLDER -- COMMAND...` needs none of this: it runs a Nomad as root with mounts and control groups of
+//! its own.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::net::Ipv4Addr;
 use std::os::fd::AsFd as _;
+use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Command, ExitCode};
@@ -22,6 +26,7 @@ use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, setns, unshare};
 use nix::unistd::{getegid, geteuid, setsid};
 
+use super::groups::{groups_for_tasks, make_group, remove_group};
 use super::{AgentProcess, ENDED, lock, note};
 use crate::tools::net::NetError;
 use crate::tools::net::links::{self, Bridge};
@@ -38,7 +43,7 @@ const FILTER: &str = "/proc/sys/net/ipv4/conf/all/rp_filter";
 
 const HELP: &str = "\
 expected `namespaces try`, `namespaces hold FOLDER`, `namespaces link FOLDER NAME ADDRESS/BITS`, `namespaces mount FOLDER BYTES \
-PATH...`, `namespaces in FOLDER net|data ...` or `namespaces in FOLDER -- COMMAND...`
+PATH...`, `namespaces in FOLDER net|data ...` or `namespaces in|own FOLDER -- COMMAND...`
 ";
 
 /// Runs this part of the program.
@@ -59,6 +64,9 @@ pub fn namespaces(args: &[String]) -> ExitCode {
         }
         ["in", folder, "--", program, words @ ..] => enter(&AgentProcess::new(folder))
             .and_then(|()| Err(Command::new(program).args(words).exec())),
+        ["own", folder, "--", program, words @ ..] => {
+            isolate(Path::new(folder)).and_then(|()| Err(Command::new(program).args(words).exec()))
+        }
         ["in", folder, tool @ ("net" | "data"), ..] => match enter(&AgentProcess::new(folder)) {
             Ok(()) if *tool == "net" => return crate::tools::net(&args[3..]),
             Ok(()) => return crate::tools::data(&args[3..]),
@@ -74,6 +82,30 @@ pub fn namespaces(args: &[String]) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// As root, Nomad mounts a file system for each task's secrets, and keeps its tasks in the control group `nomad`,
+/// whose name is fixed. After this, the mounts end with the agent, and no other Nomad sees its groups.
+fn isolate(agent: &Path) -> io::Result<()> {
+    let none = None::<&str>;
+    unshare(CloneFlags::CLONE_NEWNS)?;
+    mount(none, "/", none, MsFlags::MS_REC | MsFlags::MS_PRIVATE, none)?;
+    for group in groups_for_tasks(agent) {
+        // The tasks of its last start have ended, but their groups would keep their cores.
+        remove_group(&group)?;
+        make_group(&group)?;
+        let device = fs::metadata(&group)?.dev();
+        let in_hierarchy = |path: &&Path| fs::metadata(path).is_ok_and(|it| it.dev() == device);
+        let root = group.ancestors().take_while(in_hierarchy).last();
+        mount(
+            Some(&group),
+            root.unwrap_or(&group),
+            none,
+            MsFlags::MS_BIND,
+            none,
+        )?;
+    }
+    Ok(())
 }
 
 /// Creates a new network namespace for this process, and connects it to those of the other agents.

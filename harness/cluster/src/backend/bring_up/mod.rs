@@ -27,6 +27,8 @@ use super::folder::{Folder, StateRoot};
 use super::plan::Common;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, DockerCluster};
+#[cfg(feature = "simulator")]
+use crate::cluster::reaper;
 use crate::docker::{DockerEngine, labels};
 use crate::engine::default_release::{FALLBACKS, FailedReleases};
 use crate::engine::{EngineError, EngineKind, EngineRequest};
@@ -166,7 +168,7 @@ impl ClusterRequest {
         labels::set(&mut common.labels, labels::OWNER, &self.owner);
         self.job_network.add_label(&mut common.labels).await?;
         #[cfg(feature = "simulator")]
-        crate::cluster::reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
+        let _starting = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
         let attempt = Attempt {
             spec,
             machines: self.machines.as_deref(),

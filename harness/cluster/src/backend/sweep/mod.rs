@@ -1,7 +1,7 @@
 //! Lists clusters by their labels, and removes garbage. A cluster that became ready is never garbage,
 //! unless it was created to end with its process (in tests). Any other cluster is garbage if the
 //! process that created it is gone. If this cannot be known, it is garbage after the longest time that
-//! `rehearse up` may take.
+//! `rehearse up` may take, or a day later if it became ready.
 
 mod list;
 mod removal;
@@ -271,7 +271,7 @@ pub(super) async fn clear_for(
     }
     match folder.read() {
         Ok(record) if record.docker != engine => {
-            return Ok(InTheWay::Cluster("on another Docker engine".to_owned()));
+            return Ok(InTheWay::Cluster("on another Docker daemon".to_owned()));
         }
         Ok(_) | Err(FolderError::Absent { .. }) => folder.remove()?,
         Err(error) => return Err(error.into()),

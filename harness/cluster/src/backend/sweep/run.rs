@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use super::Health;
 use crate::backend::folder::{self, Folder, Phase};
@@ -11,6 +12,9 @@ use crate::docker::{
     labels,
 };
 use crate::owner::{Owner, now_secs};
+
+/// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
+const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// All objects of one `rehearse up`.
 #[derive(Debug, Default)]
@@ -86,8 +90,16 @@ impl Run {
         }
         match self.owner.as_ref().and_then(Owner::lives) {
             Some(lives) => !lives,
-            None => self.expires.is_some_and(|expires| expires < now_secs()),
+            None if self.came_up() => self.has_expired_for(IN_USE_MAX),
+            None => self.has_expired_for(Duration::ZERO),
         }
+    }
+
+    fn has_expired_for(&self, time: Duration) -> bool {
+        let since = self
+            .expires
+            .and_then(|expires| now_secs().checked_sub(expires));
+        since.is_some_and(|since| since > time.as_secs())
     }
 
     pub(super) fn is_networks_only(&self) -> bool {
