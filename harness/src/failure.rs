@@ -197,6 +197,12 @@ fn engine_code(error: &EngineError) -> Exit {
         | EngineError::NoWorkbench { .. }
         | EngineError::ImageArch { .. } => Exit::WrongInput,
         EngineError::Release { source, .. } => match source.as_ref() {
+            // That one exists, so the mirror lacks it.
+            ReleaseError::NoSuchVersion { version, .. }
+                if *version == crate::engine::release::newest() =>
+            {
+                Exit::MachineProblem
+            }
             ReleaseError::Unavailable(_)
             | ReleaseError::NoSuchVersion { .. }
             | ReleaseError::NotBuilt { .. } => Exit::WrongInput,

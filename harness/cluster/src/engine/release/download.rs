@@ -4,16 +4,20 @@
 //! because mirrors often use an internal authority. Proxies are taken from the usual variables, but not
 //! used for this machine itself.
 
+use std::error::Error;
 use std::io;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use reqwest::header::{CONTENT_RANGE, RANGE};
 use reqwest::redirect::Policy;
 use reqwest::{Client, Method, Response, StatusCode};
+use rustls::client::Resumption;
 use tokio::io::AsyncWriteExt as _;
+
+use super::contact::Contact;
 
 /// How many times an interrupted transfer is continued within one call. It is only continued if it
 /// received something.
@@ -45,7 +49,7 @@ pub enum DownloadError {
         url: String,
         status: StatusCode,
     },
-    /// The server did not answer.
+    /// The server did not accept a connection.
     #[error("`{url}` cannot be reached")]
     Unreachable {
         /// The address.
@@ -66,7 +70,7 @@ pub enum DownloadError {
         /// How long nothing was received.
         after: Duration,
     },
-    /// The connection ended before the end of the file.
+    /// The server was reached, but failed before the end of the file.
     #[error("the transfer of `{url}` was interrupted after {}", amount(*.received, *.total))]
     Broken {
         /// The address.
@@ -109,19 +113,24 @@ pub enum DownloadError {
 impl DownloadError {
     /// Returns whether this machine does not trust the server's certificate.
     pub(crate) fn is_untrusted(&self) -> bool {
-        let mut cause: Option<&(dyn std::error::Error + 'static)> = Some(self);
-        while let Some(error) = cause {
-            if let Some(rustls::Error::InvalidCertificate(_)) = error.downcast_ref() {
-                return true;
-            }
-            // `source` skips the error that an `io::Error` wraps.
-            cause = match error.downcast_ref().and_then(io::Error::get_ref) {
-                Some(inner) => Some(inner),
-                None => error.source(),
-            };
-        }
-        matches!(self, Self::NoRoots { .. })
+        let is_of_certificate = |cause: &(dyn Error + 'static)| {
+            matches!(
+                cause.downcast_ref(),
+                Some(rustls::Error::InvalidCertificate(_))
+            )
+        };
+        causes(self).any(is_of_certificate) || matches!(self, Self::NoRoots { .. })
     }
+}
+
+/// Returns an error and its causes, also those that an `io::Error` wraps, which `source` skips.
+fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn Error + 'static)> {
+    std::iter::successors(Some(error), |&error| {
+        match error.downcast_ref().and_then(io::Error::get_ref) {
+            Some(inner) => Some(inner),
+            None => error.source(),
+        }
+    })
 }
 
 /// An HTTP client for release servers.
@@ -133,7 +142,7 @@ pub(crate) struct Fetcher {
     direct: Client,
     stall: Duration,
     has_no_roots: bool,
-    has_had_answer: AtomicBool,
+    contact: Arc<Contact>,
 }
 
 /// Called after each received piece, with the bytes received so far and the size of the file.
@@ -154,16 +163,23 @@ impl Fetcher {
         let (known, _) =
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         let provider = Arc::new(rustls::crypto::ring::default_provider());
-        let tls = rustls::ClientConfig::builder_with_provider(provider)
+        let contact = Arc::new(Contact::default());
+        let mut tls = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(tls_error)?
             .with_root_certificates(roots)
             .with_no_client_auth();
+        tls.resumption = Resumption::store(contact.clone());
         let client = || {
+            let contact = contact.clone();
+            let redirects = Policy::custom(move |attempt| {
+                contact.note_response();
+                redirects().redirect(attempt)
+            });
             Client::builder()
                 .use_preconfigured_tls(tls.clone())
                 .connect_timeout(connect)
-                .redirect(redirects())
+                .redirect(redirects)
                 .user_agent(concat!("rehearse/", env!("CARGO_PKG_VERSION")))
         };
         Ok(Self {
@@ -171,7 +187,7 @@ impl Fetcher {
             direct: client().no_proxy().build().map_err(tls_error)?,
             stall,
             has_no_roots: known == 0,
-            has_had_answer: AtomicBool::new(false),
+            contact,
         })
     }
 
@@ -300,16 +316,13 @@ impl Fetcher {
     async fn get(&self, url: &str, from: Option<u64>) -> Result<Response, DownloadError> {
         for pause in RETRY_AFTER {
             let sent = self.send(Method::GET, url, from).await;
-            let has_had_answer = self
-                .has_had_answer
-                .fetch_or(sent.is_ok(), Ordering::Relaxed);
             let is_temporary = match &sent {
                 Ok(response) => {
                     response.status().is_server_error()
                         || response.status() == StatusCode::TOO_MANY_REQUESTS
                 }
                 // A machine without a network must learn that quickly.
-                Err(DownloadError::Unreachable { .. }) => has_had_answer,
+                Err(DownloadError::Broken { .. }) => self.contact.has_responded(),
                 Err(_) => false,
             };
             if !is_temporary {
@@ -334,10 +347,11 @@ impl Fetcher {
             request = request.header(RANGE, format!("bytes={from}-"));
         }
         match tokio::time::timeout(self.stall, request.send()).await {
-            Ok(sent) => sent.map_err(|source| DownloadError::Unreachable {
-                url: shown(url),
-                source: source.without_url(),
-            }),
+            Ok(Ok(response)) => {
+                self.contact.note_response();
+                Ok(response)
+            }
+            Ok(Err(source)) => Err(self.failed(url, from.unwrap_or(0), source.without_url())),
             Err(_) => Err(self.stalled(url, from.unwrap_or(0), None)),
         }
     }
@@ -361,6 +375,25 @@ impl Fetcher {
         }
     }
 
+    /// Returns the error of a request that got no response.
+    fn failed(&self, url: &str, received: u64, source: reqwest::Error) -> DownloadError {
+        let url = shown(url);
+        // A reset can arrive before `connect` returns.
+        let was_reset = causes(&source)
+            .filter_map(|cause| cause.downcast_ref::<io::Error>())
+            .any(|cause| cause.kind() == io::ErrorKind::ConnectionReset);
+        if source.is_builder() || source.is_connect() && !was_reset && !self.contact.has_accepted()
+        {
+            return DownloadError::Unreachable { url, source };
+        }
+        DownloadError::Broken {
+            url,
+            received,
+            total: None,
+            source: Some(source),
+        }
+    }
+
     fn stalled(&self, url: &str, received: u64, total: Option<u64>) -> DownloadError {
         DownloadError::Stalled {
             url: shown(url),
@@ -371,8 +404,13 @@ impl Fetcher {
     }
 
     fn client(&self, url: &str) -> &Client {
-        let here = ["http://127.", "http://[::1]", "http://localhost"];
-        if here.iter().any(|start| url.starts_with(start)) {
+        let url = reqwest::Url::parse(url).ok();
+        let host = url
+            .as_ref()
+            .and_then(reqwest::Url::host_str)
+            .unwrap_or_default();
+        let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+        if host == "localhost" || address.is_ok_and(|address| address.is_loopback()) {
             &self.direct
         } else {
             &self.proxied

@@ -12,6 +12,7 @@
 //! Not supported: a list of trusted checksums, as an alternative to OpenPGP.
 
 mod catalog;
+mod contact;
 mod download;
 mod fetch;
 #[cfg(not(feature = "openpgp"))]
@@ -210,13 +211,12 @@ impl ReleaseError {
     pub(crate) fn forbids_substitute(&self, environment: &Environment) -> bool {
         let was_reached = match self {
             Self::Download(source) | Self::NoKey { source, .. } => match source {
-                DownloadError::Unreachable { source, .. } => {
-                    !source.is_connect() && !source.is_builder()
-                }
                 DownloadError::Status { status, .. } => {
                     *status != reqwest::StatusCode::PROXY_AUTHENTICATION_REQUIRED
                 }
-                DownloadError::NoRoots { .. } | DownloadError::Tls(_) => false,
+                DownloadError::Unreachable { .. }
+                | DownloadError::NoRoots { .. }
+                | DownloadError::Tls(_) => false,
                 _ => true,
             },
             Self::NoSuchVersion { .. } => true,
@@ -251,10 +251,11 @@ impl ReleaseError {
             Self::Unpack(UnpackError::Zip { .. } | UnpackError::TooLarge { .. }) => {
                 ANOTHER_MIRROR.to_owned()
             }
-            Self::Download(DownloadError::Stalled { .. } | DownloadError::Broken { .. }) => {
-                "rehearse up ...    # run it again: the download continues where it stopped"
-                    .to_owned()
-            }
+            Self::Download(
+                DownloadError::Stalled { received: 1.., .. }
+                | DownloadError::Broken { received: 1.., .. },
+            ) => "rehearse up ...    # run it again: the download continues where it stopped"
+                .to_owned(),
             Self::Download(DownloadError::NoRoots { .. }) => {
                 "sudo apt-get install ca-certificates    # or: export SSL_CERT_FILE=PEM".to_owned()
             }
