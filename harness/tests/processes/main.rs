@@ -8,6 +8,7 @@ mod killed;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod options;
+mod proxy;
 #[path = "../released/sessions.rs"]
 mod released;
 mod shrink;
@@ -38,6 +39,7 @@ fn main() {
             inventory::tests(),
             killed::tests(),
             options::tests(),
+            proxy::tests(),
             released::tests(),
             shrink::tests(),
         ],
@@ -78,7 +80,6 @@ fn without_cluster(in_kernel: Vec<PathBuf>) -> Vec<PathBuf> {
     let processes = std::fs::read_dir("/proc").expect("Linux has it").flatten();
     let commands: Vec<String> = processes
         .filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok())
-        .filter(|command| command.contains("\0hold\0"))
         .collect();
     let holders = commands
         .iter()

@@ -22,7 +22,7 @@ use crate::signals;
 pub struct Args {
     #[command(flatten)]
     cluster: names::ClusterName,
-    /// Run this with `NOMAD_ADDR` and `NOMAD_TOKEN`, and exit with its exit code.
+    /// Run this with `NOMAD_ADDR` and `NOMAD_TOKEN`, and exit with its exit code. It gets the proxy's signals.
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }
@@ -44,7 +44,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         signals::interrupted().await;
         return Ok(ExitCode::SUCCESS);
     };
-    let mut command = tokio::process::Command::new(program);
+    let mut command = std::process::Command::new(program);
     // After `rehearse env`, the TLS settings would not fit this address.
     for name in nomad_variables(&cluster, &cluster.agents()[0])
         .keys()
@@ -56,9 +56,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .args(arguments)
         .envs(variables)
         .env("REHEARSE_CLUSTER", cluster.name());
-    let status = command
-        .status()
-        .await
+    // The proxy has a thread of its own.
+    let status = signals::run_forwarding(command)
         .map_err(|error| Failure::input(format!("cannot run `{}`: {error}", program.display())))?;
     let code = status.code().or(status.signal().map(|signal| 128 + signal));
     Ok(code

@@ -1,12 +1,14 @@
 //! Serves a cluster's API without TLS on 127.0.0.1. Each request goes to a working server, with the client certificate.
 
+mod servers;
+
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use http_body_util::{BodyExt as _, Limited};
+use futures::{FutureExt as _, stream};
 use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::server::conn::http1;
@@ -18,18 +20,19 @@ use reqwest::Body;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 
+use self::servers::Servers;
 use crate::causes::with_causes;
 use crate::directory::Directory;
 use crate::failure::Failure;
-use crate::nomad::Api;
+use crate::poll;
 use crate::runs::nomad_variables;
 use crate::spec::Role;
 use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
 
-/// A request is read into memory before it is forwarded.
-const BODY_MAX: usize = 64 << 20;
-const HEALTH_CHECK_WITHIN: Duration = Duration::from_secs(2);
+/// The pause after a failed `accept`, e.g. for lack of file descriptors.
+const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
+const GIVEN_UP: &str = "the server reaches no leader any more; send the request again";
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 /// May change a request, or return the response to it.
@@ -98,12 +101,12 @@ impl ApiProxy {
 /// Returns whether a request is for this address, and not from another site. Another `Host` is a page whose DNS entry
 /// points to 127.0.0.1.
 pub fn is_direct(headers: &HeaderMap, address: SocketAddr) -> bool {
-    let host = address.to_string();
-    headers.get_all(header::HOST).iter().eq([&host])
-        && headers
-            .get_all(header::ORIGIN)
-            .iter()
-            .all(|origin| *origin == format!("http://{host}"))
+    let is_for = |host: String| {
+        let mut origins = headers.get_all(header::ORIGIN).iter();
+        headers.get_all(header::HOST).iter().eq([&host])
+            && origins.all(|origin| *origin == format!("http://{host}"))
+    };
+    is_for(address.to_string()) || is_for(format!("localhost:{}", address.port()))
 }
 
 pub fn servers_of(cluster: &DockerCluster) -> Directory {
@@ -114,12 +117,17 @@ pub fn servers_of(cluster: &DockerCluster) -> Directory {
 
 struct Proxy {
     filter: Filter,
-    servers: Directory,
+    servers: Servers,
 }
 
 pub async fn serve(listener: TcpListener, filter: Filter, servers: Directory) {
+    let servers = Servers::new(servers);
     let proxy = Arc::new(Proxy { filter, servers });
-    while let Ok((stream, _)) = listener.accept().await {
+    loop {
+        let Ok((stream, _)) = listener.accept().await else {
+            poll::rest(ACCEPT_AGAIN_AFTER).await;
+            continue;
+        };
         let proxy = proxy.clone();
         let service = service_fn(move |request| {
             let proxy = proxy.clone();
@@ -142,23 +150,9 @@ impl Proxy {
         })
     }
 
-    /// Returns a server that reaches a leader, or else one that responds. The request itself cannot show that: a paused
-    /// server keeps its connections open, and a blocking query waits for minutes by design.
-    async fn choose_server(&self) -> Option<Api> {
-        let check = |api: Api| async move {
-            match api.leader().await {
-                Err(error) if error.is_retryable() => Err(error),
-                _ => Ok(api),
-            }
-        };
-        let chosen = self.servers.read_or_stale(HEALTH_CHECK_WITHIN, check).await;
-        Some(chosen.ok()?.into_value())
-    }
-
     async fn pass_on(&self, mut request: Request<Incoming>) -> Result<Response<Body>, Error> {
         let client = hyper::upgrade::on(&mut request);
         let (mut head, body) = request.into_parts();
-        let body = Limited::new(body, BODY_MAX).collect().await?.to_bytes();
         for name in [
             header::HOST,
             header::ORIGIN,
@@ -169,16 +163,19 @@ impl Proxy {
         }
         let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
         let server = self
-            .choose_server()
+            .servers
+            .choose()
             .await
             .ok_or("no server of the cluster responds")?;
         let call = server
             .http()
             .request(head.method, format!("{}{path}", server.addr()));
-        Ok(response_of(
-            call.headers(head.headers).body(body).send().await?,
-            client,
-        ))
+        let call = call.headers(head.headers).body(Body::wrap(body));
+        let given_up = self.servers.given_up(&server);
+        tokio::select! {
+            answer = call.send() => Ok(response_of(answer?, client, given_up)),
+            () = given_up.clone() => Err(GIVEN_UP.into()),
+        }
     }
 }
 
@@ -192,19 +189,65 @@ pub fn plain_text(status: StatusCode, text: String) -> Response<Body> {
     response
 }
 
-/// Returns a server's answer. If it opens a WebSocket, also connects that with the client.
-fn response_of(answer: reqwest::Response, client: OnUpgrade) -> Response<Body> {
-    if answer.status() != StatusCode::SWITCHING_PROTOCOLS {
-        return answer.into();
-    }
+/// Returns a server's response. If it opens a WebSocket, also connects that with the client. Both break off when the
+/// server is given up.
+fn response_of(
+    answer: reqwest::Response,
+    client: OnUpgrade,
+    given_up: impl Future<Output = ()> + Send + 'static,
+) -> Response<Body> {
     let mut response = Response::new(Body::default());
     *response.status_mut() = answer.status();
     *response.headers_mut() = answer.headers().clone();
-    tokio::spawn(async move {
-        let (mut server, client) = (answer.upgrade().await.ok()?, client.await.ok()?);
-        tokio::io::copy_bidirectional(&mut server, &mut TokioIo::new(client))
-            .await
-            .ok()
-    });
+    if answer.status() == StatusCode::SWITCHING_PROTOCOLS {
+        let connect = async move {
+            let (mut server, client) = (answer.upgrade().await.ok()?, client.await.ok()?);
+            let mut client = TokioIo::new(client);
+            tokio::io::copy_bidirectional(&mut server, &mut client)
+                .await
+                .ok()
+        };
+        tokio::spawn(futures::future::select(Box::pin(connect), Box::pin(given_up)).map(drop));
+        return response;
+    }
+    let pieces = stream::try_unfold(
+        (answer, Box::pin(given_up)),
+        |(mut answer, mut given_up)| async {
+            let piece = tokio::select! {
+                biased;
+                piece = answer.chunk() => piece?,
+                () = &mut given_up => return Err(Error::from(GIVEN_UP)),
+            };
+            Ok(piece.map(|piece| (piece, (answer, given_up))))
+        },
+    );
+    *response.body_mut() = Body::wrap_stream(pieces);
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_this_address_and_localhost_are_direct() {
+        for (host, origin, expected) in [
+            ("127.0.0.1:8000", None, true),
+            ("localhost:8000", None, true),
+            ("localhost:8000", Some("http://localhost:8000"), true),
+            ("localhost:8000", Some("http://localhost:3000"), false),
+            ("localhost:8000", Some("null"), false),
+            ("localhost:8001", None, false),
+            ("localhost.example:8000", None, false),
+            ("shop.localhost:8000", None, false),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(header::HOST, HeaderValue::from_static(host));
+            if let Some(origin) = origin {
+                headers.insert(header::ORIGIN, HeaderValue::from_static(origin));
+            }
+            let address = (Ipv4Addr::LOCALHOST, 8000).into();
+            assert_eq!(is_direct(&headers, address), expected, "{host} {origin:?}");
+        }
+    }
 }
