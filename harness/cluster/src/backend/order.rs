@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
-use futures::future::try_join_all;
-use futures::{StreamExt as _, TryStreamExt as _, stream};
+use bytes::Bytes;
+use futures::future::{BoxFuture, Shared, ready, try_join_all};
+use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use semver::Version;
 use serde_json::Value;
 
 use super::{AgentRecord, DockerCluster, UpError};
+use crate::agent_config::CONFIG_DIR;
+use crate::docker::{ContainerPlan, archive};
+use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::nomad::Exchange;
 use crate::poll::{Look, eventually};
 use crate::spec::Role;
@@ -26,12 +30,33 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// node, whose client then waits 15 to 30 s.
 const SIGNS_NODES_SINCE: Version = Version::new(1, 11, 0);
 
+/// Completes when an agent may run. Its container can start before that, if it waits for [`TURN_FILE`].
+pub(super) type Turn<'a> = Shared<BoxFuture<'a, ()>>;
+
+/// Nomad ignores it among its configuration files.
+const TURN_FILE: &str = ".may-start";
+
+/// Makes a container wait for [`turn_file`]. Docker takes a second to start it, which can pass during the election.
+pub(super) fn wait_for_turn(plan: &mut ContainerPlan) {
+    let file = format!("{CONFIG_DIR}/{TURN_FILE}");
+    let wait = [BUILT_IN, "after", "-file", &file, "--"].map(str::to_owned);
+    plan.command.splice(0..0, wait);
+}
+
+pub(super) fn turn_file() -> Bytes {
+    archive::upload(
+        AGENT_USER,
+        &[],
+        &[(format!("{CONFIG_DIR}/{TURN_FILE}"), "")],
+    )
+}
+
 /// Starts agents, and returns the results of `start` in the order of the agents, servers first. Clients wait until the
 /// servers can accept them. If there are many, they start a few at a time.
 pub(super) async fn start_all<'a, F>(
-    cluster: &DockerCluster,
+    cluster: &'a DockerCluster,
     agents: impl Iterator<Item = &'a AgentRecord>,
-    start: impl Fn(&'a AgentRecord) -> F,
+    start: impl Fn(&'a AgentRecord, Turn<'a>) -> F,
 ) -> Result<Vec<u16>, UpError>
 where
     F: Future<Output = Result<u16, UpError>>,
@@ -41,23 +66,28 @@ where
     let are_many = clients.len() > CLIENTS_AT_ONCE;
     let record = &cluster.record;
     let need_key = !record.engine.simulated && record.version >= SIGNS_NODES_SINCE;
+    let at_once = |agent| start(agent, ready(()).boxed().shared());
     if clients.is_empty() || !(are_many || need_key) {
-        return try_join_all(servers.into_iter().chain(clients).map(start)).await;
+        return try_join_all(servers.into_iter().chain(clients).map(at_once)).await;
     }
-    let mut ports = try_join_all(servers.iter().copied().map(&start)).await?;
-    let asked = async {
-        match servers.first() {
-            Some(server) if need_key => wait_for_root_key(cluster, server).await,
-            Some(server) => wait_for_leader(cluster, server).await,
-            None => {}
+    let first = servers.first().copied();
+    let mut ports = try_join_all(servers.into_iter().map(at_once)).await?;
+    let accept_clients = async move {
+        let asked = async {
+            match first {
+                Some(server) if need_key => wait_for_root_key(cluster, server).await,
+                Some(server) => wait_for_leader(cluster, server).await,
+                None => {}
+            }
+        };
+        tokio::select! {
+            () = asked => {}
+            () = cluster.is_up_by_logs(false) => {}
         }
     };
-    tokio::select! {
-        () = asked => {}
-        () = cluster.is_up_by_logs(false) => {}
-    }
+    let turn = accept_clients.boxed().shared();
     let starts = clients.into_iter().map(|client| async {
-        let port = start(client).await?;
+        let port = start(client, turn.clone()).await?;
         if are_many {
             wait_for_port(client, port).await;
         }

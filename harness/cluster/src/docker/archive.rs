@@ -140,15 +140,16 @@ impl ImageRecipe {
                 Kind::File(Content::Bytes(bytes)) => hash.update(bytes),
                 Kind::File(Content::File(path)) => {
                     let meta = std::fs::metadata(path).map_err(|error| named(path, &error))?;
+                    // A new file may get the inode of a removed one. The time of the last change would show that, too,
+                    // but each hard link changes it, and every cluster of processes makes some.
+                    let created = meta
+                        .created()
+                        .map_err(|_| (meta.ctime(), meta.ctime_nsec()));
+                    let identity = (meta.dev(), meta.ino(), created);
                     hash.update(format!(
-                        "{} {} {} {}.{} {}.{}",
-                        meta.dev(),
-                        meta.ino(),
+                        "{identity:?} {} {:?}",
                         meta.size(),
-                        meta.mtime(),
-                        meta.mtime_nsec(),
-                        meta.ctime(),
-                        meta.ctime_nsec()
+                        meta.modified()?
                     ));
                 }
             }

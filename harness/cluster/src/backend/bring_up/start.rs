@@ -2,10 +2,13 @@
 
 use std::time::Instant;
 
+use futures::FutureExt as _;
+
 use super::layout::Planned;
 use super::wait::Waited;
 use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
+use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record};
 use crate::backend::{DockerCluster, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
@@ -72,8 +75,8 @@ impl Attempt<'_> {
         token: Option<Token>,
     ) -> Result<Token, UpError> {
         let agents = planned.record.agents_of(region);
-        let starts = order::start_all(cluster, agents, |agent| {
-            self.start_agent(cluster, planned, agent, token.as_ref())
+        let starts = order::start_all(cluster, agents, |agent, turn| {
+            self.start_agent(cluster, planned, agent, token.as_ref(), turn)
         });
         let began = Instant::now();
         let started = async {
@@ -189,6 +192,7 @@ impl Attempt<'_> {
         planned: &Planned,
         agent: &AgentRecord,
         replication: Option<&Token>,
+        turn: order::Turn<'_>,
     ) -> Result<u16, UpError> {
         let secrets = Secrets {
             gossip_key: &planned.gossip_key,
@@ -209,34 +213,32 @@ impl Attempt<'_> {
         };
         let (program, record) = (&planned.programs[&agent.plan.arch], &planned.record);
         let mut agent = agent.clone();
+        let is_in_docker = program.tools && self.docker.processes().is_none();
+        let waits_inside = is_in_docker && own.is_none() && turn.clone().now_or_never().is_none();
         for tries_left in (0..plan::PORT_TRIES_MAX).rev() {
             let mut container =
                 plan::container(self.common, program, &agent, record, &planned.network);
-            if (record.spec.adoption.is_some() || self.snapshot.is_some())
-                && program.tools
-                && self.docker.processes().is_none()
-            {
+            if is_in_docker && (record.spec.adoption.is_some() || self.snapshot.is_some()) {
                 plan::seal(&mut container, program, &agent, record, own);
             }
             cluster.wait_until_closed(&agent.plan.name, &mut container);
             cluster.share_with_consul(&agent.plan.name, &mut container)?;
+            if waits_inside {
+                order::wait_for_turn(&mut container);
+            }
             let id = self.create(&container).await?;
             self.docker.upload(&id, files.clone()).await?;
             cluster.connect_to_companions(&id).await?;
+            if !waits_inside {
+                turn.clone().await;
+            }
             match self.docker.start_container(&id).await {
                 Ok(()) => {
-                    let name = &agent.plan.name;
-                    let closed = cluster.close_ports(name).await;
-                    closed.map_err(|source| UpError::Ports {
-                        agent: agent.info().called(),
-                        source,
-                    })?;
-                    let consul = own.and_then(|own| own.consul.as_ref());
-                    cluster.create_consul(self.common, name, consul).await?;
-                    cluster.start_new_consul(name, &self.consul_tokens).await?;
-                    self.progress.report(Event::Started {
-                        agent: agent.plan.name.clone(),
-                    });
+                    if waits_inside {
+                        turn.await;
+                        self.docker.upload(&id, order::turn_file()).await?;
+                    }
+                    self.after_start(cluster, &agent, own).await?;
                     return Ok(agent.api_port);
                 }
                 Err(error) if error.trouble == DockerErrorKind::PortTaken && tries_left > 0 => {
@@ -250,6 +252,28 @@ impl Attempt<'_> {
             }
         }
         unreachable!("the last try returns")
+    }
+
+    /// Closes the ports of an agent whose container runs, and starts its Consul.
+    async fn after_start(
+        &self,
+        cluster: &DockerCluster,
+        agent: &AgentRecord,
+        own: Option<&OwnAgent>,
+    ) -> Result<(), UpError> {
+        let name = &agent.plan.name;
+        let closed = cluster.close_ports(name).await;
+        closed.map_err(|source| UpError::Ports {
+            agent: agent.info().called(),
+            source,
+        })?;
+        let consul = own.and_then(|own| own.consul.as_ref());
+        cluster.create_consul(self.common, name, consul).await?;
+        cluster.start_new_consul(name, &self.consul_tokens).await?;
+        self.progress.report(Event::Started {
+            agent: name.clone(),
+        });
+        Ok(())
     }
 
     /// If the name of a container is taken, another user has a cluster of this name.
