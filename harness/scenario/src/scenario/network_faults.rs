@@ -13,6 +13,8 @@ pub(super) struct Chosen {
     region: Option<String>,
     /// How many faults were injected before. A pick avoids their agents, unless it names them.
     faults_before: usize,
+    /// If it is the `each` of a loop: how many loops are around the step.
+    each_of: Option<usize>,
 }
 
 /// A network fault that is not healed yet, on the agents of one role.
@@ -22,6 +24,7 @@ pub(super) struct NetworkFault {
     number: usize,
     role: Role,
     on: Chosen,
+    place: Span,
 }
 
 impl NetworkFault {
@@ -47,6 +50,7 @@ impl Reader<'_> {
                 pick: pick.unwrap_or(Pick::Named(Vec::new())),
                 region: self.region.clone(),
                 faults_before: self.injected.len(),
+                each_of: None,
             }),
         };
     }
@@ -59,12 +63,7 @@ impl Reader<'_> {
             .iter()
             .find(|first| first.may_be_on(&on))
         {
-            let message = format!(
-                "an agent of this step may still have the network fault `{}`, and a second one makes the run inconclusive: `heal` it first",
-                first.fault
-            );
-            self.warnings
-                .push(Problem::at(self.file, self.text, place, message));
+            self.warn_of_second(first.fault, place.clone());
         }
         for role in [Role::Server, Role::Client] {
             if on.pick.may_choose(role) {
@@ -73,9 +72,42 @@ impl Reader<'_> {
                     number: self.injected.len(),
                     role,
                     on: on.clone(),
+                    place: place.clone(),
                 });
             }
         }
+    }
+
+    /// Enters a `for_each` over the agents that were chosen last.
+    pub(super) fn begin_loop(&mut self) {
+        let each_of = Some(self.each.len() + 1);
+        self.last = self.last.take().map(|last| Chosen { each_of, ..last });
+        self.each.push(self.last.clone());
+    }
+
+    /// Leaves it. A fault that it has not healed is still there in its next round, which only a name does not avoid.
+    pub(super) fn end_loop(&mut self) {
+        let depth = self.each.len();
+        let Some(Some(each)) = self.each.pop() else {
+            return;
+        };
+        let repeated = self.network_faults.iter().find(|active| {
+            let is_inside = active.number > each.faults_before;
+            is_inside
+                && matches!(active.on.pick, Pick::Named(_))
+                && active.on.each_of != Some(depth)
+        });
+        if let Some(active) = repeated {
+            self.warn_of_second(active.fault, active.place.clone());
+        }
+    }
+
+    fn warn_of_second(&mut self, first: AnyFault, place: Span) {
+        let message = format!(
+            "an agent of this step may still have the network fault `{first}`, and a second one makes the run inconclusive: `heal` it first"
+        );
+        self.warnings
+            .push(Problem::at(self.file, self.text, place, message));
     }
 
     pub(super) fn heal_network_fault(&mut self, fault: AnyFault, of: Option<Role>) {

@@ -703,11 +703,21 @@ fn a_second_network_fault_of_an_agent_gets_a_warning() {
         ("everyone", "heal \"isolate\" { of = client }", one, 1),
     ] {
         let steps = format!(
-            "for_each {{\nagents = follower\ninject \"isolate\" {{ on = {first} }}\n{between}\ninject \"mute\" {{ on = {second} }}\n}}\n"
+            "for_each {{\nagents = follower\ninject \"isolate\" {{ on = {first} }}\n{between}\ninject \"mute\" {{ on = {second} }}\nheal \"isolate\" {{}}\nheal \"mute\" {{}}\n}}\n"
         );
         let parsed = with_warnings(&steps);
         parsed.scenario.unwrap();
         assert_eq!(parsed.warnings.len(), expected, "{steps}");
+    }
+    for (agents, on, expected) in [
+        ("followers", one, 1),
+        ("followers", "each", 0),
+        (one, "each", 0),
+        ("followers", "any(client)", 0),
+    ] {
+        let steps =
+            format!("for_each {{\nagents = {agents}\ninject \"isolate\" {{ on = {on} }}\n}}\n");
+        assert_eq!(with_warnings(&steps).warnings.len(), expected, "{steps}");
     }
     for script in super::built_in_scripts() {
         let warnings = format!("{:?}", script.parse(&BTreeMap::new()).warnings);

@@ -212,12 +212,14 @@ impl Reader<'_> {
     }
 
     fn parse_inner_steps(&mut self, form: &Form, block: &Block) -> Vec<Step> {
-        let depth = self.each.len();
-        if form.name == "for_each" {
-            self.each.push(self.last.clone());
+        let is_loop = form.name == "for_each";
+        if is_loop {
+            self.begin_loop();
         }
         let steps = self.parse_steps(&block.body, &[]);
-        self.each.truncate(depth);
+        if is_loop {
+            self.end_loop();
+        }
         if block.body.blocks().next().is_none() {
             let message = format!("`{}` contains no steps", form.name);
             self.add_problem(block.ident.span(), message);
