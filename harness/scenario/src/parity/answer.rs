@@ -153,10 +153,7 @@ impl Outcome {
     pub(super) fn extent(&self) -> String {
         let runs = match self.compared {
             0 => "no run".to_owned(),
-            count => format!(
-                "{} of runs (verdicts, order of events, measurements)",
-                counted(count, "result")
-            ),
+            count => format!("{} of runs", counted(count, "result")),
         };
         format!(
             "{runs}, {}. Nomad's API does not show firewalls or unit files",

@@ -253,6 +253,14 @@ impl Outcome {
                 .push(row.because("how far a soak gets, and what it hits, is chance"));
             return;
         }
+        if runs[0]
+            .iter()
+            .chain(runs[other])
+            .all(|run| run.timeline.is_none())
+        {
+            let row = Row::new(Kind::LeftOut, Area::Order, "order of faults").in_scenario(name);
+            self.rows.push(row.because("neither side has a timeline"));
+        }
         // If there are several runs, use the first one with the same verdict as its side.
         let [own, others] = [runs[0], runs[other]].map(|side| {
             let verdict_of_side = combined_verdict(side);

@@ -76,7 +76,7 @@ fn the_same_configuration_is_not_drift() {
     assert_eq!(comparison.exit_code(), 0);
     // Five keys, five timers, and the numbers of servers and clients.
     assert_eq!(comparison.settings, 12, "{comparison:#?}");
-    assert!(to_text(&comparison).contains("measurements), 12 settings. "));
+    assert!(to_text(&comparison).contains("of runs, 12 settings. "));
     // Settings that are not in the reports are listed as not compared.
     let left = reason_not_compared(&comparison, NEVER_IN_REPORTS);
     assert!(left.contains("expected to differ"), "{left}");
