@@ -128,8 +128,9 @@ pub(super) fn with_api_names(message: String, path: &[&str]) -> String {
     let mut pairs = Vec::new();
     for quoted in message.split('`').skip(1).step_by(2) {
         let word = quoted.split_once(" = ").map_or(quoted, |(name, _)| name);
-        let mut inner_first = (2..=path.len()).rev();
-        if let Some(json) = inner_first.find_map(|depth| api_name(word, &path[..depth]))
+        let around = || (2..=path.len()).rev().map(|depth| &path[..depth]);
+        let own = around().find_map(|block| api_name(word, block));
+        if let Some(json) = own.or_else(|| around().find_map(|block| api_name_below(word, block)))
             && !json.eq_ignore_ascii_case(word)
         {
             pairs.push(format!("`{word}` is `{json}`"));
@@ -147,6 +148,14 @@ fn api_name(word: &str, path: &[&str]) -> Option<String> {
     names.retain(|name| matches!(name.meaning, Meaning::Hcl(hcl, _) if hcl == word));
     let names = names.into_iter().map(|name| name.json);
     names.reduce(|first, second| format!("{first}` or `{second}"))
+}
+
+/// Looks in the blocks that the last one of `path` may have.
+fn api_name_below(word: &str, path: &[&str]) -> Option<String> {
+    of(path).into_iter().find_map(|name| match name.meaning {
+        Meaning::Hcl(block, _) => api_name(word, &[path, &[block]].concat()),
+        Meaning::OnlyInJson(_) => None,
+    })
 }
 
 fn regular(name: &str, field: &Field) -> String {

@@ -151,6 +151,9 @@ fn a_message_has_the_api_names_of_its_fields() {
         found.contains("(in JSON, `cron` is `Spec`, `crons` is `Specs`)"),
         "{found}"
     );
+    let small_disk = with(r#""EphemeralDisk": {"SizeMB": 10}"#);
+    let found = messages(&small_disk, None).concat();
+    assert!(found.contains("`size` is `SizeMB`"), "{found}");
 }
 
 #[test]
