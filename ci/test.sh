@@ -56,7 +56,7 @@ profile=ci
 # These programs know the needs of their tests, and list only those of the job.
 programs='package(nomad-harness) and kind(test) - binary(public_api)'
 if [[ ,$job, == *,simulated,* ]]; then
-  programs="($programs) or deps(rehearse-agent)" # the crates in images/ are not default members of the workspace
+  programs="($programs) or deps(rehearse-agent)" # these crates are not default members of the workspace
 fi
 build_tests
 reports=${CARGO_TARGET_DIR:-target}/nextest
