@@ -2,7 +2,7 @@
 # allows everything. Every agent of the cluster must behave in the same way.
 
 scenario "acl-default-deny" {
-  description = "requests without a token, or with an unknown or revoked one, are refused on every agent; the management token is accepted"
+  description = "requests without a token, or with an unknown or revoked one, are rejected on every agent; the management token is accepted"
 
   for_each {
     agents = all(server)

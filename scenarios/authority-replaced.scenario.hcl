@@ -3,7 +3,7 @@
 # Otherwise, some agents would refuse each other.
 
 scenario "authority-replaced" {
-  description = "the certificate authority is replaced while the cluster runs: no agent is refused, and no request is lost"
+  description = "the CA is replaced while the cluster runs: no agent is rejected, and no request is lost"
 
   incident {
     what = "Consul's certificates expired, and the key to create new ones was lost."

@@ -2,7 +2,7 @@
 # one server keeps an expired certificate, and the others refuse it.
 
 scenario "certificate-rotation" {
-  description = "certificates are replaced agent by agent without a loss; a server with an expired certificate is refused until it gets a valid one"
+  description = "certificates are replaced agent by agent without a loss; a server with an expired certificate is rejected until it gets a valid one"
 
   submit {
     job = builtin.whoami

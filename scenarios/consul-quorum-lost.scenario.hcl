@@ -2,7 +2,7 @@
 # `--set client.template.max_stale=0s` and `--set client.template.consul_retry.attempts=1`, this fails.
 
 scenario "consul-quorum-lost" {
-  description = "Consul loses its quorum during a deployment: the instances keep answering, and afterwards the deployment ends and the catalog is right"
+  description = "Consul loses its quorum during a deployment: the instances keep responding, and afterwards the deployment ends and the catalog is right"
 
   incident {
     what = "At Roblox, Consul was unhealthy for 73 hours, and Nomad could not start anything without it."

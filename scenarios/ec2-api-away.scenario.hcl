@@ -2,7 +2,7 @@
 # keep trying, and join the cluster without help when the API works again.
 
 scenario "ec2-api-away" {
-  description = "a new client cannot find the servers because the EC2 API refuses requests for a while: it joins when the API works again"
+  description = "a new client cannot find the servers because the EC2 API rejects requests for a while: it joins when the API works again"
 
   incident {
     what = "For hours, EC2 refused requests and did not start new machines."

@@ -1,4 +1,4 @@
-# The Docker engine is restarted, e.g. by an upgrade of its package. That ends all containers on it, not only those
+# The Docker daemon is restarted, e.g. by an upgrade of its package. That ends all containers on it, not only those
 # of the cluster. So this scenario runs only if you give the command:
 #
 #   rehearse run engine-restart --restart-engine-with 'sudo systemctl restart docker'
@@ -6,7 +6,7 @@
 # The state is on disk, so all acknowledged writes must still be there, and the job must run again.
 
 scenario "engine-restart" {
-  description = "the Docker engine is restarted under the agents: a leader is elected, no acknowledged write is lost, and the service runs again"
+  description = "the Docker daemon is restarted under the agents: a leader is elected, no acknowledged write is lost, and the service runs again"
 
   submit {
     job = builtin.whoami

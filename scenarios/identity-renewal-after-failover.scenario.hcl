@@ -3,7 +3,7 @@
 # until the tokens expire. Then all clients are refused at once.
 
 scenario "identity-renewal-after-failover" {
-  description = "a day and a half passes after a failover: the new leader renews the clients' identities, and no client is refused"
+  description = "a day and a half passes after a failover: the new leader renews the clients' identities, and no client is rejected"
 
   incident {
     what = "Node identities were not renewed, and a day later all clients were down at once."

@@ -2,7 +2,7 @@
 # notice nothing.
 
 scenario "leader-failover" {
-  description = "the leader crashes: another server takes over, no acknowledged write is lost, the service keeps answering, and the old leader becomes a voter again"
+  description = "the leader crashes: another server takes over, no acknowledged write is lost, the service keeps responding, and the old leader becomes a voter again"
 
   needs {
     servers = 3

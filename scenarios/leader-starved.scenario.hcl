@@ -2,7 +2,7 @@
 # The server is alive but useless. Another one must take over, and the whole cluster must not become slow.
 
 scenario "leader-starved" {
-  description = "the leader gets 1 % of a processor: another takes over, no acknowledged write is lost, and no work is stopped or restarted"
+  description = "the leader gets 1 % of a CPU: another takes over, no acknowledged write is lost, and no work is stopped or restarted"
 
   incident {
     what = "A server under heavy load slowed down the whole cluster."

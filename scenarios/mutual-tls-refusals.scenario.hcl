@@ -2,7 +2,7 @@
 # servers and on clients (`verify_https_client`).
 
 scenario "mutual-tls-refusals" {
-  description = "an agent's API refuses callers without a valid certificate of the cluster's authority, on servers and clients alike"
+  description = "an agent's API rejects callers without a valid certificate of the cluster's CA, on servers and clients alike"
 
   call {
     path  = "/v1/status/leader"

@@ -1,7 +1,7 @@
 # The steps of `rotate_authority` one by one, so that you can copy this file and try the order of your own runbook.
 
 scenario "new-authority" {
-  description = "all agents trust a second certificate authority, get its certificates, and drop the first: none is refused"
+  description = "all agents trust a second CA, get its certificates, and drop the first: none is rejected"
 
   submit {
     job = builtin.whoami

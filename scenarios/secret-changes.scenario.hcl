@@ -2,7 +2,7 @@
 # The sample job reads its file again instead. With `--var change_mode=restart`, this fails.
 
 scenario "secret-changes" {
-  description = "a secret changes: all instances get the new value, and some instance answers all the time"
+  description = "a secret changes: all instances get the new value, and some instance responds all the time"
 
   incident {
     what = "A value in a template changed, and all instances restarted at the same time."

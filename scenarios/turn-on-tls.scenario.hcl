@@ -105,7 +105,7 @@ scenario "turn-on-tls" {
 variable "upgrade_mode" {
   type        = string
   default     = "true"
-  description = "`false` shows the wrong order, in which the servers refuse clients that have no TLS yet."
+  description = "`false` shows the wrong order, in which the servers reject clients that have no TLS yet."
 }
 
 variable "requests" {

@@ -2,7 +2,7 @@
 # fails. A task that starts has to wait for Vault.
 
 scenario "vault-away" {
-  description = "Vault is sealed while tasks run, and away while a client restarts: the other tasks keep running, and all answer once it is back"
+  description = "Vault is sealed while tasks run, and away while a client restarts: the other tasks keep running, and all respond once it is back"
 
   incident {
     what = "At Fly.io, Vault's leader was stopped before it had handed over, and Vault was away."

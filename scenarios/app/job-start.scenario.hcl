@@ -1,7 +1,7 @@
 # The first part of `rehearse job test` and `run app`. A job that cannot start gets no further run.
 
 scenario "job-start" {
-  description = "the jobs start, become healthy and answer"
+  description = "the jobs start, become healthy and respond"
 
   needs {
     servers = 1

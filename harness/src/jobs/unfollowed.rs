@@ -88,7 +88,7 @@ impl UnreadFiles {
                 let mut later = now.files[index + 1..].iter();
                 let why = if !declared.contains(name) && (is_new || declared_before.contains(name))
                 {
-                    format!("it sets `{name}`, which no job declares, and Nomad refuses that")
+                    format!("it sets `{name}`, which no job declares, and Nomad rejects that")
                 } else if !is_new {
                     continue;
                 } else if now.arguments.contains_key(name) {

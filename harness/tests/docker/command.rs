@@ -185,7 +185,7 @@ async fn without_an_engine_the_exit_code_is_10() {
     assert_eq!(output.status.code(), Some(10));
     let err = String::from_utf8_lossy(&output.stderr);
     assert!(
-        err.starts_with("error: cannot reach a Docker engine at `unix:///nonexistent.sock`"),
+        err.starts_with("error: cannot reach a Docker daemon at `unix:///nonexistent.sock`"),
         "{err}"
     );
     assert!(err.contains("\n  hint: "), "{err}");

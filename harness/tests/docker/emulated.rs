@@ -93,7 +93,7 @@ async fn jobs_and_faults_work_on_another_architecture() {
         .run_ok(&[&["run", "--on", "far"], &text[..]].concat())
         .await;
     assert!(ran.contains("1 passed"), "{ran}");
-    assert_eq!(ran.contains(", EMULATED: time limits x"), emulated, "{ran}");
+    assert_eq!(ran.contains(", EMULATED: timeouts x"), emulated, "{ran}");
     assert!(
         sandbox
             .run_ok(&["logs", "far", "server-1"])

@@ -134,7 +134,7 @@ async fn processes_do_not_replace_a_docker_engine_that_the_user_named() {
     let output = sandbox.output(named).await;
     let err = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(10), "{err}");
-    assert!(err.contains("cannot reach a Docker engine"), "{err}");
+    assert!(err.contains("cannot reach a Docker daemon"), "{err}");
     sandbox.assert_nothing_left().await;
 }
 

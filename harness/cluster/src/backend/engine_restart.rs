@@ -98,7 +98,7 @@ impl DockerCluster {
 
     /// Waits until the engine answers.
     pub(super) async fn wait_for_engine(&self) -> Result<(), PollError> {
-        let what = "the Docker engine responds";
+        let what = "the Docker daemon responds";
         poll::eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
             match self.docker.facts().await {
                 Ok(_) => Look::Done(()),

@@ -41,7 +41,7 @@ pub enum LifecycleError {
         folder: PathBuf,
     },
     /// Its agents run on another engine than the current one.
-    #[error("cluster `{name}` is on another Docker engine")]
+    #[error("cluster `{name}` is on another Docker daemon")]
     OtherEngine { name: String, folder: PathBuf },
     /// The cluster has no agent with this name.
     #[error("cluster `{cluster}` has no agent `{agent}` (it has {known})")]

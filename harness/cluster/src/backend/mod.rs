@@ -103,7 +103,7 @@ pub enum OpenError {
     #[error("cluster `{name}` was only partly created or partly removed")]
     HalfMade { name: String },
     /// It runs on another Docker engine.
-    #[error("cluster `{name}` runs on another Docker engine (its ID is `{engine}`)")]
+    #[error("cluster `{name}` runs on another Docker daemon (its ID is `{engine}`)")]
     OtherDocker { name: String, engine: String },
     /// Its certificates cannot be used.
     #[error("the certificates of cluster `{name}` cannot be used")]

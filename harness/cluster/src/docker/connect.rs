@@ -42,7 +42,7 @@ struct Address {
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     /// There is no answer.
-    #[error("cannot reach a Docker engine at `{address}`: {reason}")]
+    #[error("cannot reach a Docker daemon at `{address}`: {reason}")]
     Unreachable {
         address: String,
         /// The error of the system.
@@ -51,7 +51,7 @@ pub enum ConnectError {
         origin: Origin,
     },
     /// This user may not use the socket.
-    #[error("no permission to talk to the Docker engine at `{address}`")]
+    #[error("no permission to talk to the Docker daemon at `{address}`")]
     Permission { address: String },
     /// This kind of address is not supported.
     #[error(
@@ -61,7 +61,7 @@ pub enum ConnectError {
     Scheme { address: String },
     /// The engine is too old.
     #[error(
-        "the Docker engine at `{address}` supports API {found}, expected {}.{} or newer \
+        "the Docker daemon at `{address}` supports API {found}, expected {}.{} or newer \
          (Docker Engine 20.10)", API_MIN.0, API_MIN.1
     )]
     TooOld {
@@ -197,9 +197,9 @@ fn unreachable(address: &str, origin: Origin, error: &DockerError) -> ConnectErr
 fn first_line(reply: &str) -> String {
     let line = reply.lines().map(str::trim).find(|line| !line.is_empty());
     match line {
-        None => "no Docker engine responds there".to_owned(),
+        None => "no Docker daemon responds there".to_owned(),
         Some(line) if line.starts_with('<') => {
-            "a web server responds there, not a Docker engine".to_owned()
+            "a web server responds there, not a Docker daemon".to_owned()
         }
         Some(line) => line.to_owned(),
     }

@@ -166,11 +166,11 @@ mod tests {
     #[tokio::test]
     async fn a_failed_build_is_reported_with_its_first_error() {
         let script =
-            "#!/bin/sh\necho 'error: no Docker engine responds' >&2\necho bye >&2\nexit 10\n";
+            "#!/bin/sh\necho 'error: no Docker daemon responds' >&2\necho bye >&2\nexit 10\n";
         let (outcome, _) = run_build(script).await;
         let text = outcome.expect_err("it failed").to_string();
         assert!(text.contains("`ci/build-static.sh s390x` failed"), "{text}");
-        assert!(text.ends_with("error: no Docker engine responds"), "{text}");
+        assert!(text.ends_with("error: no Docker daemon responds"), "{text}");
     }
 
     #[test]

@@ -35,7 +35,7 @@ impl EngineInfo {
         } else {
             format!("Nomad {} ({})", self.version, self.kind)
         };
-        let slower = self.emulated(&format!("time limits x{}", self.slowness));
+        let slower = self.emulated(&format!("timeouts x{}", self.slowness));
         label + &self.deviations() + &slower
     }
 

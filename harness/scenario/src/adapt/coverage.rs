@@ -143,7 +143,7 @@ impl JobDiff {
             let mut settings = others.clone();
             settings.retain(|setting| scope.contains(&setting.spot));
             if !settings.is_empty() {
-                let why = "Nomad refuses it as an update, so the old job must be purged first";
+                let why = "Nomad rejects it as an update, so the old job must be purged first";
                 let finding = self.did_not_run(job, &settings, "", why);
                 untested.push(Self::part(job, scope, &settings, finding));
             }

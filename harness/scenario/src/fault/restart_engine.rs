@@ -7,7 +7,7 @@ use crate::target::{Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "restart-engine",
-    about: "restarts the Docker engine, which ends all containers on it; needs \
+    about: "restarts the Docker daemon, which ends all containers on it; needs \
             `--restart-engine-with`; healing waits for the engine and starts the agents that \
             ended",
     needs: &[Released(Capability::RestartEngine)],

@@ -164,7 +164,7 @@ fn the_label_of_an_emulated_engine_says_so() {
     engine.slowness = crate::slowness::Slowness::of_ratio(5.2);
     assert_eq!(engine.tag(), "nomad 1.8.3, EMULATED");
     assert!(
-        engine.label().ends_with(", EMULATED: time limits x6"),
+        engine.label().ends_with(", EMULATED: timeouts x6"),
         "{}",
         engine.label()
     );

@@ -171,7 +171,7 @@ impl fmt::Display for Call {
         match self.certificate {
             Certificate::Own => {}
             Certificate::None => f.write_str(" without a certificate")?,
-            Certificate::Foreign => f.write_str(" with another authority's certificate")?,
+            Certificate::Foreign => f.write_str(" with another CA's certificate")?,
             Certificate::Expired => f.write_str(" with an expired certificate")?,
             Certificate::OtherRegion => f.write_str(" with another region's certificate")?,
         }

@@ -105,9 +105,9 @@ impl fmt::Display for Reconfiguration {
             }
         }
         f.write_str(match self.trust {
-            Some(Trust::Old) => ", to trust the old authority",
-            Some(Trust::Both) => ", to trust both authorities",
-            Some(Trust::New) => ", to trust the new authority",
+            Some(Trust::Old) => ", to trust the old CA",
+            Some(Trust::Both) => ", to trust both CAs",
+            Some(Trust::New) => ", to trust the new CA",
             None => "",
         })?;
         if self.new_certificate {

@@ -541,7 +541,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     does: authority::run(scene).await,
-    says: f.write_str("replace the certificate authority");
+    says: f.write_str("replace the CA");
 
     /// Sets only the agents' clocks ahead.
     SkipTime {

@@ -21,7 +21,7 @@ fn emulation_text(arch: Arch, rates: &Rates, native: &Rates, slowness: Slowness)
     let pieces = rates.times_slower_than(native);
     let pieces = pieces.map(|(what, times)| format!("{what} x{times:.1}"));
     format!(
-        "{arch} programs work here, emulated: {}; time limits x{slowness}",
+        "{arch} programs work here, emulated: {}; timeouts x{slowness}",
         pieces.join(", ")
     )
 }

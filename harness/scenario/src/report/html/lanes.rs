@@ -55,7 +55,7 @@ const LEGEND: &str = "<p class=\"legend\"><span><i class=\"leader\"></i>leader</
     <span><i class=\"stopping\"></i>is being stopped</span>\
     <span><i class=\"waiting\"></i>task waits for its restart</span>\
     <span><i class=\"dot\"></i>another leader, or a change of an allocation or task</span>\
-    <span><i class=\"dot reach\"></i>agent stops or starts to answer</span>\
+    <span><i class=\"dot reach\"></i>agent stops or starts to respond</span>\
     <span><i class=\"dot died\"></i>agent or task crashes</span>\
     <span><i class=\"dot deployment\"></i>deployment changes</span></p>\n";
 

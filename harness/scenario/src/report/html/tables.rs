@@ -31,7 +31,7 @@ pub(super) fn steps(report: &Report) -> String {
     let out = report.steps_left_out;
     if out > 0 {
         html.push_str(&format!(
-            "<li class=\"left\">{out} were skipped: the time limit was reached</li>\n"
+            "<li class=\"left\">{out} were skipped: the timeout was reached</li>\n"
         ));
     }
     let left = report.steps_total.saturating_sub(report.steps.len() + out);

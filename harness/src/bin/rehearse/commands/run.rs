@@ -43,7 +43,7 @@ pub struct Args {
     #[arg(long, hide_short_help = true)]
     list: bool,
     /// Where the cluster runs. With `aws` and `nomad`, it is a dry run without `--yes` [default:
-    /// docker; process if there is no Docker engine].
+    /// docker; process if there is no Docker daemon].
     #[arg(long, value_enum)]
     target: Option<Where>,
     #[command(flatten)]
@@ -70,7 +70,7 @@ pub struct Args {
     /// Run each scenario this many times, each time with the next seed.
     #[arg(long, value_name = "TIMES", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     repeat: u64,
-    /// Allow scenarios to restart the Docker engine with this command, e.g. `sudo systemctl restart
+    /// Allow scenarios to restart the Docker daemon with this command, e.g. `sudo systemctl restart
     /// docker`. This ends ALL containers on it. Without it, such scenarios are skipped.
     #[arg(long, value_name = "COMMAND")]
     restart_engine_with: Option<String>,

@@ -61,7 +61,7 @@ const STEPS: &[Step] = &[
     Step {
         about: "This kills the leader, while clients write and send requests. The other \
                 servers notice within 1 to 2 s and elect a new leader. The service keeps \
-                answering.",
+                responding.",
         command: &["run", "leader-failover", "--on", "NAME"],
     },
     Step {

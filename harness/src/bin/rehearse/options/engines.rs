@@ -15,7 +15,7 @@ use crate::print::output;
 #[derive(clap::Args)]
 pub struct TargetArgs {
     /// Where the cluster runs: in containers, or as processes of this machine [default: docker; process if
-    /// there is no Docker engine]
+    /// there is no Docker daemon]
     // `aws` is accepted, because `rehearse.hcl` may set it for other commands.
     #[arg(
         long,
@@ -69,7 +69,7 @@ impl Context {
         }
     }
 
-    /// Returns all engines on this machine. A missing Docker engine is an error only if the environment names one.
+    /// Returns all engines on this machine. A missing Docker daemon is an error only if the environment names one.
     pub async fn engines(&self) -> Result<Vec<Arc<dyn DockerEngine>>, Failure> {
         let mut engines = Vec::new();
         match docker::connect(&self.environment).await {

@@ -119,7 +119,7 @@ impl Shown {
         allocations.sort_by_key(|alloc| (&alloc.name, alloc.create_index));
         let rows: Vec<Vec<String>> = allocations.into_iter().map(cells).collect();
         if !rows.is_empty() {
-            let head = ["Allocation", "ID", "Version", "Node", "Wanted", "State"];
+            let head = ["Allocation", "ID", "Version", "Node", "Desired", "Status"];
             lines.push(String::new());
             lines.push(output::table(&head, &rows));
         }

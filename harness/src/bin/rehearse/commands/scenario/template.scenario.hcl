@@ -1,7 +1,7 @@
 # Describe here what breaks, and what must be true during and after it.
 
 scenario "NAME" {
-  description = "a follower crashes: the service keeps answering, the follower comes back"
+  description = "a follower crashes: the service keeps responding, the follower comes back"
 
   needs {
     servers = 3
