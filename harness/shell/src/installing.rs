@@ -1,6 +1,6 @@
 //! Tells commands that may install something from those that only remove, query or hold it.
 
-use super::{Command, file_name};
+use super::Command;
 
 /// Programs that neither install nor run what their arguments name.
 const ONLY_NAMING: &[&str] = &[
@@ -25,34 +25,30 @@ const ONLY_NAMING: &[&str] = &[
     "unlink",
     "which",
 ];
-const MANAGERS: &[&str] = &["apt", "apt-get", "dnf", "pip", "pip3", "snap", "yum"];
-const INSTALLING_VERBS: &[&str] = &["install", "localinstall", "reinstall", "update", "upgrade"];
-const NAMING_VERBS: &[&str] = &[
-    "autopurge",
-    "autoremove",
-    "changelog",
-    "check-update",
-    "depends",
-    "deplist",
-    "erase",
-    "help",
-    "info",
-    "list",
-    "mark",
-    "policy",
-    "provides",
-    "purge",
-    "rdepends",
-    "remove",
-    "repoquery",
-    "search",
-    "show",
-    "uninstall",
-    "versionlock",
-    "whatprovides",
+const MANAGERS: &[&str] = &[
+    "apt", "apt-get", "dnf", "dpkg", "pip", "pip3", "rpm", "snap", "yum",
 ];
+const INSTALLING_VERBS: &[&str] = &[
+    "dist-upgrade",
+    "distro-sync",
+    "downgrade",
+    "full-upgrade",
+    "in",
+    "install",
+    "localinstall",
+    "refresh",
+    "reinstall",
+    "swap",
+    "update",
+    "upgrade",
+];
+/// With one of these, such a verb changes nothing.
 const DRY_RUNS: &[&str] = &[
+    "-qs",
     "-s",
+    "-sq",
+    "-sy",
+    "-ys",
     "--assume-no",
     "--assumeno",
     "--dry-run",
@@ -60,34 +56,44 @@ const DRY_RUNS: &[&str] = &[
     "--no-act",
     "--print-uris",
     "--simulate",
+    "help",
+    "mark",
 ];
+/// With one of these, it needs the internet, but adds no package.
+const ONLY_FETCHING: &[&str] = &["--download-only", "--downloadonly", "--only-upgrade"];
 
 impl Command {
     /// Returns whether it only removes, queries or holds what it names.
     pub fn only_names(&self) -> bool {
-        match self.program() {
-            "command" if self.words.get(1).is_some_and(|word| word == "-v") => true,
-            "dpkg" => !self.has_flag('i') && !self.has(&["--install", "--unpack"]),
-            "rpm" => self.has_flag('e') || self.has_flag('q') || self.has(&["--erase", "--query"]),
-            program if ONLY_NAMING.contains(&program) => true,
-            _ => {
-                let mut before_install = self
-                    .manager_words()
-                    .take_while(|word| !INSTALLING_VERBS.contains(word));
-                before_install.any(|word| NAMING_VERBS.contains(&word))
-                    || self.manager_words().any(|word| DRY_RUNS.contains(&word))
-            }
+        let program = self.program();
+        let is_lookup = program == "command" && self.words.get(1).is_some_and(|word| word == "-v");
+        if ONLY_NAMING.contains(&program) || is_lookup {
+            return true;
         }
+        let Some((manager, arguments)) = self.package_manager() else {
+            return false;
+        };
+        let has_any = |words: &[&str]| arguments.iter().any(|word| words.contains(&&**word));
+        let installs = match manager {
+            "dpkg" => self.has_flag('i') || has_any(&["--install", "--unpack"]),
+            "rpm" => {
+                let has_mode = self.has_flag('i') || self.has_flag('U');
+                has_mode && !self.has_flag('q') && !has_any(&["--query"])
+                    || has_any(&["--install", "--upgrade"])
+            }
+            _ => has_any(INSTALLING_VERBS) && !has_any(DRY_RUNS),
+        };
+        !installs
     }
 
     /// Like [`Self::line`], without the packages that it excludes or removes; `None` if it installs nothing.
     pub fn installing_line(&self) -> Option<String> {
         let only_asks = self.runs(&["curl"]) && (self.has_flag('I') || self.has(&["--head"]))
             || self.runs(&["wget"]) && self.has(&["--spider"]);
-        if only_asks || self.only_names() {
+        if only_asks || self.has(ONLY_FETCHING) || self.only_names() {
             return None;
         }
-        if !self.runs(MANAGERS) {
+        if self.package_manager().is_none() {
             return Some(self.line());
         }
         let (mut kept, mut words) = (self.prefix.clone(), self.words.iter());
@@ -104,9 +110,14 @@ impl Command {
         Some(kept.join(" "))
     }
 
-    /// Returns the words from the name of a package manager on. Another program may run it, as in `retry 3 apt-get`.
-    fn manager_words(&self) -> impl Iterator<Item = &str> {
-        let words = self.words.iter().map(String::as_str);
-        words.skip_while(|word| word.contains("://") || !MANAGERS.contains(&file_name(word)))
+    /// Returns the package manager that it runs, with its arguments. Another program may run it, as in `retry 3 apt-get`.
+    fn package_manager(&self) -> Option<(&str, &[String])> {
+        self.words.iter().enumerate().find_map(|(at, word)| {
+            // `/etc/apt` is no program.
+            let name = word.rsplit("bin/").next()?;
+            MANAGERS
+                .contains(&name)
+                .then(|| (name, &self.words[at + 1..]))
+        })
     }
 }

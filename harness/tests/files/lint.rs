@@ -662,6 +662,13 @@ fn only_a_command_that_installs_or_fetches_fails_the_gate() {
         "apt-mark hold",
         "apt-cache policy",
         "apt-get install --dry-run",
+        "apt-get install -sy",
+        "apt-get download",
+        "dnf rm -y",
+        "dnf mark install",
+        "yum history package-list",
+        "retry 3 rpm -V",
+        "xargs dpkg --purge",
         "dpkg -s",
         "rpm -qi",
         "rm -f",
@@ -678,9 +685,20 @@ fn only_a_command_that_installs_or_fetches_fails_the_gate() {
         "yum update --exclude=nomad-enterprise",
         "yum install jq -x nomad-enterprise",
         "apt-get install jq nomad-enterprise-",
+        "apt-get install -y --download-only nomad-enterprise",
+        "apt-get install -y nomad-autoscaler nomad-driver-podman",
+        "curl -O https://example.com/nomad_1.9.7+ent_SHA256SUMS",
         &format!("curl -fsI {ZIP}"),
         &format!("wget --spider {ZIP}"),
     ] {
         assert_eq!(broken_by(command), ["no-way-out"], "{command}");
     }
+    for command in [
+        "apt-get install -y /opt/jq.deb",
+        "pip3 install --no-index /opt/wheels/a.whl",
+    ] {
+        assert_eq!(broken_by(command), [""; 0], "{command}");
+    }
+    let broken = broken_by("unset NOMAD_LICENSE; rpm -Uvh nomad-enterprise.rpm");
+    assert!(broken.contains(&"enterprise-without-licence"), "{broken:?}");
 }

@@ -39,7 +39,7 @@ pub(super) const RULES: &[Rule] = &[
 
 /// Returns whether a command installs a Nomad package. HashiCorp's packages contain a configuration file.
 fn is_install(line: &str) -> bool {
-    regex!(r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s-]|$)")
+    regex!(r"\b(?:apt-get|apt|dnf|yum)\b.*\binstall\b.*[\s/]nomad(?:-enterprise)?(?:[=\s]|-\d|$)")
         .is_match(line)
 }
 
@@ -82,8 +82,8 @@ fn may_avoid_package_file(pipeline: &Pipeline) -> bool {
 
 fn may_change_package_file(pipeline: &Pipeline, command: &Command) -> bool {
     let readers = [
-        "cat", "chgrp", "chmod", "chown", "cp", "grep", "ls", "nomad", "stat", "test", "touch",
-        "[", "[[",
+        "cat", "chgrp", "chmod", "chown", "cp", "grep", "head", "ls", "nomad", "stat", "tail",
+        "test", "touch", "wc", "[", "[[",
     ];
     let names = |path: &str| {
         command

@@ -45,6 +45,8 @@ fn command_that_needs_internet(machine: &Machine) -> Option<String> {
     let needs_internet = regex!(
         r"\b(?:apt|apt-get|yum|dnf|snap|pip3?)\b.*\b(?:install|update)\b|\b(?:curl|wget|git clone)\b.*\bhttps?://(?<host>[\w.-]+)"
     );
+    let of_local_files =
+        regex!(r"--no-index|\binstall(?: -\S+)*(?: \.?/\S+\.(?:deb|rpm|whl))+(?: -\S+)*$");
     let all = commands::all_commands(machine);
     if all.to_lowercase().contains("_proxy") {
         return None;
@@ -58,6 +60,7 @@ fn command_that_needs_internet(machine: &Machine) -> Option<String> {
     .concat();
     for line in &commands::running(machine, &programs) {
         if let Some(captures) = needs_internet.captures(line)
+            && !of_local_files.is_match(line)
             && captures
                 .name("host")
                 .is_none_or(|host| !inside.contains(&host.as_str()))

@@ -168,19 +168,26 @@ static PINNED_INSTALL: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 fn has_licence(machine: &Machine) -> bool {
-    machine.agent.get("server.license_path").is_some()
-        || machine.user_data.words().mention(&["NOMAD_LICENSE"])
+    let words = machine.user_data.words();
+    let may_set = |line: &str| line.contains("NOMAD_LICENSE") && !line.starts_with("unset ");
+    machine.agent.get("server.license_path").is_some() || words.lines().any(may_set)
 }
 
 /// Returns whether a machine installs Nomad Enterprise; `None` if its user data does not show this.
 fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
     let words = machine.user_data.words();
     if words.mention(&["+ent", "nomad-enterprise"]) {
-        let installers = [&commands::PACKAGE_MANAGERS[..], &commands::DOWNLOADERS].concat();
+        let installers = [
+            &commands::PACKAGE_MANAGERS[..],
+            &commands::DOWNLOADERS,
+            &["dpkg", "rpm"],
+        ]
+        .concat();
         let package = regex::regex!(r"\bnomad(?:-enterprise|[=_/-]\S*\+ent)\b");
         return commands::installing(machine, &installers)
             .iter()
-            .any(|line| package.is_match(line))
+            .flat_map(|line| line.split(' '))
+            .any(|word| package.is_match(word) && !word.contains("SHA256SUMS"))
             .then_some(true);
     }
     let installs = PINNED_INSTALL.is_match(words.installing())
