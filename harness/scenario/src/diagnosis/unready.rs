@@ -23,7 +23,9 @@ const AGENT_PORTS: [u16; 13] = [
 
 /// Explains the instance of a group that has been in trouble for the longest time.
 pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
-    let alloc = group.troubled(seen)?;
+    let alloc = group
+        .troubled(seen)
+        .or_else(|| ended_although_healthy(seen, group))?;
     let instance = Instance { seen, group, alloc };
     let replaces_crashed = |other: &Allocation| {
         let is_same = (&other.name, other.version) == (&alloc.name, alloc.version);
@@ -55,6 +57,18 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         details: instance.details(kind.load_can_explain()),
         symptom: Some(Symptom::Unready(group.name.to_owned(), kind)),
         ..Diagnosis::new(&group.job.id, finding, true)
+    })
+}
+
+/// Returns an instance of a service's newest version that its leader has ended. Nomad may call it healthy during its
+/// `shutdown_delay`, and replaces it at once, so a wait can pass.
+fn ended_although_healthy<'s>(seen: &Seen, group: &Group<'s>) -> Option<&'s Allocation> {
+    let newest = group.iter().map(|alloc| alloc.version).max()?;
+    group.iter().find(|alloc| {
+        group.job.is_service()
+            && alloc.version == newest
+            && seen.struck_ms(alloc).is_none()
+            && Instance { seen, group, alloc }.ended_by_leader().is_some()
     })
 }
 

@@ -29,6 +29,11 @@ pub(crate) fn tests() -> Vec<Test> {
             a_task_that_is_out_of_memory_is_named,
         ),
         Test::new(
+            "applications::edited::ended-although-healthy",
+            &[],
+            a_service_that_its_leader_ends_fails_although_it_was_healthy,
+        ),
+        Test::new(
             "applications::edited::volume-stays",
             &[],
             a_volume_that_stays_behind_is_named,
@@ -186,6 +191,22 @@ fn a_task_that_is_out_of_memory_is_named() {
     let killed = crash.replace(r#""oom_killed":"false""#, r#""oom_killed":"true""#);
     let (_, text) = judge(&serde_json::from_str(&killed).unwrap(), MachineLoad::calm());
     assert_line(&text, &["more than its `memory`", "broken.nomad.hcl:27"]);
+}
+
+/// It is a race whether the wait sees a healthy instance, so this removes the traces of a wait that has failed.
+fn a_service_that_its_leader_ends_fails_although_it_was_healthy() {
+    let mut recording = recordings::read("runs/rescheduled");
+    recording["steps"] = recordings::read("runs/well-made")["steps"].take();
+    let seen = &mut recording["seen"];
+    seen["dropped"] = json!({});
+    let jobs = seen["jobs"].as_array_mut().unwrap();
+    jobs.retain(|job| job["id"] == "led");
+    let allocations = seen["allocations"].as_array_mut().unwrap();
+    allocations.retain(|alloc| alloc["job"] == "led" && alloc["is_unhealthy"] == false);
+    seen["deployments"] = json!([]);
+    let (verdict, text) = judge(&recording, MachineLoad::calm());
+    assert_eq!(verdict, Verdict::Failed, "{text}");
+    assert_line(&text, &["their `leader`", "led.nomad.hcl:42"]);
 }
 
 /// Only a task in a container has such a volume, and that would need an image.
