@@ -336,6 +336,8 @@ pub fn unreadable(error: &ReadError, option: &str) -> Failure {
         ReadError::Variables(_) | ReadError::Refused(_) => {
             failure.hint(format!("{option} NAME=VALUE, or {option}-file FILE"))
         }
+        ReadError::Definition(DefinitionError::Empty { .. }) => failure
+            .hint("name the directory of the root module; for job files, use `rehearse job check`"),
         ReadError::Definition(_) | ReadError::Assumption(_) => failure,
     }
 }

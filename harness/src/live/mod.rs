@@ -362,10 +362,7 @@ impl<'a> Session<'a> {
             ..plan.request
         };
         let report = match plan.skipped {
-            Some(why) => {
-                let why = format!("scenario `{}` cannot run here: {why}", run.scenario.name);
-                runner::skip(&run.scenario, Some(target), request, why).await
-            }
+            Some(why) => runner::skip(&run.scenario, Some(target), request, why).await,
             None => {
                 let report = runner::run_with(&plan.scenario, target, request).await;
                 let cancelled = schedule.add_result(&run, &report);

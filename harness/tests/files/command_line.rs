@@ -38,6 +38,7 @@ fn a_typing_mistake_gets_a_suggestion() {
         ("run node-drain,job-rollout", "with blanks"),
         ("up --server 3", "'--servers'"),
         ("rnu", "'run'"),
+        ("lint jobs", "rehearse job check"),
         ("up --name demo", "'rehearse up NAME'"),
         ("exec client-1 ls -l", "put '--' before"),
         ("server members", "rehearse proxy -- nomad COMMAND"),
@@ -64,12 +65,16 @@ fn a_missing_cluster_names_those_that_exist() {
             "clusters: `a`, `b`. Choose one with `--cluster NAME`",
         ),
         ("status web", "`rehearse job status JOB`"),
+        ("stop leader", "agents are called `server-1`"),
+        ("logs server1", "agents are called `server-1`"),
     ] {
         expect("", &format!("{two}; rehearse {line}"), 2, note);
     }
 }
 
 fn a_broken_scenario_is_reported_after_the_list_of_the_others() {
+    let line = "touch scenarios; rehearse scenario list";
+    expect("", line, 2, "leader-failover");
     for content in ["scenario {", r"\377\376\0"] {
         let line = format!(
             "rehearse scenario new mine >/dev/null; printf '{content}' >scenarios/a.scenario.hcl; rehearse scenario list"

@@ -122,7 +122,7 @@ impl MatrixReport {
     }
 
     fn kind_rows(&self) -> Vec<Vec<String>> {
-        let mut rows = vec![vec!["agents".to_owned()], vec!["processor".to_owned()]];
+        let mut rows = vec![vec!["agents".to_owned()], vec!["architecture".to_owned()]];
         for cell in &self.cells {
             for (row, text) in rows.iter_mut().zip(cell.kind()) {
                 row.push(text);

@@ -338,7 +338,7 @@ pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
 #[doc(hidden)]
 #[must_use]
 pub fn valid(folder: &Path) -> Vec<Scenario> {
-    let all = list(folder).unwrap_or_default();
+    let all = list(folder).unwrap_or_else(|_| listed_built_in());
     let scripts = all.iter().filter_map(|listed| listed.read().ok());
     scripts
         .filter_map(|script| script.read(&BTreeMap::new()).ok())
@@ -354,8 +354,12 @@ pub fn script_names(folder: &Path) -> Result<Vec<String>, LibraryError> {
     Ok(all.iter().map(|listed| listed.name().to_owned()).collect())
 }
 
+fn listed_built_in() -> Vec<Listed> {
+    Vec::from_iter(built_in_scripts().into_iter().map(Listed::BuiltIn))
+}
+
 fn list(folder: &Path) -> Result<Vec<Listed>, LibraryError> {
-    let mut found = Vec::from_iter(built_in_scripts().into_iter().map(Listed::BuiltIn));
+    let mut found = listed_built_in();
     let files = match listing::files(folder, Depth::Top) {
         Err((_, error)) if error.kind() == std::io::ErrorKind::NotFound => return Ok(found),
         files => files.map_err(|(path, source)| LibraryError::Read { path, source })?,

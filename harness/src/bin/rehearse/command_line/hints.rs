@@ -9,6 +9,7 @@ use rehearse_plan::lists::quoted;
 
 use super::effect::{Invocation, is_in, name_of};
 use super::settings::{Origin, Settings};
+use crate::commands::inject;
 use crate::context::Context;
 use crate::options::names::default_cluster;
 
@@ -31,7 +32,16 @@ pub fn for_missing_cluster(missing: &str, top: &Command, context: &Context) -> V
     let for_jobs = top
         .find_subcommand("job")
         .and_then(|job| job.find_subcommand(command));
-    if is_named && for_jobs.is_some() && !context.invocation.is_typed("cluster") {
+    let is_by_option = ["cluster", "on"]
+        .iter()
+        .any(|option| context.invocation.is_typed(option));
+    if !is_named || is_by_option {
+        return notes;
+    }
+    let role = missing.trim_end_matches(|sign: char| !sign.is_alphabetic());
+    if inject::group(missing).is_some() || ["server", "client"].contains(&role) {
+        notes.push("note: agents are called `server-1`, `client-2`, ...".to_owned());
+    } else if for_jobs.is_some() {
         notes.push(format!("note: for a job, use `rehearse job {command} JOB`"));
     }
     notes

@@ -31,7 +31,12 @@ pub fn with_tips(mut error: clap::Error, top: &Command, words: &[OsString]) -> c
             // The parser would quote only `-d` of `-detach`.
             let whole = ContextValue::String(escape::line(without_value(word)));
             error.insert(ContextKind::InvalidArg, whole);
-            tips.extend(for_option(&path, command, word));
+            // `-tail` of Nomad takes no value, but `--tail` would take the next word.
+            let corrected = format!("-{word}");
+            let corrected = [known, &[corrected.as_str()], &rest[1..]].concat();
+            if error_of(top, &corrected) != Some(ErrorKind::ValueValidation) {
+                tips.extend(for_option(&path, command, word));
+            }
         }
         error.insert(ContextKind::Usage, ContextValue::StyledStr(usage));
         error.remove(ContextKind::Suggested);
@@ -47,6 +52,8 @@ pub fn with_tips(mut error: clap::Error, top: &Command, words: &[OsString]) -> c
     if lacks_separator(top, command, &words) {
         tips = vec!["put '--' before the command that is to run".to_owned()];
     }
+    error.remove(ContextKind::SuggestedValue);
+    tips.extend(for_value(&error));
     tips.extend(for_variable(&error, command));
     if !tips.is_empty() {
         let tips = tips.into_iter().map(Into::into).collect();
@@ -141,11 +148,26 @@ fn for_option(path: &str, command: &Command, word: &str) -> Option<String> {
     }
 }
 
+fn for_value(error: &clap::Error) -> Option<String> {
+    let typed = error.get(ContextKind::InvalidValue)?.to_string();
+    let ContextValue::Strings(valid) = error.get(ContextKind::ValidValue)? else {
+        return None;
+    };
+    let value = mistyped(&typed, valid.iter().map(String::as_str))?;
+    Some(format!("a similar value exists: '{value}'"))
+}
+
 /// Returns the name that differs by one key, or by two if it is long. This is stricter than the suggestions for
 /// files, because an unknown word here is often a correct one of another program: `cp` is no typo of `up`.
 fn mistyped<'n>(typed: &str, names: impl Iterator<Item = &'n str>) -> Option<&'n str> {
     let typed = typed.to_lowercase();
+    let mut names = Vec::from_iter(names);
+    // `stat` is the beginning of `status`, rather than a typo of `start`.
+    if names.iter().any(|name| name.starts_with(&typed)) {
+        names.retain(|name| name.starts_with(&typed));
+    }
     let (distance, name) = names
+        .into_iter()
         .filter(|name| name.chars().next() == typed.chars().next())
         .map(|name| (strsim::osa_distance(&typed, name), name))
         .min()?;
@@ -237,6 +259,7 @@ mod tests {
             "create cluster",
             "alloc status",
             "level",
+            "stat",
         ] {
             let text = message(line);
             assert!(
@@ -254,6 +277,7 @@ mod tests {
             ("exec -it client-1 sh", "-it"),
             ("job run a.hcl -detach", "-detach"),
             ("logs -q -filter a", "-filter"),
+            ("job logs -tail web", "-tail"),
             ("status -token=canary", "-token"),
         ] {
             let text = message(line);
@@ -262,5 +286,14 @@ mod tests {
                 assert!(!text.contains(wrong), "{text}");
             }
         }
+    }
+
+    #[test]
+    fn the_opposite_of_a_fault_is_no_typo_of_it() {
+        for word in ["unpause", "undrain", "rejoin", "start"] {
+            let text = message(&format!("inject {word} leader"));
+            assert!(!text.contains("tip:"), "{text}");
+        }
+        assert!(message("inject puase leader").contains("value exists: 'pause'"));
     }
 }

@@ -37,7 +37,7 @@ pub struct Args {
     /// Number of checks to run at the same time.
     #[arg(long, value_name = "NUMBER", default_value_t = 6)]
     parallel: usize,
-    /// Multiply all time limits by this, for slow machines.
+    /// Multiply all timeouts by this, for slow machines.
     #[arg(long, value_name = "TIMES", default_value_t = 1)]
     patience: u32,
     #[command(flatten)]

@@ -38,7 +38,7 @@ fn faults() -> impl clap::builder::TypedValueParser<Value = AnyFault> {
     names.map(|name| AnyFault::named(&name).expect("it is one of the names"))
 }
 
-fn group(word: &str) -> Option<Pick> {
+pub fn group(word: &str) -> Option<Pick> {
     Some(match word {
         "leader" => Pick::Leader,
         "follower" => Pick::Follower,

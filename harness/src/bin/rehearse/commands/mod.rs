@@ -9,7 +9,7 @@ mod down;
 mod env;
 mod exec;
 mod heal;
-mod inject;
+pub mod inject;
 mod inventory;
 mod job;
 mod lever;

@@ -47,7 +47,7 @@ pub struct Args {
     /// programs].
     #[arg(long, alias = "base-image", requires = "run", value_name = "REFERENCE")]
     boot_image: Option<String>,
-    /// Time limit for each script, e.g. `30s`.
+    /// Timeout for each script, e.g. `30s`.
     #[arg(long, alias = "limit", requires = "run", default_value = "90s", value_name = "TIME", value_parser = duration_or_seconds)]
     timeout: Duration,
     /// Run the user data only once, as cloud-init does. Otherwise it runs twice, and must succeed both
