@@ -66,9 +66,13 @@ fn in_kernel() -> Vec<PathBuf> {
     let mut found: Vec<_> = below(&"/sys/class/net".into());
     let mut folders = vec![PathBuf::from("/sys/fs/cgroup")];
     while let Some(folder) = folders.pop() {
+        // The groups inside a run's do not have its name.
+        if is_ours(&folder) {
+            found.push(folder);
+            continue;
+        }
         let inner = below(&folder).into_iter();
         folders.extend(inner.filter(|path| path.is_dir() && !path.is_symlink()));
-        found.push(folder);
     }
     found.retain(is_ours);
     found

@@ -468,7 +468,7 @@ async fn consul_runs_unasked_with_servers_on_other_machines() {
         (
             "datacenter = \"other\"",
             "--timeout=25s",
-            20,
+            31, // its unknown image could mend that
             "`client` is not registered",
         ),
     ] {
