@@ -17,6 +17,7 @@ crate::tests! {
     a_killed_run_leaves_nothing: [Agents],
     a_killed_run_saves_the_logs_of_its_tasks: [Agents],
     a_client_keeps_its_cgroups_to_itself_on_nomad_itself: [Agents, Namespaces, Nomad],
+    a_client_with_its_own_network_creates_no_cgroup_on_nomad_itself: [Agents, Namespaces, Nomad],
     the_cluster_of_a_successful_up_keeps_running: [Agents],
     a_failed_test_ends_although_it_did_not_remove_its_cluster: [Agents],
 }
@@ -147,6 +148,18 @@ fn groups_of_tasks(folder: &std::path::Path) -> Vec<PathBuf> {
         }
     }
     found
+}
+
+/// Its Nomad is not root, but has root's rights to files.
+async fn a_client_with_its_own_network_creates_no_cgroup_on_nomad_itself() {
+    let sandbox = Sandbox::new();
+    let of_host = groups_of_tasks("/sys/fs/cgroup".as_ref());
+    let mut command = sandbox.rehearse(&["run", "--data-size=1GiB", "--engine=binary"]);
+    command.arg("--nomad-binary").arg(find::nomad().unwrap());
+    let mut run = run_tasks(&sandbox, "cpu = 100", command).await;
+    assert_eq!(groups_of_tasks("/sys/fs/cgroup".as_ref()), of_host);
+    run.kill().await.unwrap();
+    sandbox.assert_nothing_left().await;
 }
 
 /// Both clients reserve the same core.

@@ -12,42 +12,15 @@ const PERIOD: f64 = 100_000.0;
 /// A limit of at least this many bytes means "no limit".
 const NO_LIMIT: u64 = 1 << 60;
 
-/// Returns the folders in which the groups of a run can be created: one with cgroup v2; with v1 one for
-/// processors and one for memory.
+/// Returns the folders in which the groups of a run can be created: one in each hierarchy below `/sys/fs/cgroup`, where
+/// Nomad looks for them.
 pub(super) fn parent_groups() -> io::Result<Vec<PathBuf>> {
     let mounts = fs::read_to_string("/proc/self/mountinfo")?;
     let groups = fs::read_to_string("/proc/self/cgroup")?;
-    find_parent_groups(&mounts, &groups)
+    Ok(find_parent_groups(&mounts, &groups))
 }
 
-fn find_parent_groups(mounts: &str, own: &str) -> io::Result<Vec<PathBuf>> {
-    let old = ["cpu", "memory"].map(|kind| own_v1_group(mounts, own, kind));
-    if let [Some(processors), Some(memory)] = old {
-        return Ok(if processors == memory {
-            vec![memory]
-        } else {
-            vec![processors, memory]
-        });
-    }
-    // In cgroup v2, a group with limited subgroups cannot contain processes itself. Only the root group
-    // can.
-    let new = mounts.lines().find_map(|line| {
-        let (place, kind) = line.split_once(" - ")?;
-        let at = place.split(' ').nth(4)?;
-        (kind.starts_with("cgroup2 ") && at == "/sys/fs/cgroup").then(|| PathBuf::from(at))
-    });
-    let missing = || io::Error::other("this system has no control groups for CPU and memory");
-    new.map(|place| vec![place]).ok_or_else(missing)
-}
-
-/// Like [`parent_groups`], with a folder in each hierarchy below `/sys/fs/cgroup`, where Nomad looks for them.
-pub(super) fn all_parent_groups() -> io::Result<Vec<PathBuf>> {
-    let mounts = fs::read_to_string("/proc/self/mountinfo")?;
-    let groups = fs::read_to_string("/proc/self/cgroup")?;
-    Ok(find_all_parent_groups(&mounts, &groups))
-}
-
-fn find_all_parent_groups(mounts: &str, own: &str) -> Vec<PathBuf> {
+fn find_parent_groups(mounts: &str, own: &str) -> Vec<PathBuf> {
     let of_mount = |line: &str| {
         let (place, kind) = line.split_once(" - ")?;
         if kind.starts_with("cgroup2 ") {
@@ -206,14 +179,14 @@ mod tests {
     #[test]
     fn groups_are_created_below_the_own_group_or_at_the_root() {
         let own = "4:memory:/box/inner\n2:cpu,cpuacct:/\n0::/\n";
-        let found = find_parent_groups(OLD, own).unwrap();
-        let expected = ["/sys/fs/cgroup/cpu", "/sys/fs/cgroup/memory/inner"];
-        assert_eq!(found, expected.map(PathBuf::from));
-        let found = find_parent_groups(NEW, "0::/user.slice/x\n").unwrap();
-        assert_eq!(found, [PathBuf::from("/sys/fs/cgroup")]);
-        assert_eq!(find_all_parent_groups(NEW, "0::/user.slice\n"), found);
-        let error = find_parent_groups("", "0::/\n").unwrap_err();
-        assert!(error.to_string().contains("no control groups"), "{error}");
+        let expected = ["cpu", "memory/inner", "unified"];
+        let top = Path::new("/sys/fs/cgroup");
+        assert_eq!(
+            find_parent_groups(OLD, own),
+            expected.map(|path| top.join(path))
+        );
+        assert_eq!(find_parent_groups(NEW, "0::/user.slice/x\n"), [top]);
+        assert!(find_parent_groups("", "0::/\n").is_empty());
     }
 
     /// Creates a folder with the kernel's files of one version, without limits.

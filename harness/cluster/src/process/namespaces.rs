@@ -117,7 +117,7 @@ pub(super) fn make_groups_for_tasks(agent: &Path) -> std::io::Result<()> {
     if !folders.is_empty() && folders.iter().all(|folder| folder.exists()) {
         return Ok(());
     }
-    make_groups(run, &limits::all_parent_groups()?)
+    make_groups(run, &limits::parent_groups()?)
 }
 
 /// Creates the control groups of an agent, if its run has any.
@@ -125,7 +125,14 @@ pub(super) fn make_groups_of(run: &Path, name: &str) -> std::io::Result<()> {
     let mut folders = group_folders(run)
         .into_iter()
         .filter(|folder| folder.exists());
-    folders.try_for_each(|folder| std::fs::create_dir_all(folder.join(name)))
+    folders.try_for_each(|folder| {
+        // With cgroup v2, a group that passes controllers on cannot have processes.
+        if folder.join("cgroup.controllers").exists() {
+            std::fs::create_dir_all(folder.join(name))
+        } else {
+            make_group(&folder.join(name))
+        }
+    })
 }
 
 fn command(program: &Path, words: &[&str]) -> Command {

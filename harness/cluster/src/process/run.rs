@@ -304,7 +304,7 @@ async fn wrapper_for_nomad(folder: &Path, plan: &StoredProcess) -> Vec<String> {
         "--",
     ];
     static CAN_ISOLATE: OnceCell<bool> = OnceCell::const_new();
-    // In the namespaces of a run, it is not root.
+    // In the namespaces of a run, it is not root, and its supervisor isolates it.
     if !nix::unistd::geteuid().is_root() || plan.address.is_some() {
         return Vec::new();
     }

@@ -1,9 +1,9 @@
 //! The control groups of a run's agents, which limit their processors and memory. The file `groups` of
 //! a run contains the folders of the groups, one per line. An agent's own group has the name of its
-//! folder. A Nomad that runs as root has [`groups_for_tasks`] instead.
+//! folder. Its Nomad sees only its [`groups_for_tasks`].
 
 use std::fs;
-use std::io;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 /// The name of the file.
@@ -28,10 +28,20 @@ pub fn groups(agent: &Path) -> Vec<PathBuf> {
     own.filter(|group| group.exists()).collect()
 }
 
-/// Moves a process, and everything that it starts later, to an agent's control groups.
-pub(super) fn enter(agent: &Path, pid: i32) -> io::Result<()> {
-    let mut all = groups(agent).into_iter();
-    all.try_for_each(|group| fs::write(group.join("cgroup.procs"), pid.to_string()))
+/// Opens the lists of processes of an agent's control groups.
+pub(super) fn open(agent: &Path) -> io::Result<Vec<fs::File>> {
+    let lists = groups(agent)
+        .into_iter()
+        .map(|group| group.join("cgroup.procs"));
+    lists
+        .map(|list| fs::File::options().write(true).open(list))
+        .collect()
+}
+
+/// Moves a process, and everything that it starts later, to the groups that [`open`] has returned.
+pub(super) fn enter(groups: Vec<fs::File>, pid: i32) -> io::Result<()> {
+    let mut lists = groups.into_iter();
+    lists.try_for_each(|mut list| list.write_all(pid.to_string().as_bytes()))
 }
 
 /// Returns the groups that a Nomad takes for the roots of their hierarchies.

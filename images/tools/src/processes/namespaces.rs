@@ -105,13 +105,21 @@ fn isolate(agent: &Path) -> io::Result<()> {
             none,
         )?;
     }
+    // With cgroup v1, a Nomad that is not root would create plain folders here, beside the hierarchies.
+    let top = Path::new("/sys/fs/cgroup");
+    if top.join("cpuset").exists() {
+        let safe = MsFlags::MS_NOSUID | MsFlags::MS_NODEV | MsFlags::MS_NOEXEC;
+        let read_only = MsFlags::MS_REMOUNT | MsFlags::MS_BIND | MsFlags::MS_RDONLY;
+        mount(none, top, none, read_only | safe, none)?;
+    }
     Ok(())
 }
 
-/// Creates a new network namespace for this process, and connects it to those of the other agents.
-pub(super) fn join(holder: &AgentProcess, address: &str) -> io::Result<()> {
+/// Gives this process the mounts and control groups of an agent, and a network that is connected to those of the others.
+pub(super) fn join(agent: &Path, address: &str) -> io::Result<()> {
     let (address, bits) = parse(address)?;
-    enter(holder)?;
+    enter(&AgentProcess::new(agent.with_file_name(HOLDER)))?;
+    isolate(agent)?;
     let bridge = Bridge::here().map_err(io::Error::other)?;
     unshare(CloneFlags::CLONE_NEWNET)?;
     let network = File::open("/proc/self/ns/net")?;

@@ -3,8 +3,6 @@
 use std::io;
 use std::process::ExitCode;
 
-use super::AgentProcess;
-
 pub const HOLDER: &str = "namespaces";
 
 #[must_use]
@@ -12,6 +10,6 @@ pub fn namespaces(_: &[String]) -> ExitCode {
     crate::usage("only Linux has namespaces", "")
 }
 
-pub(super) fn join(_: &AgentProcess, _: &str) -> io::Result<()> {
+pub(super) fn join(_: &std::path::Path, _: &str) -> io::Result<()> {
     Err(io::ErrorKind::Unsupported.into())
 }

@@ -12,8 +12,8 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{Pid, getppid, setsid};
 
-use super::namespaces::{HOLDER, join};
-use super::{AgentProcess, ENDED, STARTED, groups, lock, note, write};
+use super::namespaces::join;
+use super::{ENDED, STARTED, groups, lock, note, write};
 use crate::proc::ProcessStat;
 
 /// The environment variable with the ID of a process's supervisor.
@@ -54,8 +54,10 @@ fn run(folder: &Path, address: Option<&str>, program: &str, args: &[String]) -> 
     setsid()?;
     adopt_orphans()?;
     let lock = lock(folder)?;
+    // The agent's namespaces hide them.
+    let groups = groups::open(folder)?;
     if let Some(address) = address {
-        join(&AgentProcess::new(folder.with_file_name(HOLDER)), address)?;
+        join(folder, address)?;
     }
     let log = OpenOptions::new()
         .create(true)
@@ -69,7 +71,7 @@ fn run(folder: &Path, address: Option<&str>, program: &str, args: &[String]) -> 
         .stderr(log)
         .spawn()?;
     let pid = i32::try_from(child.id()).expect("process IDs are positive i32");
-    if let Err(error) = groups::enter(folder, pid) {
+    if let Err(error) = groups::enter(groups, pid) {
         kill(Pid::from_raw(pid), Signal::SIGKILL)?;
         return Err(error);
     }
