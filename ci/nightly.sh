@@ -217,9 +217,9 @@ run_part() {
     # In the programs that are left out, `ignored` means that a need is missing.
     ignored) nextest --run-ignored only -E 'not (package(nomad-harness) and kind(test))' ;;
     testcontainers)
-      cargo build --quiet --locked --bin rehearse
-      REHEARSE_AGENT=$(realpath "$target/debug/rehearse") REHEARSE_REQUIRE=long,docker \
-        cargo test --locked -p rehearse-cluster --no-default-features --features testcontainers --test dev_agent
+      cargo check --locked -p rehearse-cluster --no-default-features --features testcontainers
+      REHEARSE_REQUIRE=long,docker cargo test --locked -p rehearse-cluster --no-default-features \
+        --features simulator,testcontainers --test dev_agent
       ;;
     library)
       scratch=$(mktemp -d)

@@ -1,21 +1,68 @@
-//! A single agent with `testcontainers`, on a real Docker engine. Needs the program `rehearse`, which any build of the
-//! whole workspace creates.
+//! A single agent with `testcontainers`, on a real Docker daemon.
 
 #[path = "../../tests/needs/mod.rs"]
 mod needs;
+
+use std::process::Stdio;
+use std::time::Duration;
 
 use rehearse_cluster::dev_agent::DevAgent;
 use rehearse_cluster::docker::{self, DockerEngine as _};
 use rehearse_cluster::engine::{EngineKind, EngineRequest};
 use rehearse_cluster::environment::Environment;
+use rehearse_cluster::poll::{Look, eventually};
 use testcontainers::runners::AsyncRunner as _;
+use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::Command;
+
+/// Makes this program a test that waits to be killed.
+const OWNER: &str = "DEV_AGENT_OWNER";
 
 crate::tests! {
     a_development_agent_is_both_server_and_client_and_is_removed_when_dropped: [Docker],
+    a_development_agent_is_removed_when_its_test_is_killed: [Docker],
 }
 
 fn main() {
+    if std::env::var_os(OWNER).is_some() {
+        return own_an_agent();
+    }
     needs::run([tests()])
+}
+
+/// Prints the ID of its container, and keeps that until standard input ends.
+#[tokio::main]
+async fn own_an_agent() {
+    let image = DevAgent::simulator().await.unwrap();
+    let container = image.request().start().await.unwrap();
+    println!("{}", container.id());
+    std::io::stdin().read_line(&mut String::new()).unwrap();
+}
+
+async fn a_development_agent_is_removed_when_its_test_is_killed() {
+    let docker = docker::connect(&Environment::of_process()).await.unwrap();
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.env(OWNER, "1").kill_on_drop(true);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut owner = command.spawn().unwrap();
+    let mut lines = BufReader::new(owner.stdout.take().unwrap()).lines();
+    let id = lines.next_line().await.unwrap().expect("it has started");
+    let exists = async || {
+        let containers = docker.containers(&[]).await.unwrap();
+        containers.iter().any(|container| container.id == id)
+    };
+    assert!(exists().await);
+
+    owner.kill().await.unwrap();
+    let look = || async {
+        match exists().await {
+            true => Look::NotYet(format!("{id} exists")),
+            false => Look::Done(()),
+        }
+    };
+    let (within, interval) = (Duration::from_secs(30), Duration::from_millis(100));
+    let removed = eventually(within, interval, "the container is removed", look);
+    removed.await.unwrap();
 }
 
 async fn a_development_agent_is_both_server_and_client_and_is_removed_when_dropped() {
