@@ -260,7 +260,6 @@ fn ten_times_the_blocks_take_at_most_twelve_times_as_long() {
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
-/// For the figures in `docs/measured.md`.
 fn fifty_thousand_blocks_take_linear_time_too() {
     let wrong = too_fast(KINDS, 1000);
     assert!(wrong.is_empty(), "{wrong:#?}");
