@@ -33,6 +33,7 @@ const INSTALLING_VERBS: &[&str] = &[
     "distro-sync",
     "downgrade",
     "full-upgrade",
+    "groupinstall",
     "in",
     "install",
     "localinstall",
@@ -44,11 +45,6 @@ const INSTALLING_VERBS: &[&str] = &[
 ];
 /// With one of these, such a verb changes nothing.
 const DRY_RUNS: &[&str] = &[
-    "-qs",
-    "-s",
-    "-sq",
-    "-sy",
-    "-ys",
     "--assume-no",
     "--assumeno",
     "--dry-run",
@@ -56,11 +52,18 @@ const DRY_RUNS: &[&str] = &[
     "--no-act",
     "--print-uris",
     "--simulate",
-    "help",
-    "mark",
 ];
+/// These take such a verb as their argument, as in `dnf mark install`.
+const OUTER_VERBS: &[&str] = &["help", "mark"];
 /// With one of these, it needs the internet, but adds no package.
 const ONLY_FETCHING: &[&str] = &["--download-only", "--downloadonly", "--only-upgrade"];
+
+/// `-s` of apt may stand among other short options, but the `s` of `-tstable` is part of a value.
+fn is_dry_run(word: &str) -> bool {
+    let has_simulate =
+        |flags: &str| flags.contains('s') && flags.chars().all(|flag| "fmqsuVy".contains(flag));
+    DRY_RUNS.contains(&word) || word.strip_prefix('-').is_some_and(has_simulate)
+}
 
 impl Command {
     /// Returns whether it only removes, queries or holds what it names.
@@ -77,11 +80,17 @@ impl Command {
         let installs = match manager {
             "dpkg" => self.has_flag('i') || has_any(&["--install", "--unpack"]),
             "rpm" => {
-                let has_mode = self.has_flag('i') || self.has_flag('U');
+                let has_mode = ['i', 'U', 'F'].iter().any(|mode| self.has_flag(*mode));
                 has_mode && !self.has_flag('q') && !has_any(&["--query"])
-                    || has_any(&["--install", "--upgrade"])
+                    || has_any(&["--install", "--upgrade", "--freshen"])
             }
-            _ => has_any(INSTALLING_VERBS) && !has_any(DRY_RUNS),
+            _ => {
+                let mut words = arguments.iter().map(String::as_str);
+                let verb = words
+                    .find(|word| INSTALLING_VERBS.contains(word) || OUTER_VERBS.contains(word));
+                verb.is_some_and(|verb| INSTALLING_VERBS.contains(&verb))
+                    && !arguments.iter().any(|word| is_dry_run(word))
+            }
         };
         !installs
     }

@@ -642,7 +642,11 @@ fn broken_by(commands: &str) -> Vec<&'static str> {
 fn only_a_command_that_installs_or_fetches_fails_the_gate() {
     const PACKAGES: &str = "nomad-enterprise=1.4.0+ent-1 update-notifier";
     const ZIP: &str = "https://example.com/nomad_1.4.0+ent_linux_amd64.zip";
-    for install in ["apt-get install -y", "retry 3 dnf -x a install info"] {
+    for install in [
+        "apt-get install -y",
+        "apt-get install -tstable mark",
+        "retry 3 dnf -x a install info",
+    ] {
         let broken = broken_by(&format!("{install} {PACKAGES}"));
         for rule in [
             "enterprise-without-licence",
@@ -662,7 +666,7 @@ fn only_a_command_that_installs_or_fetches_fails_the_gate() {
         "apt-mark hold",
         "apt-cache policy",
         "apt-get install --dry-run",
-        "apt-get install -sy",
+        "apt-get install -sqy",
         "apt-get download",
         "dnf rm -y",
         "dnf mark install",
@@ -699,6 +703,10 @@ fn only_a_command_that_installs_or_fetches_fails_the_gate() {
     ] {
         assert_eq!(broken_by(command), [""; 0], "{command}");
     }
-    let broken = broken_by("unset NOMAD_LICENSE; rpm -Uvh nomad-enterprise.rpm");
-    assert!(broken.contains(&"enterprise-without-licence"), "{broken:?}");
+    for mode in ["-Uvh", "-F"] {
+        let broken = broken_by(&format!(
+            "unset NOMAD_LICENSE; rpm {mode} nomad-enterprise.rpm"
+        ));
+        assert!(broken.contains(&"enterprise-without-licence"), "{broken:?}");
+    }
 }
