@@ -13,7 +13,8 @@ const PERIOD: f64 = 100_000.0;
 const NO_LIMIT: u64 = 1 << 60;
 
 /// Returns the folders in which the groups of a run can be created: one in each hierarchy below `/sys/fs/cgroup`, where
-/// Nomad looks for them.
+/// Nomad looks for them. With cgroup v2 that is the root, because no other group can have both processes and limited
+/// subgroups.
 pub(super) fn parent_groups() -> io::Result<Vec<PathBuf>> {
     let mounts = fs::read_to_string("/proc/self/mountinfo")?;
     let groups = fs::read_to_string("/proc/self/cgroup")?;

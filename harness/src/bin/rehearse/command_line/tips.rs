@@ -32,7 +32,7 @@ pub fn with_tips(mut error: clap::Error, top: &Command, words: &[OsString]) -> c
             let whole = ContextValue::String(escape::line(without_value(word)));
             error.insert(ContextKind::InvalidArg, whole);
             // `-tail` of Nomad takes no value, but `--tail` would take the next word.
-            let corrected = format!("-{word}");
+            let corrected = format!("--{}", word.trim_start_matches('-'));
             let corrected = [known, &[corrected.as_str()], &rest[1..]].concat();
             if error_of(top, &corrected) != Some(ErrorKind::ValueValidation) {
                 tips.extend(for_option(&path, command, word));

@@ -173,7 +173,7 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
     };
     output::text(&format!(
         "cluster `{name}` {state}: {}, {}, {}{}\n  \
-         eval \"$(rehearse env{argument})\"    # then nomad, curl and Terraform use it\n  \
+         eval \"$(rehearse env{argument})\"    # then nomad and Terraform use it\n  \
          rehearse status{argument}\n  \
          rehearse down{argument}",
         counted(cluster, Role::Server),
