@@ -264,18 +264,43 @@ mod tests {
         }
     }
 
-    #[test]
-    fn a_dry_run_of_a_release_still_binds() {
-        let file = concat!(
-            env!("CARGO_MANIFEST_DIR"),
-            "/tests/released/stored/58854b1b/dry-runs.json"
-        );
+    const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
+
+    /// Returns the dry runs that a release has stored, as if they were new.
+    fn stored_by(release: &str) -> BTreeMap<String, DryRun> {
+        let file = format!("{RELEASED}/stored/{release}/dry-runs.json");
         let mut all: BTreeMap<String, serde_json::Value> =
             serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
         for dry_run in all.values_mut() {
             dry_run["at"] = json!(SystemTime::now());
         }
-        let stored = read_text(&json!(all).to_string()).unwrap();
+        read_text(&json!(all).to_string()).unwrap()
+    }
+
+    #[test]
+    fn the_digest_of_a_release_allows_the_same_steps_and_no_others() {
+        let stored = stored_by("80f090ea");
+        let mut command = command("drain");
+        command.options.named = true;
+        let dry_run = command.last_dry_runs(&stored)["drain"];
+        let script =
+            std::fs::read_to_string(format!("{RELEASED}/inputs/drain.scenario.hcl")).unwrap();
+
+        for (script, is_exceeded) in [(script.clone(), false), (script.replace("3s", "4s"), true)] {
+            let scenario = crate::scenario::read("drain", &script, None, &BTreeMap::new()).unwrap();
+            let run = ScenarioRun::alone(scenario, String::new(), 0);
+            let limits = Limits {
+                digest: digests(&[run], None).unwrap().remove(0),
+                ..Limits::default()
+            };
+            let shown = dry_run.shown("drain", &limits.digest, 0).unwrap();
+            assert_eq!(shown.exceeded_by(&limits).is_some(), is_exceeded);
+        }
+    }
+
+    #[test]
+    fn a_dry_run_of_a_release_still_binds() {
+        let stored = stored_by("58854b1b");
         let mut command = command("node-drain");
         (command.options.named, command.options.machines) = (true, true);
         let dry_run = command.last_dry_runs(&stored)["node-drain"];

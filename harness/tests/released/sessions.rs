@@ -32,8 +32,8 @@ crate::tests! {
 
 const HERE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released");
 /// The oldest comes first.
-const RELEASES: [&str; 7] = [
-    "d1cb1e89", "659847d4", "80a7fefd", "c44f6623", "de9ecd8c", "1cf4235a", "58854b1b",
+const RELEASES: [&str; 8] = [
+    "d1cb1e89", "659847d4", "80a7fefd", "c44f6623", "de9ecd8c", "1cf4235a", "58854b1b", "80f090ea",
 ];
 
 fn lines_without_a_cluster_still_work() {

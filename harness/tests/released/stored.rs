@@ -66,6 +66,7 @@ fn the_report_of_each_release_opens() {
         ("1cf4235a/result.json", "job-rollout"),
         ("58854b1b/result.json", "job-rollout"),
         ("58854b1b/scheduler-soak/result.json", "soak"),
+        ("80f090ea/result.json", "job-rollout"),
     ] {
         let path = format!("{STORED}/{file}");
         let report: Report = serde_json::from_slice(&fs::read(&path).unwrap()).expect(file);
@@ -88,8 +89,13 @@ fn the_report_of_each_release_opens() {
 }
 
 fn an_inventory_equals_itself_and_differs_from_a_changed_copy() {
-    let stored = format!("{STORED}/58854b1b/inventory.json");
-    let text = fs::read_to_string(&stored).unwrap();
+    for release in ["58854b1b", "80f090ea"] {
+        compare_with_copies(&format!("{STORED}/{release}/inventory.json"));
+    }
+}
+
+fn compare_with_copies(stored: &str) {
+    let text = fs::read_to_string(stored).unwrap();
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join("inventory.json");
     // Nothing, a setting of the cluster, and one of the clients.
@@ -100,11 +106,15 @@ fn an_inventory_equals_itself_and_differs_from_a_changed_copy() {
     ] {
         fs::write(&copy, text.replace(old, new)).unwrap();
         let compared = Command::new(env!("CARGO_BIN_EXE_rehearse"))
-            .args(["compare", &stored])
+            .args(["compare", stored])
             .arg(&copy)
             .current_dir(folder.path())
             .output()
             .unwrap();
-        assert_eq!(compared.status.code(), Some(code), "{new}: {compared:?}");
+        assert_eq!(
+            compared.status.code(),
+            Some(code),
+            "{stored}, {new}: {compared:?}"
+        );
     }
 }

@@ -13,5 +13,6 @@ mod of_rehearse_terraform;
 mod since_1cf4235a;
 mod since_58854b1b;
 mod since_80a7fefd;
+mod since_80f090ea;
 mod since_c44f6623;
 mod since_de9ecd8c;
