@@ -14,7 +14,8 @@ use std::time::Duration;
 use axum::http::{Method, Request, StatusCode};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
-use rustls::pki_types::ServerName;
+use rustls::pki_types::pem::PemObject as _;
+use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
 use serde::Deserialize;
 use tokio::net::TcpStream;
@@ -318,8 +319,7 @@ impl Discovery {
             .flatten()
         {
             let pem = std::fs::read(entry.path()).unwrap_or_default();
-            let mut pem = pem.as_slice();
-            roots.add_parsable_certificates(rustls_pemfile::certs(&mut pem).flatten());
+            roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         }
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ClientConfig::builder_with_provider(provider)

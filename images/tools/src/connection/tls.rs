@@ -11,6 +11,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::CryptoProvider;
+use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{
@@ -241,7 +242,7 @@ fn read_chain(key: &'static str, path: &Path) -> Result<Vec<CertificateDer<'stat
         path: path.to_owned(),
         problem,
     };
-    let chain = rustls_pemfile::certs(&mut pem.as_slice())
+    let chain = CertificateDer::pem_slice_iter(&pem)
         .collect::<Result<Vec<_>, _>>()
         .map_err(|e| content(e.to_string()))?;
     if chain.is_empty() {
@@ -265,9 +266,10 @@ fn read_key(path: &Path) -> Result<PrivateKeyDer<'static>, TlsError> {
         path: path.to_owned(),
         problem,
     };
-    let key = rustls_pemfile::private_key(&mut pem.as_slice())
-        .map_err(|e| content(e.to_string()))?
-        .ok_or_else(|| content("expected a PEM private key, found none".to_owned()))?;
+    let key = PrivateKeyDer::from_pem_slice(&pem).map_err(|error| match error {
+        pem::Error::NoItemsFound => content("expected a PEM private key, found none".to_owned()),
+        error => content(error.to_string()),
+    })?;
     let signer =
         rustls::crypto::ring::sign::any_supported_type(&key).map_err(|e| content(e.to_string()))?;
     // Nomad's TLS code only supports RSA and ECDSA (helper/tlsutil/config.go).
