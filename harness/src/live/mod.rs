@@ -452,7 +452,11 @@ async fn undo(cluster: &dyn Target, entry: &Entry) -> Result<(), ControlError> {
     match entry.done {
         // The lease has it, if it is still to be undone.
         Done::Drain => cluster.record_drain(agent, false).await,
-        Done::Stop | Done::Kill | Done::Reboot => cluster.start(agent).await,
+        Done::Stop | Done::Kill | Done::Reboot => match cluster.start(agent).await {
+            // That fault is undone next.
+            Err(error) if error.was_fault_interrupted() => Ok(()),
+            started => started,
+        },
         Done::Pause => cluster.resume(agent).await,
         Done::Isolate { .. } => cluster.heal(agent).await,
         // Only `rehearse lever` terminates machines. This cannot be undone, so the entry stays.

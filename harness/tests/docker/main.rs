@@ -24,6 +24,7 @@ mod healthy;
 mod images;
 mod judge;
 mod laptop;
+mod lasting_faults;
 mod leftovers;
 mod library;
 mod live;
@@ -102,6 +103,7 @@ fn main() {
         images::tests(),
         judge::tests(),
         laptop::tests(),
+        lasting_faults::tests(),
         leftovers::tests(),
         library::tests(),
         live::tests(),

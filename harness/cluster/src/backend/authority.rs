@@ -58,8 +58,8 @@ impl DockerCluster {
 
     /// Sets the clock of a simulated agent.
     pub(super) async fn put_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), PaperError> {
-        let file = format!("{CONFIG_DIR}/{}", rehearse_jobspec::clock::AHEAD_FILE);
-        self.write_file(agent, file, &ahead.to_string()).await?;
+        self.write_clock(agent, ahead).await?;
+        self.record_faults(agent, |faults| faults.clock_ahead_seconds = ahead)?;
         // An agent that does not run reads it when it starts.
         if self.runs(self.container(agent)).await {
             // The tool `unit` would take SIGUSR1 as the order to stop its agent.
@@ -69,5 +69,14 @@ impl DockerCluster {
             self.signal(agent, signal).await?;
         }
         Ok(())
+    }
+
+    pub(super) async fn write_clock(
+        &self,
+        agent: &AgentName,
+        ahead: u64,
+    ) -> Result<(), crate::docker::DockerError> {
+        let file = format!("{CONFIG_DIR}/{}", rehearse_jobspec::clock::AHEAD_FILE);
+        self.write_file(agent, file, &ahead.to_string()).await
     }
 }

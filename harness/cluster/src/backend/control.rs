@@ -10,6 +10,7 @@ use semver::Version;
 use tokio::time::Instant;
 
 use super::DockerCluster;
+use super::tool::ToolError;
 use crate::companion::{Companion, Product};
 use crate::docker::{ContainerState, DockerError, DockerErrorKind, read_log};
 use crate::engine::AGENT_USER;
@@ -30,6 +31,8 @@ pub(super) const FREEZE_WITHIN: Duration = Duration::from_secs(10);
 /// The time between two attempts.
 const FREEZE_INTERVAL: Duration = Duration::from_millis(50);
 
+const RECORD_FAULT: &str = "record the faults of";
+
 /// The agent is not in the right state for the action.
 #[derive(Debug, thiserror::Error)]
 #[error("its container is {seen}, expected {expected}")]
@@ -39,7 +42,7 @@ struct WrongState {
 }
 
 impl DockerCluster {
-    fn failed<E>(
+    pub(super) fn failed<E>(
         &self,
         action: &'static str,
         agent: &AgentName,
@@ -156,6 +159,15 @@ impl DockerCluster {
     ) -> Result<(), ControlError> {
         let outcome = self.data_tool(agent, verb).await;
         outcome.map(drop).map_err(self.failed(action, agent))
+    }
+
+    fn record_network_fault(
+        &self,
+        agent: &AgentName,
+        arguments: Vec<String>,
+    ) -> Result<(), ControlError> {
+        let recorded = self.record_faults(agent, |faults| faults.network.push(arguments));
+        recorded.map_err(self.failed(RECORD_FAULT, agent))
     }
 
     fn addresses(&self, peers: &[AgentName]) -> Vec<String> {
@@ -376,8 +388,14 @@ impl Target for DockerCluster {
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
+        let was_up = self.is_machine_up(agent).await;
+        let was_up = was_up.map_err(self.failed("start", agent))?;
         let outcome = self.start_container(agent).await;
-        outcome.map_err(self.failed("start", agent))
+        outcome.map_err(self.failed("start", agent))?;
+        if was_up {
+            return Ok(());
+        }
+        self.check_faults_lasted(agent).await
     }
 
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -413,11 +431,12 @@ impl Target for DockerCluster {
         let mut arguments = vec!["cut".to_owned()];
         arguments.extend(self.addresses(peers));
         let outcome = self.net_tool_with_tasks(agent, &arguments).await;
-        outcome.map_err(self.failed("isolate", agent))
+        outcome.map_err(self.failed("isolate", agent))?;
+        self.record_network_fault(agent, arguments)
     }
 
     async fn heal(&self, agent: &AgentName) -> Result<(), ControlError> {
-        let outcome = self.net_tool_with_tasks(agent, &["heal".to_owned()]).await;
+        let outcome = self.heal_network(agent).await;
         outcome.map_err(self.failed("heal", agent))
     }
 
@@ -524,7 +543,8 @@ impl Target for DockerCluster {
         let mut arguments: Vec<String> = words.into();
         arguments.extend(self.addresses(peers));
         let outcome = self.net_tool(agent, &arguments).await;
-        outcome.map(drop).map_err(self.failed("block", agent))
+        outcome.map_err(self.failed("block", agent))?;
+        self.record_network_fault(agent, arguments)
     }
 
     async fn shape(&self, agent: &AgentName, line: Line) -> Result<(), ControlError> {
@@ -532,9 +552,8 @@ impl Target for DockerCluster {
             .await?;
         let arguments = shape_arguments("shape", line);
         let outcome = self.net_tool(agent, &arguments).await;
-        outcome
-            .map(drop)
-            .map_err(self.failed("change the network of", agent))
+        outcome.map_err(self.failed("change the network of", agent))?;
+        self.record_network_fault(agent, arguments.into())
     }
 
     async fn wipe(&self, agent: &AgentName) -> Result<(), ControlError> {
@@ -616,7 +635,9 @@ impl Target for DockerCluster {
 
     async fn throttle(&self, agent: &AgentName, cpus: Option<f64>) -> Result<(), ControlError> {
         let outcome = self.docker.limit_cpus(self.container(agent), cpus).await;
-        outcome.map_err(self.failed("throttle", agent))
+        outcome.map_err(self.failed("throttle", agent))?;
+        let recorded = self.record_faults(agent, |faults| faults.cpus = cpus);
+        recorded.map_err(self.failed(RECORD_FAULT, agent))
     }
 
     async fn squeeze(&self, agent: &AgentName, spare: Option<u64>) -> Result<(), ControlError> {
@@ -626,7 +647,9 @@ impl Target for DockerCluster {
                 Some(spare) => Some(self.docker.memory_held(container).await? + spare),
                 None => None,
             };
-            self.docker.limit_memory(container, limit).await
+            self.docker.limit_memory(container, limit).await?;
+            self.record_faults(agent, |faults| faults.memory_bytes = limit)?;
+            Ok::<_, ToolError>(())
         };
         act.await.map_err(self.failed("limit the memory of", agent))
     }
@@ -644,11 +667,16 @@ impl Target for DockerCluster {
     }
 
     async fn fill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.change_data("fill the disk of", agent, "fill").await
+        self.change_data("fill the disk of", agent, "fill").await?;
+        let recorded = self.record_faults(agent, |faults| faults.is_disk_full = true);
+        recorded.map_err(self.failed(RECORD_FAULT, agent))
     }
 
     async fn unfill(&self, agent: &AgentName) -> Result<(), ControlError> {
-        self.change_data("free the disk of", agent, "unfill").await
+        self.change_data("free the disk of", agent, "unfill")
+            .await?;
+        let recorded = self.record_faults(agent, |faults| faults.is_disk_full = false);
+        recorded.map_err(self.failed(RECORD_FAULT, agent))
     }
 
     async fn restart_engine(&self) -> Result<(), ControlError> {
@@ -671,12 +699,14 @@ impl Target for DockerCluster {
 
     async fn upgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
         let outcome = self.replace_program(agent, true).await;
-        outcome.map_err(self.failed("upgrade", agent))
+        outcome.map_err(self.failed("upgrade", agent))?;
+        self.check_faults_lasted(agent).await
     }
 
     async fn downgrade(&self, agent: &AgentName) -> Result<(), ControlError> {
         let outcome = self.replace_program(agent, false).await;
-        outcome.map_err(self.failed("downgrade", agent))
+        outcome.map_err(self.failed("downgrade", agent))?;
+        self.check_faults_lasted(agent).await
     }
 
     async fn set_clock(&self, agent: &AgentName, ahead: u64) -> Result<(), ControlError> {

@@ -346,15 +346,32 @@ impl DockerCluster {
     }
 
     /// Starts agents with the same addresses and data: first all servers, then all clients. If an agent
-    /// is already running, it is resumed and its network repaired, in case a run was killed. Waits
-    /// until each agent answers, and returns those that run but do not answer, e.g. a client that waits
-    /// for servers.
+    /// is already running, it is resumed and its network repaired, in case a run was killed. The others
+    /// start with the network faults and limits that they had. Waits until each agent answers, and returns
+    /// those that run but do not answer, e.g. a client that waits for servers.
     ///
     /// # Errors
     /// [`LifecycleError::Agent`] or [`LifecycleError::Ended`] for the first agent that failed.
     pub async fn start_agents(
         &self,
         agents: &[AgentName],
+    ) -> Result<Vec<AgentName>, LifecycleError> {
+        let mut stopped = Vec::new();
+        for agent in agents {
+            let is_up = self.is_machine_up(agent).await;
+            if !is_up.map_err(|error| self.cannot("start", agent, error.into()))? {
+                stopped.push(agent.clone());
+            }
+        }
+        self.heal_and_start(agents, &stopped).await
+    }
+
+    /// Like [`DockerCluster::start_agents`], but heals the networks of all agents except the `unhealed`.
+    #[doc(hidden)]
+    pub async fn heal_and_start(
+        &self,
+        agents: &[AgentName],
+        unhealed: &[AgentName],
     ) -> Result<Vec<AgentName>, LifecycleError> {
         let (mut servers, mut clients) = (Vec::new(), Vec::new());
         for name in agents {
@@ -376,8 +393,8 @@ impl DockerCluster {
             .await
             .map_err(LifecycleError::Responder)?;
         // If a client's first registration is refused, it waits 15 to 30 s before the next one.
-        let mut silent = self.start_and_wait(&servers).await?;
-        silent.extend(self.start_and_wait(&clients).await?);
+        let mut silent = self.start_and_wait(&servers, unhealed).await?;
+        silent.extend(self.start_and_wait(&clients, unhealed).await?);
         Ok(silent)
     }
 
@@ -477,9 +494,16 @@ impl DockerCluster {
     async fn start_and_wait(
         &self,
         agents: &[&AgentName],
+        unhealed: &[AgentName],
     ) -> Result<Vec<AgentName>, LifecycleError> {
         let start = agents.iter().map(|agent| async {
-            self.undo_pause_and_cut(agent).await?;
+            let container = self.container(agent);
+            if self.docker.container(container).await?.state == ContainerState::Paused {
+                self.docker.unpause_container(container).await?;
+            }
+            if !unhealed.contains(agent) {
+                self.heal_network(agent).await?;
+            }
             self.start_container(agent).await
         });
         for (agent, outcome) in agents.iter().zip(join_all(start).await) {

@@ -2,16 +2,12 @@
 
 use std::time::Duration;
 
-use bytes::Bytes;
 use futures::future::{BoxFuture, Shared, ready, try_join_all};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use semver::Version;
 use serde_json::Value;
 
 use super::{AgentRecord, DockerCluster, UpError};
-use crate::agent_config::CONFIG_DIR;
-use crate::docker::{ContainerPlan, archive};
-use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::nomad::Exchange;
 use crate::poll::{Look, eventually};
 use crate::spec::Role;
@@ -30,26 +26,9 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 /// node, whose client then waits 15 to 30 s.
 const SIGNS_NODES_SINCE: Version = Version::new(1, 11, 0);
 
-/// Completes when an agent may run. Its container can start before that, if it waits for [`TURN_FILE`].
+/// Completes when an agent may run. Docker takes a second to start its container, which can pass during the election if
+/// the agent is held back.
 pub(super) type Turn<'a> = Shared<BoxFuture<'a, ()>>;
-
-/// Nomad ignores it among its configuration files.
-const TURN_FILE: &str = ".may-start";
-
-/// Makes a container wait for [`turn_file`]. Docker takes a second to start it, which can pass during the election.
-pub(super) fn wait_for_turn(plan: &mut ContainerPlan) {
-    let file = format!("{CONFIG_DIR}/{TURN_FILE}");
-    let wait = [BUILT_IN, "after", "-file", &file, "--"].map(str::to_owned);
-    plan.command.splice(0..0, wait);
-}
-
-pub(super) fn turn_file() -> Bytes {
-    archive::upload(
-        AGENT_USER,
-        &[],
-        &[(format!("{CONFIG_DIR}/{TURN_FILE}"), "")],
-    )
-}
 
 /// Starts agents, and returns the results of `start` in the order of the agents, servers first. Clients wait until the
 /// servers can accept them. If there are many, they start a few at a time.

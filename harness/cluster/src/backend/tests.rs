@@ -433,6 +433,72 @@ async fn an_upgrade_changes_only_the_agents_program() {
     assert_eq!(record.agents[1].image, "nomad:newer");
 }
 
+/// Returns a cluster whose first server is isolated and killed.
+async fn with_isolated_and_killed_server(engine: &TestEngine) -> (DockerCluster, AgentName) {
+    let outcome = engine.up_with(&spec(), true, &Progress::silent()).await;
+    outcome.unwrap_err();
+    let cluster = engine.open().await;
+    let server = cluster.agents()[0].name.clone();
+    let peer = cluster.agents()[1].name.clone();
+    cluster.isolate(&server, &[peer]).await.unwrap();
+    cluster.kill(&server).await.unwrap();
+    engine.docker.with(|state| state.calls.clear());
+    (cluster, server)
+}
+
+#[tokio::test]
+async fn an_agent_is_held_back_until_its_network_fault_is_restored() {
+    let engine = TestEngine::with_built_in();
+    let (cluster, server) = with_isolated_and_killed_server(&engine).await;
+    cluster.start(&server).await.unwrap();
+
+    let container = cluster.container(&server);
+    let expected = [
+        format!("copy files into container {container}"),
+        format!("start container {container}"),
+        format!("create container {container}-net-"),
+        "start container".to_owned(),
+        format!("copy files into container {container}"),
+    ];
+    engine.docker.with(|state| {
+        assert_eq!(state.calls.len(), expected.len(), "{:#?}", state.calls);
+        for (call, expected) in state.calls.iter().zip(&expected) {
+            assert!(call.starts_with(expected), "{:#?}", state.calls);
+        }
+        for container in state.containers.values() {
+            if container.plan.labels.contains_key(labels::AGENT) {
+                assert_eq!(container.plan.command[1..3], ["after", "-hold"]);
+            }
+        }
+    });
+}
+
+#[tokio::test]
+async fn a_network_fault_can_be_healed_while_its_agent_is_stopped() {
+    let engine = TestEngine::with_built_in();
+    let (cluster, server) = with_isolated_and_killed_server(&engine).await;
+    cluster.heal(&server).await.unwrap();
+    cluster.start(&server).await.unwrap();
+
+    let only_start = [format!("start container {}", cluster.container(&server))];
+    assert_eq!(engine.docker.with(|state| state.calls.clone()), only_start);
+}
+
+#[tokio::test]
+async fn a_container_of_an_earlier_release_starts_and_reports_its_interrupted_fault() {
+    let engine = TestEngine::with_built_in();
+    let (cluster, server) = with_isolated_and_killed_server(&engine).await;
+    engine.docker.with(|state| {
+        for container in state.containers.values_mut() {
+            container.plan.labels.remove(labels::CAN_HOLD);
+        }
+    });
+
+    let error = cluster.start(&server).await.unwrap_err();
+    assert!(error.was_fault_interrupted(), "{error:?}");
+    assert_eq!(cluster.state(&server).await.unwrap(), AgentState::Running);
+}
+
 #[tokio::test]
 async fn freezing_an_agent_is_repeated_until_it_works() {
     let engine = TestEngine::with_cluster().await;

@@ -131,26 +131,7 @@ impl DockerCluster {
         self.run_once(&plan).await
     }
 
-    /// Resumes a paused agent, and repairs the network of a running one.
-    pub(super) async fn undo_pause_and_cut(&self, agent: &AgentName) -> Result<(), ToolError> {
-        let container = self.container(agent);
-        match self.docker.container(container).await?.state {
-            ContainerState::Paused => self.docker.unpause_container(container).await?,
-            ContainerState::Running => {}
-            ContainerState::Created | ContainerState::Exited { .. } => return Ok(()),
-        }
-        if self.shares_network() {
-            return Ok(());
-        }
-        match self.net_tool_with_tasks(agent, &["heal".to_owned()]).await {
-            // Without the tool, the network cannot have been changed.
-            Ok(_) | Err(ToolError::NoTool { .. }) => Ok(()),
-            Err(error) => Err(error),
-        }
-    }
-
-    /// Starts the agent's container, and blocks the ports that its security groups block. The agent
-    /// waits for this.
+    /// Starts an agent, with its Consul. Every start but the first comes through here.
     pub(super) async fn start_container(&self, agent: &AgentName) -> Result<(), ToolError> {
         if let Some(member) = self.member(agent) {
             return self.start_member(member).await;
@@ -165,8 +146,7 @@ impl DockerCluster {
         if let Some(ended) = self.tasks_ended_at(agent).await {
             self.restarts().insert(agent.clone(), ended);
         }
-        self.docker.start_container(self.container(agent)).await?;
-        self.close_ports(agent).await?;
+        self.start_machine(agent).await?;
         match self.consul_of(agent) {
             Some(consul) => self.start_member(consul).await,
             None => Ok(()),

@@ -9,6 +9,7 @@ use rehearse_tools::tools::unit::ENVIRONMENT;
 use super::DockerCluster;
 use super::certificates::PaperError;
 use super::folder::{AgentRecord, FolderError, Record};
+use super::hold;
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
 use crate::agent_config::{CONFIG_DIR, Secrets};
@@ -181,6 +182,11 @@ impl DockerCluster {
         }
         self.wait_until_closed(agent, &mut container);
         self.share_with_consul(agent, &mut container)?;
+        // In a cluster of an earlier release, the built-in program does not know how.
+        let could_hold = container.labels.remove(labels::CAN_HOLD).is_some();
+        if could_hold && program.tools {
+            hold::enable(&mut container);
+        }
         let id = self.docker.create_container(&container).await?;
         self.docker.upload(&id, files).await?;
         self.upload_programs(&id).await?;

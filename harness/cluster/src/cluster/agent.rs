@@ -60,7 +60,7 @@ impl Agent<'_> {
     }
 
     /// Starts it again, with the same address and data, and waits until its API answers. A client that finds no server
-    /// may not answer yet.
+    /// may not answer yet. A network fault or a limit stays until it is healed.
     ///
     /// # Errors
     /// [`ControlError`].

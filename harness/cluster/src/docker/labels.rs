@@ -86,6 +86,8 @@ pub fn of_tool(run: &str) -> Labels {
 
 /// On containers that must not reach anything outside their cluster: the name of their network interface.
 pub(crate) const SEALED: &str = "rehearse.sealed";
+/// On containers whose agent can be held back after their start. Those of earlier releases lack it.
+pub(crate) const CAN_HOLD: &str = "rehearse.can-hold";
 /// Hash of the cluster's specification.
 pub const SPEC: &str = "rehearse.spec";
 /// `true` on clusters that end with the process that made them (in tests).

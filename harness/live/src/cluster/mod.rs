@@ -24,6 +24,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::finding::Finding;
+use rehearse_nomad::target::FaultInterrupted;
 use tokio::sync::Semaphore;
 
 use self::abilities::Abilities;
@@ -345,13 +346,19 @@ impl Target for LiveCluster {
     }
 
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError> {
+        let has_lost_filter = self.machines.has_lost_filter(agent);
         let started = self.machines.start(agent).await;
         self.descriptions.clear();
         let machine = started.map_err(failed("start", agent))?;
         self.processes().remove(agent);
         let reconnected = self.nomad.reconnect(agent, &machine, self.machines.waits());
         reconnected.await.map_err(failed("start", agent))?;
-        self.check_lasted(agent)
+        self.check_lasted(agent)?;
+        if has_lost_filter {
+            let cause = FaultInterrupted::MachineStopped;
+            return Err(failed("keep the network fault of", agent)(cause));
+        }
+        Ok(())
     }
 
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError> {

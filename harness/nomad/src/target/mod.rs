@@ -103,6 +103,22 @@ pub const STOP_WITHIN: Duration = Duration::from_secs(90);
 #[error("it had not ended {} s after SIGTERM, and was killed", .0.as_secs_f64())]
 pub struct Killed(pub Duration);
 
+/// An agent has started, but its network fault was not there from the beginning.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum FaultInterrupted {
+    /// Its container does not wait for the fault.
+    #[error(
+        "the agent may have started before the fault was restored, because an earlier `rehearse` has created this cluster, or `rehearse-agent` does not run in its image"
+    )]
+    NotHeld,
+    /// The packet filter of a live machine does not survive a stop.
+    #[error(
+        "the fault has ended with the stop of its machine: use `kill` or `restart`, which leave the machine running"
+    )]
+    MachineStopped,
+}
+
 /// The result of a command in an agent's container.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExecOutput {
@@ -155,6 +171,12 @@ impl ControlError {
     #[must_use]
     pub fn was_killed(&self) -> bool {
         self.source.is::<Killed>()
+    }
+
+    /// Returns whether the cause is [`FaultInterrupted`]. The agent has started then.
+    #[must_use]
+    pub fn was_fault_interrupted(&self) -> bool {
+        self.source.is::<FaultInterrupted>()
     }
 }
 
@@ -331,7 +353,8 @@ pub trait Target: Send + Sync {
     async fn tasks_ended_at(&self, _: &AgentName) -> Option<SystemTime> {
         None
     }
-    /// Starts a stopped agent again, with the same address and data.
+    /// Starts a stopped agent again, with the same address and data, and with the network faults and limits that were not
+    /// healed. A target that cannot restore them before the agent runs starts it, and fails with [`FaultInterrupted`].
     async fn start(&self, agent: &AgentName) -> Result<(), ControlError>;
     /// Freezes the agent's process. Its connections stay open.
     async fn pause(&self, agent: &AgentName) -> Result<(), ControlError>;

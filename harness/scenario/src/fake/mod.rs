@@ -66,6 +66,8 @@ pub(crate) enum AfterStart {
     StaysBehind,
     /// It has the version before the last of each job.
     SkipsLastWrite,
+    /// Its network fault was interrupted.
+    LosesFault,
 }
 
 /// How a Go program ends that panics.

@@ -211,6 +211,15 @@ impl Target for FakeTarget {
         if matches!(cluster.defects.after_start, Some(AfterStart::Hangs)) {
             cluster.hanging = Some(agent.clone());
         }
+        if cluster.has(agent, AfterStart::LosesFault) {
+            let cause = rehearse_nomad::target::FaultInterrupted::MachineStopped;
+            return Err(crate::fault::failure(
+                self,
+                agent,
+                "keep the fault of",
+                cause,
+            ));
+        }
         Ok(())
     }
 

@@ -187,6 +187,11 @@ impl AnyFault {
         matches!(self.0.effect, Effect::Filter | Effect::Queue)
     }
 
+    /// Returns whether it is a network fault or a limit. These belong to the machine, and outlast a start of its agent.
+    pub fn is_of_machine(self) -> bool {
+        self.is_of_network() || matches!(self.0.effect, Effect::Limits)
+    }
+
     /// Returns why it does not work on this product; `None` stands for Nomad.
     pub(crate) fn misfit(self, product: Option<Product>) -> Option<String> {
         match (self.released(), product) {

@@ -74,7 +74,7 @@ pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 pub use request::{RunRequest, TestInputs};
 pub use undo::UndoScope;
 #[doc(hidden)]
-pub use undo::{UndoOutcome, undo_jobs, undo_leftovers};
+pub use undo::{UndoOutcome, machine_faults_by_hand, undo_except, undo_jobs, undo_leftovers};
 
 use machine::LoadMeter;
 use observe::Observer;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use crate::fault::AnyFault;
 use crate::guard::{self, Guard, Ownership};
 use crate::journal::{self, JournalError};
 use crate::nomad::{Api, ApiError};
@@ -57,6 +58,43 @@ pub async fn undo_leftovers(
     target: &dyn Target,
     extent: UndoScope<'_>,
 ) -> Result<UndoOutcome, JournalError> {
+    undo_except(target, extent, &[]).await
+}
+
+/// Returns the network faults and limits that were injected by hand. What a killed run has left is not among them.
+///
+/// # Errors
+/// If the journal cannot be read.
+pub fn machine_faults_by_hand(
+    target: &dyn Target,
+) -> Result<Vec<(AnyFault, AgentName)>, JournalError> {
+    let Some(path) = target.journal() else {
+        return Ok(Vec::new());
+    };
+
+    let mut faults = Vec::new();
+    for entry in journal::look::<RunEntry>(&path)? {
+        match entry.change {
+            // A run undoes all earlier changes before it begins.
+            RunChange::Other(Change::Begin { .. }) => return Ok(Vec::new()),
+            RunChange::Inject { fault, agent } if fault.is_of_machine() => {
+                faults.push((fault, agent));
+            }
+            _ => {}
+        }
+    }
+    Ok(faults)
+}
+
+/// Like [`undo_leftovers`], but leaves the `kept` faults.
+///
+/// # Errors
+/// The same.
+pub async fn undo_except(
+    target: &dyn Target,
+    extent: UndoScope<'_>,
+    kept: &[(AnyFault, AgentName)],
+) -> Result<UndoOutcome, JournalError> {
     let Some(path) = target.journal() else {
         return Ok(UndoOutcome::default());
     };
@@ -66,6 +104,10 @@ pub async fn undo_leftovers(
     let journal = Arc::new(Journal::open(&path)?);
     let mut wanted = journal.remaining();
     wanted.retain(|entry| extent.includes(&entry.change));
+    wanted.retain(|entry| match &entry.change {
+        RunChange::Inject { fault, agent } => !kept.contains(&(*fault, agent.clone())),
+        _ => true,
+    });
     if wanted.is_empty() {
         return Ok(UndoOutcome::default());
     }

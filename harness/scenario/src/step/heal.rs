@@ -59,8 +59,11 @@ pub(super) async fn run(
 pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
     let mut errors = Vec::new();
     for injection in scene.ledger.active().into_iter().rev() {
-        if let Err(error) = heal(scene, &injection).await {
-            errors.push(with_causes(&error));
+        match heal(scene, &injection).await {
+            Ok(_) => {}
+            // No step relies on the interrupted fault any more.
+            Err(error) if error.was_fault_interrupted() => finish(scene, &injection),
+            Err(error) => errors.push(with_causes(&error)),
         }
     }
     errors
@@ -89,7 +92,14 @@ async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<Strin
     } else {
         (fault.0.heal)(scene.target, agent).await?;
     }
-    scene.mark_healed(injection);
-    recorder.record(Kind::Healed, Some(agent), fault.name());
+    finish(scene, injection);
     Ok(trace)
+}
+
+fn finish(scene: &Scene<'_>, healed: &ActiveFault) {
+    scene.mark_healed(healed);
+    let ActiveFault { fault, agent } = healed;
+    scene
+        .recorder
+        .record(Kind::Healed, Some(agent), fault.name());
 }

@@ -19,7 +19,8 @@ use crate::timeline::Kind;
 pub(super) const FORM: Form = Form {
     name: "inject",
     about: "breaks the chosen agents, all at once; faults that are still active at the end of the \
-            run are undone; an agent can have one network fault at a time",
+            run are undone; an agent can have one network fault at a time; a network fault or a limit \
+            outlasts every start of its agent",
     label: Label::Fault,
     args: &[
         Arg::required("on", Type::Agents, "which agents"),

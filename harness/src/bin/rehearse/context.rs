@@ -196,7 +196,7 @@ impl Context {
             args.check_against(&cluster, &self.invocation).await?;
             // Two runs at the same time would blame the cluster for each other's faults.
             let lock = self.root().lock(&name)?;
-            leftovers::undo(&cluster, UndoScope::All).await?;
+            leftovers::undo(&cluster, UndoScope::All, &[]).await?;
             return Ok(ClusterSource::Existing {
                 name,
                 engine: cluster.docker().clone(),

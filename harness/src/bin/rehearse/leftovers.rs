@@ -3,7 +3,9 @@
 
 use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
+use nomad_harness::fault::AnyFault;
 use nomad_harness::runner::{self, UndoScope};
+use nomad_harness::spec::AgentName;
 use nomad_harness::step::journal::{Change, RunChange, left_by_dead_runs};
 use nomad_harness::target::Target;
 use nomad_harness::target::docker::Folder;
@@ -49,9 +51,13 @@ pub fn list(left: &[RunChange]) -> String {
     rehearse_plan::lists::joined(things, ", ")
 }
 
-/// Undoes what earlier runs left, and prints what was undone.
-pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<(), Failure> {
-    let outcome = runner::undo_leftovers(cluster, extent).await?;
+/// Undoes what earlier runs left, except the `kept` faults, and prints what was undone.
+pub async fn undo(
+    cluster: &dyn Target,
+    extent: UndoScope<'_>,
+    kept: &[(AnyFault, AgentName)],
+) -> Result<(), Failure> {
+    let outcome = runner::undo_except(cluster, extent, kept).await?;
     if !outcome.undone.is_empty() {
         let things = list(&outcome.undone);
         output::message(&format!("note: undid what an earlier run left: {things}"));
@@ -72,7 +78,7 @@ pub async fn undo(cluster: &dyn Target, extent: UndoScope<'_>) -> Result<(), Fai
 mod tests {
     use super::*;
     use nomad_harness::fault::Fault;
-    use nomad_harness::spec::{AgentName, Role};
+    use nomad_harness::spec::Role;
 
     #[test]
     fn the_warning_names_the_killed_run_and_what_it_left() {

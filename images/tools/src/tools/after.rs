@@ -14,8 +14,8 @@
 //! Nomad's driver looks for it once, and then again half a minute later. Running tasks that it should
 //! recover would fail in between.
 //!
-//! With `-file`, it first waits for this file without a time limit. With `-dns`, it starts `docker dns` beside the
-//! command.
+//! With `-file`, it first waits for this file without a time limit, and with `-hold` for as long as this file has any
+//! content. With `-dns`, it starts `docker dns` beside the command.
 //!
 //! If the agent has run here before, there is another problem: its old process IDs. When a real Nomad
 //! client starts again, it looks for its tasks' helper processes by their IDs. If such a process does
@@ -77,10 +77,19 @@ struct Options {
     barrier: Option<Barrier>,
     dns: bool,
     file: Option<PathBuf>,
+    hold: Option<PathBuf>,
     socket: Option<PathBuf>,
     unless: Option<PathBuf>,
     tcp: Vec<SocketAddr>,
     command: Vec<String>,
+}
+
+impl Options {
+    fn must_wait_for_file(&self) -> bool {
+        let is_missing = self.file.as_ref().is_some_and(|path| !path.exists());
+        let hold = self.hold.as_ref().and_then(|path| path.metadata().ok());
+        is_missing || hold.is_some_and(|file| file.len() > 0)
+    }
 }
 
 /// Waits, and replaces this process with the command. It only returns if this fails.
@@ -101,7 +110,7 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
             .spawn()
             .map_err(failed)?;
     }
-    while options.file.as_ref().is_some_and(|path| !path.exists()) {
+    while options.must_wait_for_file() {
         runtime.block_on(async { clock::sleep(RETRY_INTERVAL).await });
     }
     if let Some(barrier) = options.barrier {
@@ -183,6 +192,7 @@ fn parse(args: &[String]) -> Result<Options, AfterError> {
             "-filtered" => options.barrier = Some(Barrier::Filter),
             "-dns" => options.dns = true,
             "-file" => options.file = Some(PathBuf::from(value()?)),
+            "-hold" => options.hold = Some(PathBuf::from(value()?)),
             "-sealed" => options.barrier = Some(Barrier::Seal),
             "-closed" => options.barrier = Some(Barrier::Close),
             "-socket" => options.socket = Some(PathBuf::from(value()?)),
@@ -247,6 +257,21 @@ mod tests {
         for wrong in ["-tcp here -- x", "-unless", "--", "nomad agent"] {
             assert!(parse(&words(wrong)).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn only_a_file_with_content_holds_the_command() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("hold");
+        let args = ["-hold", file.to_str().unwrap(), "--", "x"].map(str::to_owned);
+        let options = parse(&args).unwrap();
+        assert!(!options.must_wait_for_file());
+
+        std::fs::write(&file, "held").unwrap();
+        assert!(options.must_wait_for_file());
+
+        std::fs::write(&file, "").unwrap();
+        assert!(!options.must_wait_for_file());
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record};
-use crate::backend::{DockerCluster, order, plan, proxy, responder};
+use crate::backend::{DockerCluster, hold, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::nomad::Token;
@@ -223,20 +223,22 @@ impl Attempt<'_> {
             }
             cluster.wait_until_closed(&agent.plan.name, &mut container);
             cluster.share_with_consul(&agent.plan.name, &mut container)?;
-            if waits_inside {
-                order::wait_for_turn(&mut container);
+            if program.tools {
+                hold::enable(&mut container);
             }
             let id = self.create(&container).await?;
             self.docker.upload(&id, files.clone()).await?;
             cluster.connect_to_companions(&id).await?;
-            if !waits_inside {
+            if waits_inside {
+                cluster.hold(&agent.plan.name).await?;
+            } else {
                 turn.clone().await;
             }
             match self.docker.start_container(&id).await {
                 Ok(()) => {
                     if waits_inside {
                         turn.await;
-                        self.docker.upload(&id, order::turn_file()).await?;
+                        cluster.release(&agent.plan.name).await?;
                     }
                     self.after_start(cluster, &agent, own).await?;
                     return Ok(agent.api_port);

@@ -12,6 +12,7 @@
 //!                 companions.json   programs, ports, keys and tokens of Consul and Vault
 //!                 programs.json     how the agents are started
 //!                 AGENT.stopped     exists while only this agent is stopped, not its machine
+//!                 AGENT.faults      the faults of its machine, which each start restores
 //!                 from-snapshot     empty; exists if the servers have the state of a real cluster
 //! STATE_ROOT/.locks/NAME.lock       held while a process creates, removes or tests the cluster
 //! ```
@@ -30,6 +31,7 @@ use std::path::{Path, PathBuf};
 use self::record::SCHEMA;
 use super::as_written::Access;
 use super::companions::Stored;
+use super::machine_faults::MachineFaults;
 use crate::engine::Program;
 use crate::process;
 use crate::spec::{Adopted, AdoptedSetting, AgentName, Arch};
@@ -229,6 +231,18 @@ impl Folder {
         } else {
             std::fs::remove_file(&path).map_err(disk("remove", &path))
         }
+    }
+
+    pub(super) fn read_faults(&self, agent: &AgentName) -> Result<MachineFaults, FolderError> {
+        self.read_or_default(&format!("{agent}.faults"))
+    }
+
+    pub(super) fn write_faults(
+        &self,
+        agent: &AgentName,
+        faults: &MachineFaults,
+    ) -> Result<(), FolderError> {
+        self.write_json(&format!("{agent}.faults"), faults)
     }
 
     pub(super) fn write_companions(&self, stored: &Stored) -> Result<(), FolderError> {

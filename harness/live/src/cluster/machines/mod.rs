@@ -124,6 +124,11 @@ impl Machines {
             .any(|entry| entry.agent == *agent && discriminant(&entry.done) == discriminant(kind))
     }
 
+    /// Returns whether an agent's machine was stopped while it was isolated, which has removed its packet filter.
+    pub(super) fn has_lost_filter(&self, agent: &AgentName) -> bool {
+        self.has(agent, &Done::Stop) && self.has(agent, &Done::Isolate { peers: Vec::new() })
+    }
+
     fn id(&self, agent: &AgentName) -> Result<String, LeverError> {
         if let Some(found) = self.attachment.agent(agent) {
             return Ok(found.instance_id.clone());

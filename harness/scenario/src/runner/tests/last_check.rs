@@ -168,3 +168,22 @@ async fn only_a_refusal_of_the_job_passes_a_step_that_expects_one() {
         assert!(lock(&target.cluster).jobs.is_empty(), "{job}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_interrupted_fault_makes_a_run_inconclusive_unless_its_steps_are_over() {
+    let inject = |fault| Step::Inject {
+        fault,
+        on: Pick::Named(vec![AgentName::new(Role::Server, 2)]),
+    };
+    let mut steps = vec![inject(Fault::Isolate), inject(Fault::Stop)];
+    let target = with_defect(Some(AfterStart::LosesFault)).await;
+    let report = run_last(&target, steps.clone(), PATIENCE).await;
+    assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
+
+    steps.push(Step::heal(Fault::Stop.into(), None));
+    let target = with_defect(Some(AfterStart::LosesFault)).await;
+    let report = run_last(&target, steps, PATIENCE).await;
+    assert_eq!(report.verdict, Verdict::Inconclusive, "{report:?}");
+    let cause = "the fault has ended with the stop of its machine";
+    assert!(reason(&report).contains(cause), "{report:?}");
+}

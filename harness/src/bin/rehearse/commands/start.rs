@@ -4,8 +4,10 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::UndoScope;
+use nomad_harness::runner::{UndoScope, machine_faults_by_hand};
 use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::spec::AgentName;
+use nomad_harness::target::docker::{DockerCluster, LifecycleError};
 use nomad_harness::target::{AgentState, Target as _};
 use rehearse_plan::lists::quoted;
 
@@ -21,7 +23,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Start a stopped cluster, or some of its agents, with the same addresses and data.
 ///
 /// Running agents keep running. Faults that a killed run left on them are undone, as by `rehearse
-/// heal`.
+/// heal`. A network fault or a limit of `rehearse inject` stays, unless its agent cannot run with it.
 #[derive(clap::Args)]
 pub struct Args {
     /// The cluster, and its agents [default: all].
@@ -38,7 +40,7 @@ pub struct Args {
     timeout: Option<Duration>,
 }
 
-/// Runs the command. Waits until the cluster is ready, unless only some agents are started.
+/// Runs the command. Waits until the cluster is ready, unless only some agents are started, or a fault stays.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
@@ -53,14 +55,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             _ => started.push(agent),
         }
     }
-    leftovers::undo(&cluster, UndoScope::ToStart(&agents)).await?;
-    let silent = cluster.start_agents(&agents).await?;
+    let silent = start_agents(&cluster, &agents).await?;
     if args.add_client {
         started.push(cluster.add_client().await.map_err(Failure::environment)?);
         cluster = context.open_complete(&selected.cluster).await?;
     }
-    if selected.agents.is_empty() {
-        leftovers::undo(&cluster, UndoScope::All).await?;
+    if selected.agents.is_empty() && machine_faults_by_hand(&cluster)?.is_empty() {
+        leftovers::undo(&cluster, UndoScope::All, &[]).await?;
         let view = View::new();
         let timeout = args
             .timeout
@@ -99,4 +100,23 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Starts the agents, and returns those that do not respond yet.
+async fn start_agents(
+    cluster: &DockerCluster,
+    agents: &[AgentName],
+) -> Result<Vec<AgentName>, Failure> {
+    let mut kept = machine_faults_by_hand(cluster)?;
+    loop {
+        leftovers::undo(cluster, UndoScope::ToStart(agents), &kept).await?;
+        let unhealed: Vec<_> = kept.iter().map(|(_, agent)| agent.clone()).collect();
+        match cluster.heal_and_start(agents, &unhealed).await {
+            // For example, the agent cannot run with a full disk.
+            Err(LifecycleError::Ended { agent: ended, .. }) if unhealed.contains(&ended) => {
+                kept.retain(|(_, agent)| *agent != ended);
+            }
+            started => return Ok(started?),
+        }
+    }
 }
