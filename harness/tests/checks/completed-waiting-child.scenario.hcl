@@ -1,4 +1,4 @@
-# failed: has no allocation yet
+# failed: has no allocation yet; Nomad cannot place `parameterized/dispatch-
 
 scenario "completed-waiting-child" {
   description = "the second of two dispatched jobs is never placed"

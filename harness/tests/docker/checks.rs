@@ -3,6 +3,7 @@
 //!
 //! - `# failed: TEXT`, `# inconclusive: TEXT` or `# passed`: how its last step must end, and a part of the reason.
 //!   Measurements are checked with limits that only the fault can reach, so their scenarios pass.
+//! - `# note: TEXT` or `# no note: TEXT`, optional: what one of the report's notes must contain, or none may.
 //! - `# options: ...`, optional: further options of `rehearse run`.
 //! - `# nightly`, optional: it is left out of the gate, e.g. because it waits for one of Nomad's long timers.
 
@@ -111,6 +112,14 @@ async fn run(check: Check) {
     assert_eq!(last.number, check.scenario.steps.len(), "{log}");
     assert_eq!(last.verdict.word(), verdict, "{log}");
     assert!(last.seen.contains(reason), "{log}");
+
+    let notes = reports[0].notes.join("\n");
+    if let Some(text) = check.comment("note: ") {
+        assert!(notes.contains(text), "{notes}");
+    }
+    if let Some(text) = check.comment("no note: ") {
+        assert!(!notes.contains(text), "{notes}");
+    }
 }
 
 fn every_probe_and_measurement_has_a_check() {

@@ -1,8 +1,17 @@
-//! Finds out why an allocation failed, from the events of its tasks.
+//! Finds out why an allocation does not work, or a group has none: from the events of tasks, the health checks, and the
+//! evaluations.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::fmt;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::types::{AllocStub, TaskEvent};
+use serde::Deserialize;
+
+use super::api::{Api, ApiError};
+use super::calls::segment;
+use super::query::Query;
+use super::types::{AllocStub, Evaluation, TaskEvent, TaskState};
 
 /// Types of events that name a cause. The other events are only consequences.
 const CAUSES: &[&str] = &[
@@ -20,32 +29,349 @@ const ENDED: &str = "Terminated";
 const SUCCESS: &str = "Exit Code: 0";
 /// Only a cause if there is no other one: then health checks do not pass.
 const UNHEALTHY: &str = "Alloc Unhealthy";
+/// How many reasons are given of each source: allocations, checks and evaluations.
+const REASONS_MAX: usize = 3;
 
-/// Returns why an allocation failed or is unhealthy; `None` if it has no problem.
+/// An evaluation with its times, which [`Evaluation`] lacks.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[serde(rename_all = "PascalCase", default)]
+pub struct Eval {
+    #[serde(flatten)]
+    pub info: Evaluation,
+    pub namespace: String,
+    /// In nanoseconds since 1970.
+    pub create_time: u64,
+    pub wait: u64,
+    pub wait_until: String,
+}
+
+impl Eval {
+    pub fn created(&self) -> SystemTime {
+        UNIX_EPOCH + Duration::from_nanos(self.create_time)
+    }
+
+    /// Returns whether it waits for a retry, a reschedule delay, or for the end of `disconnect.lost_after`.
+    pub fn is_delayed(&self) -> bool {
+        self.wait > 0 || self.has_timer()
+    }
+
+    /// Returns whether the scheduler has created it for a later time.
+    fn has_timer(&self) -> bool {
+        // Go writes the year 1 for a time that is not set.
+        !self.wait_until.is_empty() && !self.wait_until.starts_with("0001-")
+    }
+}
+
+/// What Nomad says about an allocation that does not work, or about one that is missing.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq)]
+pub enum Reason {
+    Event {
+        allocation: String,
+        status: String,
+        task: String,
+        message: String,
+    },
+    /// The client of a pending allocation has sent no event.
+    Unreported {
+        allocation: String,
+        client: String,
+    },
+    /// A line of [`Api::failing_checks`].
+    Check(String),
+    /// No scheduler has finished this evaluation.
+    Pending {
+        job: String,
+        trigger: String,
+        created: SystemTime,
+    },
+    RescheduleDelay {
+        job: String,
+    },
+    EvaluationFailed {
+        job: String,
+        description: String,
+    },
+    Unplaced {
+        job: String,
+        group: String,
+        why: String,
+    },
+    /// A system job for which Nomad has considered no node. It reports no failed placement then.
+    NoNode {
+        job: String,
+    },
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Event {
+                allocation,
+                status,
+                task,
+                message,
+            } => write!(f, "task `{task}` of `{allocation}` ({status}): {message}"),
+            Self::Unreported { allocation, client } => {
+                write!(f, "`{client}` has reported nothing about `{allocation}`")
+            }
+            Self::Check(line) => f.write_str(line),
+            Self::Pending {
+                job,
+                trigger,
+                created,
+            } => {
+                let seconds = created.elapsed().unwrap_or_default().as_secs();
+                write!(
+                    f,
+                    "the evaluation of `{job}` for {trigger} has been pending for {seconds} s"
+                )
+            }
+            Self::RescheduleDelay { job } => write!(f, "`{job}` waits for its reschedule delay"),
+            Self::EvaluationFailed { job, description } => {
+                write!(
+                    f,
+                    "the last evaluation of `{job}` has failed: {description}"
+                )
+            }
+            Self::Unplaced { job, group, why } => {
+                write!(f, "Nomad cannot place `{job}.{group}`: {why}")
+            }
+            Self::NoNode { job } => write!(
+                f,
+                "Nomad has placed `{job}` nowhere, and reports no failure: no ready, eligible node matches its \
+                 datacenters, node pool and constraints"
+            ),
+        }
+    }
+}
+
+impl Api {
+    /// Returns why allocations of a job do not work or are missing. For a periodic or parameterized job, that is about
+    /// the jobs that it has launched.
+    #[doc(hidden)]
+    pub async fn reasons(&self, job: &str) -> Result<Vec<Reason>, ApiError> {
+        let whole = self.job_whole(job).await?;
+        let is_parent = whole["ParentID"].as_str().is_none_or(str::is_empty)
+            && (whole["Periodic"].is_object() || whole["ParameterizedJob"].is_object());
+        let (path, id_prefix) = if is_parent {
+            (String::new(), format!("{job}/"))
+        } else {
+            (format!("job/{}/", segment(job)), job.to_owned())
+        };
+
+        // What a purged job with the same ID has left behind is older than this one.
+        let first_index = whole["CreateIndex"].as_u64().unwrap_or_default();
+        let is_own = |id: &str, index: u64| id.starts_with(&id_prefix) && index >= first_index;
+        let query = Query::default();
+        let mut evaluations: Vec<Eval> = self
+            .get_pages(&format!("{path}evaluations"), &query)
+            .await?;
+        evaluations.retain(|eval| is_own(&eval.info.job_id, eval.info.create_index));
+        let mut allocations: Vec<AllocStub> = self
+            .get_pages(&format!("{path}allocations"), &query)
+            .await?;
+        allocations.retain(|alloc| is_own(&alloc.job_id, alloc.create_index));
+
+        let mut reasons = explain(&Vec::from_iter(&allocations), &Vec::from_iter(&evaluations));
+        let checks = self.failing_checks_of(&allocations, REASONS_MAX).await;
+        reasons.extend(checks.into_iter().map(Reason::Check));
+        Ok(reasons)
+    }
+}
+
+/// Returns the reasons that these allocations and evaluations give, each the newest first.
+#[doc(hidden)]
+#[must_use]
+pub fn explain(allocations: &[&AllocStub], evaluations: &[&Eval]) -> Vec<Reason> {
+    let mut reasons = of_allocations(allocations);
+
+    let mut by_job: BTreeMap<&str, Vec<&Eval>> = BTreeMap::new();
+    for eval in evaluations {
+        by_job.entry(&eval.info.job_id).or_default().push(eval);
+    }
+    let mut jobs = Vec::from_iter(by_job.into_values());
+    for of_job in &mut jobs {
+        of_job.sort_by_key(|eval| Reverse(eval.info.create_index));
+    }
+    jobs.sort_by_key(|of_job| Reverse(of_job[0].info.create_index));
+
+    let of_jobs = jobs
+        .iter()
+        .flat_map(|of_job| of_scheduler(of_job, allocations));
+    reasons.extend(of_jobs.take(REASONS_MAX));
+    reasons
+}
+
+/// Of the allocations with the same message, only the newest is named.
+fn of_allocations(allocations: &[&AllocStub]) -> Vec<Reason> {
+    let mut newest_first = allocations.to_vec();
+    newest_first.sort_by_key(|alloc| Reverse(alloc.create_index));
+
+    let (mut reasons, mut messages) = (Vec::new(), Vec::new());
+    for alloc in newest_first {
+        let is_pending = alloc.client_status == "pending" && !alloc.is_told_to_stop();
+        let mut event = telling_event(alloc);
+        if event.is_none() && is_pending {
+            event = newest_event(alloc, |task, _| task.state != "running");
+        }
+        let message = event.map(|(_, event)| event.display_message.trim());
+        if messages.contains(&message) || event.is_none() && !is_pending {
+            continue;
+        }
+
+        messages.push(message);
+        reasons.push(match event {
+            Some((task, event)) => Reason::Event {
+                allocation: alloc.name.clone(),
+                status: alloc.client_status.clone(),
+                task: task.to_owned(),
+                message: event.display_message.trim().to_owned(),
+            },
+            None => Reason::Unreported {
+                allocation: alloc.name.clone(),
+                client: alloc.node_name.clone(),
+            },
+        });
+        if reasons.len() == REASONS_MAX {
+            break;
+        }
+    }
+    reasons
+}
+
+/// `evaluations` are those of one job, the newest first.
+fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason> {
+    let mut reasons = Vec::new();
+    let job = evaluations[0].info.job_id.clone();
+    let pending = evaluations
+        .iter()
+        .filter(|eval| eval.info.status == "pending");
+    let (delayed, due): (Vec<&Eval>, Vec<&Eval>) = pending.partition(|eval| eval.has_timer());
+    if let Some(oldest) = due.last() {
+        reasons.push(Reason::Pending {
+            job: job.clone(),
+            trigger: oldest.info.triggered_by.clone(),
+            created: oldest.created(),
+        });
+    }
+    if delayed
+        .iter()
+        .any(|eval| eval.info.triggered_by == "alloc-failure")
+    {
+        reasons.push(Reason::RescheduleDelay { job: job.clone() });
+    }
+
+    // What the scheduler said before the last change of the job no longer applies.
+    let last_change = evaluations.iter().find(|eval| {
+        matches!(
+            eval.info.triggered_by.as_str(),
+            "job-register" | "job-deregister"
+        )
+    });
+    let since = last_change.map_or(0, |eval| eval.info.create_index);
+    let mut current = Vec::from_iter(evaluations.iter().map(|eval| &eval.info));
+    current.retain(|eval| eval.create_index >= since);
+    let mut finished = current
+        .iter()
+        .filter(|eval| matches!(eval.status.as_str(), "complete" | "failed"));
+    let Some(last) = finished.next() else {
+        return reasons;
+    };
+    if last.status == "failed" {
+        reasons.push(Reason::EvaluationFailed {
+            job: job.clone(),
+            description: last.status_description.clone(),
+        });
+    }
+
+    let own = Vec::from_iter(allocations.iter().filter(|alloc| alloc.job_id == job));
+    let failures = current
+        .iter()
+        .filter(|eval| !eval.failed_tg_allocs.is_empty());
+    let Some(failure) = failures.max_by_key(|eval| eval.modify_index) else {
+        let is_per_node = matches!(last.eval_type.as_str(), "system" | "sysbatch");
+        let is_stopped = last_change.is_some_and(|eval| eval.info.triggered_by == "job-deregister");
+        if is_per_node && !is_stopped && own.is_empty() && reasons.is_empty() {
+            reasons.push(Reason::NoNode { job });
+        }
+        return reasons;
+    };
+    let still_applies =
+        failure.id == last.id || evaluations.iter().any(|eval| eval.info.status == "blocked");
+    for (group, why) in &failure.failed_tg_allocs {
+        if still_applies || own.iter().all(|alloc| alloc.task_group != *group) {
+            reasons.push(Reason::Unplaced {
+                job: job.clone(),
+                group: group.clone(),
+                why: of_placement(why),
+            });
+        }
+    }
+    reasons
+}
+
+/// Returns why an allocation failed, is unhealthy, or has a task that cannot start; `None` if it has no problem.
 #[must_use]
 pub fn of(alloc: &AllocStub) -> Option<String> {
-    let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);
-    let is_restarting = alloc.client_status == "pending"
-        && alloc.task_states.values().any(|task| task.restarts > 0);
-    if alloc.client_status != "failed" && health != Some(false) && !is_restarting {
-        return None;
-    }
-    let event = newest_event(alloc, |kind| {
-        CAUSES.contains(&kind) && !matches!(kind, ENDED | "Template")
-    })
-    .or_else(|| newest_event(alloc, |kind| CAUSES.contains(&kind)))
-    .or_else(|| newest_event(alloc, |kind| kind == UNHEALTHY))?;
+    let (_, event) = telling_event(alloc)?;
     Some(event.display_message.trim().to_owned())
 }
 
-/// Returns the newest event of a wanted kind. A success is returned only if there is no other.
-fn newest_event(alloc: &AllocStub, is_wanted: fn(&str) -> bool) -> Option<&TaskEvent> {
-    alloc
-        .task_states
-        .values()
-        .flat_map(|task| &task.events)
-        .filter(|event| is_wanted(&event.event_type) && !event.display_message.is_empty())
-        .max_by_key(|event| (!event.display_message.starts_with(SUCCESS), event.time))
+/// Returns the event that names an allocation's problem, with its task.
+fn telling_event(alloc: &AllocStub) -> Option<(&str, &TaskEvent)> {
+    let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);
+    if alloc.client_status == "failed" || health == Some(false) {
+        return newest_cause(alloc, |_| true)
+            .or_else(|| newest_event(alloc, |_, event| event.event_type == UNHEALTHY));
+    }
+
+    let is_live = matches!(alloc.client_status.as_str(), "pending" | "running");
+    if !is_live {
+        return None;
+    }
+    newest_cause(alloc, |task| {
+        task.state != "running" && task.state != "dead"
+    })
+}
+
+fn newest_cause(
+    alloc: &AllocStub,
+    is_suspect: fn(&TaskState) -> bool,
+) -> Option<(&str, &TaskEvent)> {
+    let is_cause = |task: &TaskState, event: &TaskEvent| is_suspect(task) && names_cause(event);
+    newest_event(alloc, |task, event| {
+        is_cause(task, event) && !matches!(event.event_type.as_str(), ENDED | "Template")
+    })
+    .or_else(|| newest_event(alloc, is_cause))
+}
+
+/// A template that fails is reported as the reason for killing its task.
+fn names_cause(event: &TaskEvent) -> bool {
+    let fails_task = event
+        .details
+        .get("fails_task")
+        .is_some_and(|flag| flag == "true");
+    CAUSES.contains(&event.event_type.as_str()) || event.event_type == "Killing" && fails_task
+}
+
+/// Returns the newest wanted event, with its task. A success is returned only if there is no other.
+fn newest_event(
+    alloc: &AllocStub,
+    is_wanted: impl Fn(&TaskState, &TaskEvent) -> bool,
+) -> Option<(&str, &TaskEvent)> {
+    let mut wanted = Vec::new();
+    for (name, task) in &alloc.task_states {
+        for event in &task.events {
+            if is_wanted(task, event) && !event.display_message.is_empty() {
+                wanted.push((name.as_str(), event));
+            }
+        }
+    }
+    wanted
+        .into_iter()
+        .max_by_key(|(_, event)| (!event.display_message.starts_with(SUCCESS), event.time))
 }
 
 /// Returns a line for each cause, with the allocations that have it.
@@ -76,6 +402,11 @@ pub fn of_placement(why: &serde_json::Value) -> String {
             parts.push(format!("{count} {label} {what}"));
         }
     }
+    if parts.len() == 1 && why["NodesEvaluated"] == 0 {
+        parts.push(
+            "as no ready, eligible node is in the job's datacenters and node pool".to_owned(),
+        );
+    }
     parts.join(", ")
 }
 
@@ -92,9 +423,13 @@ mod tests {
             .collect();
         let alloc = json!({
             "Name": "web.g[0]",
+            "JobID": "web",
+            "TaskGroup": "g",
+            "NodeName": "client-1",
+            "DesiredStatus": "run",
             "ClientStatus": status,
             "DeploymentStatus": { "Healthy": healthy },
-            "TaskStates": { "t": { "Restarts": 2, "Events": events } },
+            "TaskStates": { "t": { "State": status, "Events": events } },
         });
         serde_json::from_value(alloc).expect("a stub")
     }
@@ -137,6 +472,90 @@ mod tests {
             ),
         ] {
             assert_eq!(of(&alloc).as_deref(), expected, "{alloc:?}");
+        }
+    }
+
+    fn texts(allocations: &[&AllocStub], evaluations: &[&Eval]) -> Vec<String> {
+        Vec::from_iter(
+            explain(allocations, evaluations)
+                .iter()
+                .map(Reason::to_string),
+        )
+    }
+
+    #[test]
+    fn a_pending_allocation_is_explained_by_its_cause_or_else_by_its_newest_event() {
+        let missing = [("Template", "Missing: a variable"), ("Other", "later")];
+        let loading = [("Received", "received"), ("Driver", "Downloading image")];
+        for (events, expected) in [
+            (
+                &missing[..],
+                "task `t` of `web.g[0]` (pending): Missing: a variable",
+            ),
+            (
+                &loading,
+                "task `t` of `web.g[0]` (pending): Downloading image",
+            ),
+            (&[], "`client-1` has reported nothing about `web.g[0]`"),
+        ] {
+            let pending = alloc("pending", None, events);
+            assert_eq!(texts(&[&pending, &pending], &[]), [expected]);
+        }
+        assert!(texts(&[&alloc("running", None, &missing)], &[]).is_empty());
+    }
+
+    #[test]
+    fn an_evaluation_is_a_reason_only_while_it_applies() {
+        const UNPLACED: &str = "Nomad cannot place `web.g`: 2 nodes evaluated, 2 exhausted: cpu";
+        let eval = |index: u64, trigger: &str, status: &str| -> Eval {
+            let eval = json!({
+                "ID": index.to_string(), "JobID": "web", "Type": "system", "CreateIndex": index,
+                "TriggeredBy": trigger, "Status": status, "StatusDescription": "too often",
+            });
+            serde_json::from_value(eval).expect("an evaluation")
+        };
+        let mut full = eval(1, "job-register", "complete");
+        let metrics = json!({ "NodesEvaluated": 2, "DimensionExhausted": { "cpu": 2 } });
+        full.info.failed_tg_allocs.insert("g".to_owned(), metrics);
+        let mut delayed = eval(2, "alloc-failure", "pending");
+        delayed.wait_until = "2030-01-01T00:00:00Z".to_owned();
+        let mut retried = eval(2, "job-register", "pending");
+        retried.wait = 1;
+        let later = eval(3, "node-update", "complete");
+        let running = alloc("running", None, &[]);
+
+        let cases: [(&[&AllocStub], &[&Eval], &str); 10] = [
+            (&[&running], &[&full], UNPLACED),
+            (&[&running], &[&full, &later], ""),
+            (
+                &[&running],
+                &[&full, &eval(2, "queued-allocs", "blocked"), &later],
+                UNPLACED,
+            ),
+            (&[], &[&full, &later], UNPLACED),
+            (&[], &[&full, &eval(2, "job-deregister", "complete")], ""),
+            (
+                &[],
+                &[&full, &retried],
+                "the evaluation of `web` for job-register has been pending for ",
+            ),
+            (&[], &[&delayed], "`web` waits for its reschedule delay"),
+            (
+                &[],
+                &[&eval(1, "job-register", "failed")],
+                "the last evaluation of `web` has failed: too often",
+            ),
+            (&[], &[&later], "Nomad has placed `web` nowhere"),
+            (&[&running], &[&later], ""),
+        ];
+        for (case, (allocations, evaluations, start)) in cases.into_iter().enumerate() {
+            let texts = texts(allocations, evaluations);
+            assert_eq!(
+                texts.len(),
+                usize::from(!start.is_empty()),
+                "{case}: {texts:?}"
+            );
+            assert!(texts.concat().starts_with(start), "{case}: {texts:?}");
         }
     }
 

@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use super::api::{Api, ApiError};
 use super::calls::segment;
+use super::types::AllocStub;
 
 /// The last result of a health check.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -30,9 +31,19 @@ impl Api {
     /// # Errors
     /// If the job's allocations cannot be read. A client that does not answer is left out.
     pub async fn failing_checks(&self, job: &str) -> Result<Vec<String>, ApiError> {
+        let allocations = self.job_allocations(job).await?;
+        Ok(self.failing_checks_of(&allocations, usize::MAX).await)
+    }
+
+    /// Asks no further client once it has `most` lines.
+    pub(super) async fn failing_checks_of(
+        &self,
+        allocations: &[AllocStub],
+        most: usize,
+    ) -> Vec<String> {
         let mut lines = Vec::new();
-        for alloc in self.job_allocations(job).await? {
-            if !alloc.is_running() || alloc.is_healthy() {
+        for alloc in allocations {
+            if !alloc.is_running() || alloc.is_healthy() || lines.len() >= most {
                 continue;
             }
             for result in self.check_results(&alloc.id).await.unwrap_or_default() {
@@ -41,7 +52,7 @@ impl Api {
                 }
             }
         }
-        Ok(lines)
+        lines
     }
 
     /// Returns the last result of each check of an allocation. Nomad has this call since 1.4.

@@ -27,6 +27,8 @@ const FILES_INTERVAL: Duration = Duration::from_secs(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// More allocations than this are not recorded.
 const MOST: usize = 1000;
+/// How many launches are read of a periodic or parameterized job that is not the user's.
+const CHILDREN_MAX: usize = 20;
 
 pub(crate) struct History {
     reader: Reader,
@@ -118,7 +120,13 @@ impl History {
                     agents: reader.agents.in_namespace(&name.namespace),
                     ..reader.clone()
                 };
-                others.push(async move { reader.read_job(&name.id, &name.label()).await });
+                others.push(async move {
+                    let label = name.label();
+                    tokio::join!(
+                        reader.read_job(&name.id, &label),
+                        reader.read_children(&name.id, &label, CHILDREN_MAX)
+                    )
+                });
             }
         }
         join_all(others).await;
@@ -168,14 +176,20 @@ impl Reader {
             if !job.kind.has_children() {
                 return self.read_job(&job.id, &job.id).await;
             }
-            let prefix = &format!("{}/", job.id);
-            let read = |api: Api| async move { api.jobs_with_prefix(prefix).await };
-            let children = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
-            for child in children.map(Read::into_value).unwrap_or_default() {
-                self.read_job(&child, &job.id).await;
-            }
+            self.read_children(&job.id, &job.id, usize::MAX).await;
         });
         join_all(reads).await;
+    }
+
+    /// Reads the allocations of the last jobs that `id` has launched, and records them for `job`.
+    async fn read_children(&self, id: &str, job: &str, most: usize) {
+        let prefix = &format!("{id}/");
+        let read = |api: Api| async move { api.jobs_with_prefix(prefix).await };
+        let children = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
+        let children = children.map(Read::into_value).unwrap_or_default();
+        for child in &children[children.len().saturating_sub(most)..] {
+            self.read_job(child, job).await;
+        }
     }
 
     /// Reads the allocations of `id`, and records them for `job`. If no server answers, the next attempt will do it.

@@ -18,6 +18,9 @@ pub(super) struct BrokenRule {
     rules: BTreeSet<Rule>,
     #[serde(skip_serializing_if = "Option::is_none")]
     known_bug: Option<String>,
+    /// Whether each failure of these rules was compared with the known bugs.
+    #[serde(skip)]
+    is_compared: bool,
     sides: Vec<Sighting>,
 }
 
@@ -73,14 +76,19 @@ pub(super) fn broken_rules(sides: &[Side]) -> Option<Vec<BrokenRule>> {
             }
         }
     }
-    let mut all = Vec::new();
+    let (mut all, runs) = (Vec::new(), sides.iter().flat_map(soaks));
     for ((known_bug, _), (rules, seeds)) in found {
         let bug = known_bug.as_deref().and_then(KnownBug::named);
         let sides = sides
             .iter()
             .zip(seeds)
             .map(|(side, seeds)| Sighting::of(side, seeds, bug));
+        let is_compared = runs
+            .clone()
+            .flat_map(|run| &run.scheduler.violations)
+            .all(|found| !found.not_compared || !rules.contains(&found.rule));
         all.push(BrokenRule {
+            is_compared,
             rules,
             sides: sides.collect(),
             known_bug,
@@ -136,7 +144,8 @@ impl BrokenRule {
             None if self.rules.is_empty() => {
                 "a failure that is no broken rule, such as a crash".to_owned()
             }
-            None => format!("{rules}, like no known bug"),
+            None if self.is_compared => format!("{rules}, like no known bug"),
+            None => rules,
         }
     }
 

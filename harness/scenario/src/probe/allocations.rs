@@ -6,7 +6,7 @@ use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
 use super::{Condition, deployment};
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::lists::tally;
+use crate::lists::{joined, tally};
 use crate::nomad::cause;
 use crate::nomad::types::{AllocStub, Evaluation};
 use crate::plural::counted;
@@ -109,7 +109,7 @@ pub(super) fn write_description(
     }
 }
 
-/// Returns how many allocations are in each state, and the failures that their clients reported.
+/// Returns how many allocations are in each state.
 #[must_use]
 pub fn in_words(allocations: &[AllocStub]) -> String {
     if allocations.is_empty() {
@@ -118,33 +118,16 @@ pub fn in_words(allocations: &[AllocStub]) -> String {
     let states = allocations
         .iter()
         .map(|alloc| (&alloc.client_status, &alloc.desired_status));
-    let mut words: Vec<_> = tally(states)
-        .iter()
-        .map(|((client, desired), count)| format!("{count} {client} (wanted: {desired})"))
-        .collect();
-    let failed = allocations
-        .iter()
-        .find(|alloc| alloc.client_status == "failed");
-    if let Some(alloc) = failed {
-        let why = cause::of(alloc).unwrap_or_else(|| alloc.client_description.clone());
-        words.push(format!("`{}`: {why}", alloc.name));
-    }
-    words.join(", ")
+    let counts = tally(states).into_iter();
+    joined(counts.map(|((client, desired), count)| format!("{count} {client} (wanted: {desired})")))
 }
 
 /// Returns what an evaluation says beside its status.
 pub(crate) fn evaluation_details(eval: &Evaluation) -> Vec<String> {
     let mut parts = vec![eval.status_description.clone()];
     for (group, metrics) in &eval.failed_tg_allocs {
-        parts.push(format!("failed to place {group}"));
-        for (key, verb) in [
-            ("ConstraintFiltered", "filtered by"),
-            ("DimensionExhausted", "out of"),
-        ] {
-            for (what, nodes) in metrics[key].as_object().into_iter().flatten() {
-                parts.push(format!("nodes {verb} {what}: {nodes}"));
-            }
-        }
+        let why = cause::of_placement(metrics);
+        parts.push(format!("failed to place {group}: {why}"));
     }
     parts.retain(|part| !part.is_empty());
     parts

@@ -7,7 +7,7 @@ use crate::nomad::types::Deployment;
 use crate::poll::Look;
 use crate::probe::look::answer;
 
-use super::{Condition, allocations};
+use super::Condition;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {
@@ -48,21 +48,14 @@ pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
             registered.version
         ));
     }
-    judge(agents, &deployment, wanted).await
+    judge(&deployment, wanted)
 }
 
 /// Checks that this deployment ended with the wanted status.
-pub(crate) async fn judge(
-    agents: &Directory,
-    deployment: &Deployment,
-    wanted: &str,
-) -> Look<String> {
-    let mut seen = in_words(deployment);
+pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> Look<String> {
+    let seen = in_words(deployment);
     if deployment.status == wanted {
         return Look::Done(seen);
-    }
-    if let Some(why) = failed_allocations(agents, &deployment.job_id).await {
-        seen.push_str(&format!("; {why}"));
     }
     match deployment.status.as_str() {
         SUCCESSFUL | FAILED | "cancelled" => Look::Never(seen),
@@ -112,14 +105,4 @@ pub(crate) fn needs_promotion(deployment: &Deployment) -> bool {
 pub(crate) fn lacks_healthy_canaries(deployment: &Deployment) -> bool {
     let mut groups = deployment.task_groups.values();
     groups.any(|group| !group.promoted && group.healthy_allocs < group.desired_canaries)
-}
-
-/// Returns the states of the allocations if one has failed, because a deployment alone does not show the
-/// reason.
-async fn failed_allocations(agents: &Directory, job: &str) -> Option<String> {
-    let allocations = agents.job_allocations(job).await.ok()?;
-    allocations
-        .iter()
-        .any(|alloc| alloc.client_status == "failed")
-        .then(|| allocations::in_words(&allocations))
 }

@@ -1,10 +1,11 @@
 //! Decides whether an allocation works: its main tasks run and its checks pass, or its batch work is complete.
 
+pub use super::settled::read_health as read;
 use crate::nomad::types::{AllocStub, TaskState};
 
 /// What is known about the health checks of an allocation.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) enum Checks {
+pub enum Checks {
     /// Also if it has none.
     #[default]
     Pass,
@@ -28,7 +29,7 @@ impl Checks {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) enum Health {
+pub enum Health {
     Works,
     /// The reason follows the allocation's name in a sentence.
     Fails(String),
@@ -37,7 +38,7 @@ pub(crate) enum Health {
 }
 
 /// `is_main` says which tasks have no `lifecycle` block. Only batch work may end.
-pub(crate) fn judge(
+pub fn judge(
     alloc: &AllocStub,
     is_main: impl Fn(&str) -> bool,
     is_batch: bool,

@@ -11,7 +11,8 @@ pub(crate) mod consul_services;
 pub mod deployment;
 pub mod drained;
 pub(crate) mod evidence;
-pub(crate) mod health;
+#[doc(hidden)]
+pub mod health;
 pub mod http;
 pub mod leader;
 mod log;

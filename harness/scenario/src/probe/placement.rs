@@ -15,6 +15,7 @@ use crate::lists::quoted;
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::poll::Look;
+use crate::spec::Role;
 use crate::step::{Scene, fresh};
 use crate::target::Capability;
 
@@ -47,6 +48,14 @@ impl fmt::Display for Placement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let only = if self.only { "only " } else { "" };
         write!(f, "`{}` running {only}on {}", self.job, self.on)
+    }
+}
+
+impl Placement {
+    /// Returns its job, if it is about every client of the cluster.
+    pub(crate) fn job_on_all_clients(&self, scene: &Scene<'_>) -> Option<&str> {
+        let is_all = self.on == Pick::All(Role::Client) || scene.agents.clients().count() == 1;
+        is_all.then_some(&self.job)
     }
 }
 

@@ -79,7 +79,7 @@ pub(super) async fn run(
         let (entry, result) = play(&step, (index + 1, steps.len()), scene, lookout).await;
         let has_failed = entry.verdict == Verdict::Failed;
         let has_violations = scene.violations().end_step(entry.number, has_failed);
-        if step.disturbs() || coverage::collects_garbage(&step) {
+        if step.disturbs() || step.collects_garbage() {
             faults.push(entry.number);
         }
         for job in step

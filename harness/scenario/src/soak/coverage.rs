@@ -66,7 +66,7 @@ impl Coverage {
             }
             Step::Signal { .. } => "kill a task",
             Step::Launch { .. } => "force periodic",
-            _ if collects_garbage(step) => "collect garbage",
+            _ if step.collects_garbage() => "collect garbage",
             _ => return None,
         })
     }
@@ -81,10 +81,6 @@ impl Coverage {
             *counts.entry(action.to_owned()).or_default() += 1;
         }
     }
-}
-
-pub(crate) fn collects_garbage(step: &Step) -> bool {
-    matches!(step, Step::Call(call) if call.path == "/v1/system/gc")
 }
 
 pub(crate) fn measures(reached: &Reached, took: Duration) -> Vec<Measure> {

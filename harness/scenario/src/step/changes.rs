@@ -8,8 +8,8 @@ use serde_json::Value;
 
 use super::{AddedStep, Scene, Step};
 use crate::job::JobName;
-use crate::probe::Condition;
 use crate::probe::evidence::About;
+use crate::probe::{Condition, settled};
 
 /// The keys of a job that never ask for new tasks in place of running ones.
 const OF_PLACEMENT: [&str; 3] = ["Affinities", "Spreads", "Count"];
@@ -31,6 +31,12 @@ pub(crate) struct Update {
     /// Whether the job differs in more than where, and how often, it runs.
     pub(crate) asks_for_new_tasks: bool,
     at: Instant,
+}
+
+impl Step {
+    pub(crate) fn collects_garbage(&self) -> bool {
+        matches!(self, Self::Call(call) if call.segments() == ["system", "gc"])
+    }
 }
 
 impl Scene<'_> {
@@ -57,6 +63,10 @@ impl Scene<'_> {
 
     /// Records what a step is about to change. One that submits a job does that itself, once it knows the namespace.
     pub(super) async fn record_changes_of(&self, step: &Step) {
+        if step.collects_garbage() {
+            settled::remember_allocations(self).boxed().await;
+        }
+
         let changes_jobs = matches!(
             step,
             Step::Scale { .. }
@@ -114,6 +124,13 @@ impl Scene<'_> {
                 at: Instant::now(),
             });
         registrations.insert(self.job_name(id), (tasks, update));
+    }
+
+    pub(super) fn has_several_groups(&self, job: &JobName) -> bool {
+        let registrations = &self.lock().changes.registrations;
+        registrations
+            .get(job)
+            .is_some_and(|(sent, _)| sent["TaskGroups"][1].is_object())
     }
 
     /// Returns the update of a job, unless a step has changed that job or an agent since.

@@ -5,28 +5,19 @@ use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
+use super::reasons::with_reasons;
 use super::{
     AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, agreement, fresh, hold,
 };
-use crate::directory::Directory;
-use crate::failure_kind::FailureKind;
+use crate::finding::Kind;
 use crate::grammar::{Arg, Type};
 use crate::measure::Measure;
-use crate::nomad::types::AllocStub;
 use crate::pick::Pick;
 use crate::probe::{AnyProbe, Condition, Probe};
 use crate::timeline::millis;
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
 const INTERVAL: Duration = Duration::from_millis(100);
-
-/// The types of events with which a client reports that it cannot start a task.
-const START_ERRORS: [&str; 4] = [
-    "Driver Failure",
-    "Failed Artifact Download",
-    "Failed Validation",
-    "Setup Failure",
-];
 
 pub(super) const FORM: Form = Form {
     name: "expect",
@@ -146,7 +137,7 @@ pub(super) async fn run_added(
     if let Some(on) = that.agents_mut() {
         *on = Pick::Named(scene.pick(on).await?);
     }
-    match when {
+    let outcome = match when {
         When::Within => {
             let outcome = run(scene, that.get(), time, measured_as).await;
             // The servers have shown a wrong state, and it has had all the time that the load asks for.
@@ -156,7 +147,17 @@ pub(super) async fn run_added(
         }
         When::Throughout => hold::throughout(scene, that.get(), time).await,
         When::Never => hold::never(scene, that.get(), time).await,
+    };
+
+    if let (AnyProbe::Settled(_), When::Within | When::Throughout, Ok(_)) = (&that, when, &outcome)
+    {
+        let waits = std::mem::take(&mut scene.violations().accepted_waits);
+        for wait in waits {
+            let text = format!("\"expect {}\" has passed, but {wait}", that.get());
+            scene.add_finding(Kind::Warning.with(text));
+        }
     }
+    outcome
 }
 
 pub(super) async fn run(
@@ -177,7 +178,7 @@ pub(super) async fn run(
     });
     let answer = match wait.await {
         Ok(answer) => answer,
-        Err(error) => return Err(with_causes_in_job(error.into(), that, &agents).await),
+        Err(error) => return Err(with_reasons(scene, error.into(), that, &agents).await),
     };
     let seen = fresh::confirm(scene, that, &agents, answer, start + within).await?;
     if let Some(name) = measured_as {
@@ -201,48 +202,4 @@ fn interval(that: &Condition) -> Duration {
         Condition::OwnJob { .. } | Condition::Answers { .. } => INTERVAL * 3,
         _ => INTERVAL,
     }
-}
-
-/// Adds to a failure what is wrong with the condition's job: tasks that cannot start, and failing health checks. A slow
-/// machine does not explain such a task, or a job that cannot be read.
-pub(super) async fn with_causes_in_job(
-    error: StepError,
-    that: &dyn Probe,
-    agents: &Directory,
-) -> StepError {
-    let (StepError::Failed { why, timed }, Some(job)) = (&error, that.jobs().pop()) else {
-        return error;
-    };
-    let (mut why, mut timed) = (why.clone(), *timed);
-    match agents.ask(|api| async move { api.job(job).await }).await {
-        Ok(registered) => {
-            let all = agents.job_allocations(job).await.unwrap_or_default();
-            let mut current = all
-                .iter()
-                .filter(|alloc| alloc.job_version == registered.version);
-            if let Some((task, message)) = current.find_map(start_error) {
-                timed = FailureKind::CannotRun.load_can_explain();
-                if !why.contains(message) {
-                    why.push_str(&format!("; task `{task}` cannot start: {message}"));
-                }
-            }
-        }
-        Err(error) if error.is_retryable() => {}
-        Err(_) => timed = FailureKind::Refused.load_can_explain(),
-    }
-    let checks = agents.ask(|api| async move { api.failing_checks(job).await });
-    for line in checks.await.unwrap_or_default() {
-        why.push_str(&format!("; {line}"));
-    }
-    StepError::Failed { why, timed }
-}
-
-/// Returns a task that has not started since its driver, or its preparation, reported an error, and that error.
-fn start_error(alloc: &AllocStub) -> Option<(&str, &str)> {
-    alloc.task_states.iter().find_map(|(name, task)| {
-        let newest_first = task.events.iter().rev();
-        let mut since_start = newest_first.take_while(|event| event.event_type != "Started");
-        let event = since_start.find(|event| START_ERRORS.contains(&event.event_type.as_str()))?;
-        Some((name.as_str(), event.display_message.trim()))
-    })
 }

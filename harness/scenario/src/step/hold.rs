@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use super::expect::with_causes_in_job;
+use super::reasons::with_reasons;
 use super::{Form, Scene, Step, StepError, fresh};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
@@ -48,7 +48,7 @@ pub(super) async fn throughout(
     });
     let looks = match looked.await {
         Ok(looks) => looks,
-        Err(error) => return Err(with_causes_in_job(error.into(), that, &agents).await),
+        Err(error) => return Err(with_reasons(scene, error.into(), that, &agents).await),
     };
     let seen = format!("true in all {looks} checks");
     fresh::confirm_throughout(scene, that, &agents, seen).await

@@ -217,6 +217,15 @@ impl Scene<'_> {
         resolve(written, &jobs.collect(), &self.home)
     }
 
+    /// Returns the job that declares a service, in the namespace of the current step.
+    pub(super) fn job_with_service(&self, service: &str) -> Option<JobName> {
+        let mut jobs = self.registered_jobs().into_iter();
+        let job = jobs.find(|job| {
+            job.services.contains(service) && job.name == self.job_name(&job.name.id)
+        })?;
+        Some(job.name)
+    }
+
     fn find_service(&self, written: &str) -> Result<JobName, StepError> {
         let (jobs, mut services) = (self.registered_jobs(), BTreeSet::new());
         for job in &jobs {

@@ -82,6 +82,7 @@ impl Step {
         if outcome.is_ok() {
             scene.settle_submissions(self.plain());
             scene.record_expectation(self.plain());
+            scene.record_expected_waits(self.plain()).boxed().await;
         }
         outcome
     }

@@ -81,6 +81,8 @@ pub(super) struct SharedState {
     /// The agents whose API this machine did not reach before the first step.
     pub out_of_reach: BTreeSet<AgentName>,
     pub changes: super::changes::Changes,
+    /// By region, job and group.
+    pub expected_waits: BTreeSet<(Option<String>, JobName, String)>,
     /// The jobs whose output a step searches, as the steps name them.
     pub searched_outputs: BTreeSet<String>,
     pub output_marks: BTreeMap<JobName, super::OutputMark>,
@@ -469,7 +471,7 @@ impl<'t> Scene<'t> {
         self.lock().measures.clone()
     }
 
-    pub(super) fn region_of_agents(&self) -> Option<String> {
+    pub(crate) fn region_of_agents(&self) -> Option<String> {
         let mut agents = self.agents.all().iter();
         agents.next().and_then(|entry| entry.info.region.clone())
     }

@@ -108,9 +108,7 @@ pub(super) async fn look(
         .iter()
         .min_by_key(|deployment| deployment.create_index)
     {
-        Some(first) if first.status == deployment::FAILED => {
-            deployment::judge(agents, first, wanted).await
-        }
+        Some(first) if first.status == deployment::FAILED => deployment::judge(first, wanted),
         _ => latest,
     }
 }

@@ -2,6 +2,7 @@
 
 mod feasibility;
 mod known;
+mod last_seen;
 mod objects;
 mod read;
 mod rules;
@@ -19,11 +20,14 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::known::KnownBug;
+pub(crate) use self::last_seen::remember_allocations;
+use self::objects::Job;
 use self::read::Selection;
+pub use self::read::read_health;
 pub(crate) use self::rules::Rule;
 use self::view::View;
 pub(crate) use self::violation::{Violation, Violations};
-use self::wanted::{State, Wanted};
+use self::wanted::{State, Wait, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
 use super::health::Checks;
 use super::look::answer;
@@ -45,8 +49,8 @@ const STALLED_AFTER: Duration = Duration::from_secs(9);
 
 pub(super) const WORD: Word<AnyProbe> = Word {
     name: "settled",
-    about: "on real Nomad, each allocation that the jobs want works or rightly waits, and nothing changes for a moment: see \
-            [the rules](scheduler-soak.md#the-rules)",
+    about: "on real Nomad, each allocation that the jobs want works or rightly waits, and nothing changes for a moment. \
+            A group that has never run fails, and any other wait is a warning: see [the rules](scheduler-soak.md#the-rules)",
     args: &[
         Arg::optional(
             "job",
@@ -80,6 +84,17 @@ pub(crate) struct Settled {
     must_be_whole: bool,
 }
 
+/// What one look has found in all jobs.
+#[derive(Default)]
+struct Judged {
+    violations: Vec<Violation>,
+    waits: Vec<String>,
+    /// Those that the scenario has not expected, with Nomad's reasons.
+    unexpected_waits: Vec<String>,
+    /// Why it is not known whether an allocation works.
+    unknown: Option<String>,
+}
+
 impl fmt::Display for Settled {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.job {
@@ -107,7 +122,59 @@ impl Settled {
             selection.without = scene.violations().broken_jobs();
             agents = scene.in_all_namespaces(&agents);
         }
-        View::read(&agents, &selection).await
+        let mut view = View::read(&agents, &selection).await?;
+
+        let mut violations = scene.violations();
+        let last_seen = violations.last_seen_in(scene.region_of_agents());
+        last_seen.exchange_with(&mut view);
+        if self.job.is_none() {
+            last_seen.keep_only(&view.jobs);
+        }
+        Ok(view)
+    }
+
+    /// A soak draws jobs that fit nowhere, so all its waits are intended. Every release has saved one with `keep_going`.
+    fn is_of_soak(&self, scene: &Scene<'_>) -> bool {
+        let jobs = scene.registered_jobs();
+        self.keep_going && !jobs.is_empty() && jobs.iter().all(|job| job.is_sample)
+    }
+
+    /// Adds a job's first broken rule to `judged`, or else its waits.
+    fn judge(&self, scene: &Scene<'_>, view: &View, job: &Job, judged: &mut Judged) {
+        let wanted = Wanted::of(view, job);
+        for state in wanted.states() {
+            if let State::Unknown(why) = state {
+                judged.unknown = Some(why.clone());
+            }
+        }
+        if let Some(violation) = Violation::find(scene, view, job, &wanted) {
+            judged.violations.push(violation);
+            return;
+        }
+
+        let is_soak = self.is_of_soak(scene);
+        let (expected, unexpected): (Vec<&str>, Vec<&str>) = wanted
+            .never_run(view, job)
+            .into_iter()
+            .partition(|group| is_soak || scene.has_expected_wait(&job.root(), group));
+        if let Some(group) = unexpected.first() {
+            let text = format!("the group `{group}` has never run an allocation");
+            let violation = Violation::new(scene, view, job, Rule::Count, text);
+            judged.violations.push(violation);
+            return;
+        }
+
+        for wait in wanted.waits() {
+            let mut text = format!("`{}` waits for {wait}", job.name().label());
+            judged.waits.push(text.clone());
+            match wait {
+                _ if is_soak => continue,
+                Wait::Node(group) if expected.contains(&group.as_str()) => continue,
+                Wait::Node(_) => text += &scene.reasons_in_words(&view.reasons(job)),
+                _ => {}
+            }
+            judged.unexpected_waits.push(text);
+        }
     }
 
     /// A job that the run has stopped may be gone. Of any other, nobody can tell then how it has ended.
@@ -166,23 +233,17 @@ impl Probe for Settled {
             .await
             .inspect_err(|_| scene.violations().latest.clear());
         let view = answer!(view);
-        let (mut found, mut waits, mut unknown) = (Vec::new(), Vec::new(), None);
+        let mut judged = Judged::default();
         for job in &view.jobs {
-            let (wanted, label) = (Wanted::of(&view, job), job.name().label());
-            found.extend(Violation::find(scene, &view, job, &wanted));
-            waits.extend(
-                wanted
-                    .waits()
-                    .iter()
-                    .map(|what| format!("`{label}` waits for {what}")),
-            );
-            for state in wanted.states() {
-                if let State::Unknown(why) = state {
-                    unknown = Some(why.clone());
-                }
-            }
+            self.judge(scene, &view, job, &mut judged);
         }
-        scene.violations().latest.clone_from(&found);
+        let Judged {
+            violations: found,
+            waits,
+            unexpected_waits,
+            unknown,
+        } = judged;
+        let before = std::mem::replace(&mut scene.violations().latest, found.clone());
         let node = unsettled_node(scene, &view);
         if !found.is_empty() || node.is_some() {
             let is_idle = node.is_none()
@@ -195,8 +256,10 @@ impl Probe for Settled {
                 node.into_iter()
                     .chain(found.iter().map(ToString::to_string)),
             );
+            // The first look returns at once, so that a short limit still ends with what is wrong.
             if self.keep_going
                 && is_idle
+                && !before.is_empty()
                 && answer!(self.stays(scene, agents, &view, STALLED_AFTER).await)
             {
                 return Look::Never(seen);
@@ -209,7 +272,7 @@ impl Probe for Settled {
             return Look::Silent(why);
         }
         if self.must_be_whole && !waits.is_empty() {
-            return Look::NotYet(waits.join("; "));
+            return Look::NotYet(unexpected_waits.join("; "));
         }
         if self.names_unknown_job(scene, &view) {
             return Look::NotYet("the job is not registered".to_owned());
@@ -217,6 +280,7 @@ impl Probe for Settled {
         if !answer!(self.stays(scene, agents, &view, MOMENT).await) {
             return Look::NotYet("no rule is broken, but the state keeps changing".to_owned());
         }
+        scene.violations().accepted_waits = unexpected_waits;
         let mut seen = vec![format!(
             "{} settled",
             counted(view.registered_jobs(), "job")

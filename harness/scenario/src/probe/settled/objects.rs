@@ -1,13 +1,15 @@
 //! The objects of Nomad's API, with only the fields that the rules read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::Constraint;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::job::JobName;
-use crate::nomad::types::{AllocStub, Evaluation, Node as NodeInfo, UpdateStrategy};
+pub(super) use crate::nomad::cause::Eval;
+use crate::nomad::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
+use crate::probe::health::{self, Checks, Health};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Presence {
@@ -41,6 +43,9 @@ pub(super) struct Job {
     pub task_groups: Vec<Group>,
     #[serde(skip)]
     pub presence: Presence,
+    /// The groups for which its summary counts an allocation that has ended. Garbage collection keeps that count.
+    #[serde(skip)]
+    pub groups_with_ended: BTreeSet<String>,
     /// All its fields.
     #[serde(skip)]
     pub whole: Value,
@@ -144,18 +149,6 @@ pub(super) struct Allocated {
     pub task_lifecycles: BTreeMap<String, Lifecycle>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(rename_all = "PascalCase", default)]
-pub(super) struct Eval {
-    #[serde(flatten)]
-    pub info: Evaluation,
-    pub namespace: String,
-    /// In nanoseconds since 1970.
-    pub create_time: u64,
-    pub wait: u64,
-    pub wait_until: String,
-}
-
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(default)]
 pub(super) struct Registration {
@@ -203,6 +196,17 @@ impl Alloc {
         groups.find(|group| group.name == self.task_group)
     }
 
+    pub fn judge(&self, job: &Job, checks: &Checks) -> Health {
+        let tasks = self.group_in(job).map_or(&[][..], |group| &group.tasks);
+        let is_main = |name: &str| {
+            tasks
+                .iter()
+                .any(|task| task.name == name && task.lifecycle.is_none())
+        };
+        let is_batch = matches!(job.scheduler, Scheduler::Batch | Scheduler::Sysbatch);
+        health::judge(self, is_main, is_batch, checks)
+    }
+
     pub fn runs_task(&self, name: &str) -> bool {
         let task = self.task_states.get(name);
         task.is_some_and(|task| task.state == "running")
@@ -242,6 +246,11 @@ impl Alloc {
                 .task_states
                 .values()
                 .all(|task| task.restarts == 0 && !task.failed)
+    }
+
+    /// Nomad keeps only the last ten events of a task.
+    pub fn has_started(&self) -> bool {
+        self.client_status == "running" || self.has_event("Started") || self.has_event("Terminated")
     }
 
     pub fn has_event(&self, event_type: &str) -> bool {
@@ -334,29 +343,5 @@ impl Job {
     /// Returns whether an object with this namespace and job ID is its own.
     pub fn owns(&self, namespace: &str, id: &str) -> bool {
         id == self.id && JobName::new(namespace, id) == self.name()
-    }
-}
-
-impl Eval {
-    pub fn describe(&self) -> String {
-        let Evaluation {
-            id,
-            triggered_by,
-            status,
-            ..
-        } = &self.info;
-        let mut text = format!("{id:.8} for {triggered_by}: {status}");
-        if let Some(details) =
-            crate::lists::joined_if_any(crate::probe::evaluation_details(&self.info))
-        {
-            text += &format!(" ({details})");
-        }
-        text
-    }
-
-    /// Returns whether it waits for a retry, a reschedule delay, or for the end of `disconnect.lost_after`.
-    pub fn is_delayed(&self) -> bool {
-        // Go writes the year 1 for a time that is not set.
-        self.wait > 0 || !self.wait_until.is_empty() && !self.wait_until.starts_with("0001-")
     }
 }

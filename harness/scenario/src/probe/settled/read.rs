@@ -15,7 +15,7 @@ use crate::companion::{Companion, Product};
 use crate::directory::Directory;
 use crate::job::{InNamespace, JobName};
 use crate::nomad::{Api, ApiError, Query, segment};
-use crate::probe::health::Checks;
+use crate::probe::health::{Checks, Health};
 
 const AT_ONCE: usize = 8;
 
@@ -205,10 +205,16 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<Job>, ApiErro
         id: String,
         #[serde(rename = "ParentID", default)]
         parent_id: String,
+        #[serde(rename = "JobSummary", default)]
+        summary: Value,
     }
-    let mut paths = Vec::new();
+    let (mut paths, mut summaries) = (Vec::new(), BTreeMap::new());
     for InNamespace { namespace, item } in api.get_pages("jobs", &Query::default()).await? {
-        let Stub { id, parent_id } = item;
+        let Stub {
+            id,
+            parent_id,
+            summary,
+        } = item;
         let job = Job {
             id,
             parent_id,
@@ -217,14 +223,34 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<Job>, ApiErro
         };
         if selection.has(&job) {
             paths.push(in_namespace("job", &job.name(), ""));
+            summaries.insert(job.name(), summary);
         }
     }
     let mut jobs = Vec::new();
     for whole in get_each::<Value>(api, paths).await? {
         let job = Job::deserialize(&whole).map_err(|error| ApiError::Client(Box::new(error)))?;
-        jobs.push(Job { whole, ..job });
+        let groups_with_ended =
+            groups_with_ended(&summaries.remove(&job.name()).unwrap_or_default());
+        jobs.push(Job {
+            groups_with_ended,
+            whole,
+            ..job
+        });
     }
     Ok(jobs)
+}
+
+fn groups_with_ended(summary: &Value) -> BTreeSet<String> {
+    let mut groups = BTreeSet::new();
+    for (group, counts) in summary["Summary"].as_object().into_iter().flatten() {
+        if ["Complete", "Failed", "Lost"]
+            .iter()
+            .any(|status| counts[status].as_u64() > Some(0))
+        {
+            groups.insert(group.clone());
+        }
+    }
+    groups
 }
 
 async fn read_nodes(api: &Api) -> Result<Vec<Node>, ApiError> {
@@ -283,6 +309,30 @@ async fn get_each<T: DeserializeOwned>(
     });
     let objects: Vec<_> = reads.buffered(AT_ONCE).try_collect().await?;
     Ok(objects.into_iter().flatten().collect())
+}
+
+/// Reads an allocation with its version of the job and its checks, and judges it. Without `consul`, the checks that are
+/// registered there count as passed.
+pub async fn read_health(
+    api: &Api,
+    consul: Option<&Companion>,
+    alloc_id: &str,
+) -> Result<Health, ApiError> {
+    #[derive(Deserialize)]
+    struct Whole {
+        #[serde(flatten)]
+        alloc: Alloc,
+        #[serde(rename = "Job", default)]
+        job: Job,
+    }
+    let path = format!("allocation/{}", segment(alloc_id));
+    let Whole { alloc, job } = api.get(&path, &Query::default()).await?.value;
+
+    let checks = match alloc.group_in(&job) {
+        Some(group) if alloc.is_running() => checks_of(api, consul, group, &alloc).await,
+        _ => Checks::Pass,
+    };
+    Ok(alloc.judge(&job, &checks))
 }
 
 /// Returns the current results of the checks that a deployment would wait for.

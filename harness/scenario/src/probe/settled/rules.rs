@@ -29,6 +29,22 @@ pub(crate) enum Rule {
     Placement,
 }
 
+impl Rule {
+    /// Returns whether it is broken by an allocation that does not work or is missing, for which Nomad may have a reason.
+    pub(super) fn can_have_reasons(self) -> bool {
+        matches!(
+            self,
+            Self::Clients
+                | Self::Evaluations
+                | Self::Health
+                | Self::Blocked
+                | Self::Deployment
+                | Self::Count
+                | Self::Version
+        )
+    }
+}
+
 impl std::fmt::Display for Rule {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.serialize(f)
@@ -118,13 +134,9 @@ fn drain(view: &View, job: &Job) -> Option<String> {
 }
 
 fn evaluations(view: &View, job: &Job) -> Option<String> {
-    let eval = view
-        .evaluations_of(job)
-        .find(|eval| eval.info.status == "pending" && !eval.is_delayed())?;
-    Some(format!(
-        "an evaluation for {} is pending",
-        eval.info.triggered_by
-    ))
+    let mut all = view.evaluations_of(job);
+    let has_work = all.any(|eval| eval.info.status == "pending" && !eval.is_delayed());
+    has_work.then(|| "the scheduler has work left".to_owned())
 }
 
 fn names(view: &View, job: &Job) -> Option<String> {

@@ -3,6 +3,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::known::{Fix, KNOWN_BUGS, KnownBug};
+use super::last_seen::LastSeen;
 use super::objects::{Job, Presence, Scheduler};
 use super::rules::{self, RULES, Rule, is_in_progress};
 use super::view::{Fit, View};
@@ -343,6 +344,53 @@ fn what_nomad_is_right_to_do_breaks_no_rule() {
         let waits = Vec::from_iter(wanted.waits().iter().map(ToString::to_string));
         assert_eq!(waits, Vec::from_iter(awaited), "case {case}");
     }
+}
+
+#[test]
+fn a_group_of_any_scheduler_that_waits_has_either_run_or_not() {
+    let never_run = |changes: &[Change]| {
+        let view = changed(changes);
+        let job = &view.jobs[0];
+        Wanted::of(&view, job).never_run(&view, job).join(" ")
+    };
+    let elsewhere: Change = |view| {
+        view.jobs[0].datacenters = vec!["dc2".into()];
+        view.fits.clear();
+    };
+    let remembered: Change = |view| {
+        let mut last_seen = LastSeen::default();
+        last_seen.exchange_with(&mut healthy());
+        last_seen.exchange_with(view);
+    };
+    let counted: Change = |view| view.jobs[0].groups_with_ended = ["a".into()].into();
+    let submitted_again: Change = |view| view.jobs[0].create_index = 1;
+    let sysbatch: Change = |view| view.jobs[0].scheduler = Scheduler::Sysbatch;
+
+    for scheduler in [SMALL, BATCH, SYSTEM, sysbatch] {
+        let nowhere = [scheduler, elsewhere, NOTHING_RUNS];
+        let with = |more: &[Change]| never_run(&[&nowhere[..], more].concat());
+        assert_eq!(with(&[]), "a");
+        assert_eq!(with(&[remembered]), "");
+        assert_eq!(with(&[counted]), "");
+        assert_eq!(with(&[submitted_again, remembered]), "a");
+        assert_eq!(with(&[|view| view.jobs[0].task_groups[0].count = 0]), "");
+    }
+    assert_eq!(never_run(&[SECOND_GROUP]), "gpu");
+    assert_eq!(never_run(&[FAIL, BLOCK, INELIGIBLE]), "");
+}
+
+#[test]
+fn finished_work_that_garbage_collection_has_removed_is_named() {
+    let mut view = changed(&[BATCH, COMPLETE, FINISH]);
+    let mut last_seen = LastSeen::default();
+    last_seen.exchange_with(&mut view);
+    assert!(view.removed.is_empty());
+
+    view.allocations.pop();
+    last_seen.exchange_with(&mut view);
+    let (rule, text) = first_broken(&view, &view.jobs[0]).expect("Nomad would run it again");
+    assert_eq!(rule, Rule::Count);
+    assert!(text.contains("`web.a[1]` was last seen complete"), "{text}");
 }
 
 #[test]

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Deserialize;
 
-use super::objects::{Alloc, Eval, Group, Job, Node, Presence, Registration, Scheduler};
+use super::objects::{Alloc, Eval, Group, Job, Node, Presence, Registration};
 use crate::job::{InNamespace, JobName};
+use crate::nomad::cause::{self, Reason};
 use crate::nomad::types::Deployment;
-use crate::probe::health::{self, Checks, Health};
+use crate::probe::health::{Checks, Health};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
@@ -17,6 +18,9 @@ pub(super) struct View {
     pub nodes: Vec<Node>,
     /// Also the live ones of all other jobs, because they take resources.
     pub allocations: Vec<Alloc>,
+    /// The allocations that the servers no longer list, as they were last seen. No rule counts them.
+    #[serde(skip)]
+    pub removed: Vec<Alloc>,
     pub deployments: Vec<InNamespace<Deployment>>,
     pub evaluations: Vec<Eval>,
     pub registrations: Vec<Registration>,
@@ -60,6 +64,30 @@ impl View {
     ) -> impl Iterator<Item = &'v Alloc> + Clone {
         self.allocations_of(job)
             .filter(|alloc| alloc.task_group == group.name)
+    }
+
+    pub fn removed_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Alloc> {
+        let removed = self.removed.iter();
+        removed.filter(|alloc| job.owns(&alloc.namespace, &alloc.job_id))
+    }
+
+    /// Returns whether a task of a group has ever started. If none of its allocations was seen, the job's summary tells.
+    pub fn has_run(&self, job: &Job, group: &str) -> bool {
+        let known = self.allocations_of(job).chain(self.removed_of(job));
+        let known = Vec::from_iter(known.filter(|alloc| alloc.task_group == group));
+        if known.is_empty() {
+            return job.groups_with_ended.contains(group);
+        }
+        known.into_iter().any(Alloc::has_started)
+    }
+
+    /// Returns what Nomad says about a job's allocations that do not work and were not replaced, or are missing.
+    pub fn reasons(&self, job: &Job) -> Vec<Reason> {
+        let last = self
+            .allocations_of(job)
+            .filter(|alloc| alloc.next_allocation.is_empty());
+        let allocations = Vec::from_iter(last.map(|alloc| &alloc.stub));
+        cause::explain(&allocations, &Vec::from_iter(self.evaluations_of(job)))
     }
 
     pub fn evaluations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Eval> {
@@ -111,15 +139,7 @@ impl View {
     }
 
     pub fn health(&self, job: &Job, alloc: &Alloc) -> Health {
-        let tasks = alloc.group_in(job).map_or(&[][..], |group| &group.tasks);
-        let is_main = |name: &str| {
-            tasks
-                .iter()
-                .any(|task| task.name == name && task.lifecycle.is_none())
-        };
-        let is_batch = matches!(job.scheduler, Scheduler::Batch | Scheduler::Sysbatch);
-        let checks = self.checks.get(&alloc.id).unwrap_or(&Checks::Pass);
-        health::judge(alloc, is_main, is_batch, checks)
+        alloc.judge(job, self.checks.get(&alloc.id).unwrap_or(&Checks::Pass))
     }
 
     pub fn is_blocked(&self, job: &Job) -> bool {

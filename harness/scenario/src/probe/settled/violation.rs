@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::time::{Duration, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 
+use super::last_seen::LastSeen;
 use super::objects::{Alloc, Eval, Job};
 use super::view::View;
 use super::wanted::Wanted;
 use super::{Rule, known, rules};
 use crate::job::JobName;
+use crate::lists::joined_if_any;
 use crate::nomad::types::Evaluation;
+use crate::probe::evaluation_details;
 use crate::probe::evidence::instant_of;
 use crate::step::Scene;
 
@@ -26,6 +28,9 @@ pub(crate) struct Violation {
     pub text: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub known_bug: Option<String>,
+    /// Whether it was not compared with the known bugs.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub not_compared: bool,
     /// The number of the step that found it.
     pub step: usize,
     pub allocations: Vec<String>,
@@ -46,9 +51,17 @@ pub(crate) struct Violations {
     pub latest: Vec<Violation>,
     /// Those that have failed a step.
     pub confirmed: Vec<Violation>,
+    /// The waits that the last look has accepted, although the scenario has not expected them.
+    pub accepted_waits: Vec<String>,
+    /// By region.
+    last_seen: BTreeMap<Option<String>, LastSeen>,
 }
 
 impl Violations {
+    pub(super) fn last_seen_in(&mut self, region: Option<String>) -> &mut LastSeen {
+        self.last_seen.entry(region).or_default()
+    }
+
     /// Ends a step. If it has failed, what its last look found is confirmed. Returns whether there is any.
     pub(crate) fn end_step(&mut self, step: usize, has_failed: bool) -> bool {
         let latest = std::mem::take(&mut self.latest);
@@ -92,6 +105,7 @@ impl Violations {
 }
 
 impl Violation {
+    /// Returns the first rule that a job breaks.
     pub(super) fn find(
         scene: &Scene<'_>,
         view: &View,
@@ -99,44 +113,85 @@ impl Violation {
         wanted: &Wanted<'_>,
     ) -> Option<Self> {
         let (rule, text) = rules::first_broken(view, job, wanted)?;
+        let mut violation = Self::new(scene, view, job, rule, text);
+
         // The same state can be what a user's job asks for.
         let mut registered = scene.registered_jobs().into_iter();
         let is_sample = registered.any(|known| known.is_sample && known.name == job.root());
-        let version = scene.target.engine().version.parse().ok();
-        let version = version.filter(|_| is_sample);
-        Some(Self {
+        if is_sample && let Ok(version) = scene.target.engine().version.parse() {
+            let bug = known::identify(&version, rule, view, job);
+            violation.known_bug = bug.map(ToString::to_string);
+            violation.not_compared = false;
+        }
+        Some(violation)
+    }
+
+    pub(super) fn new(
+        scene: &Scene<'_>,
+        view: &View,
+        job: &Job,
+        rule: Rule,
+        mut text: String,
+    ) -> Self {
+        if rule.can_have_reasons() {
+            text += &scene.reasons_in_words(&view.reasons(job));
+        }
+        Self {
             rule,
             job: job.root().label(),
             name: Some(job.root()),
             text,
-            known_bug: version
-                .and_then(|version| known::identify(&version, rule, view, job))
-                .map(ToString::to_string),
+            known_bug: None,
+            not_compared: true,
             steps: Vec::new(),
             scheduled: view
                 .evaluations_of(job)
-                .map(|eval| (created_ms(scene, eval), eval.describe()))
+                .map(|eval| (created_ms(scene, eval), describe(&eval.info)))
                 .collect(),
             step: 0,
-            allocations: view.allocations_of(job).map(Alloc::describe).collect(),
+            allocations: history(view, job),
             evaluations: view
                 .evaluations_of(job)
                 .map(|eval| eval.info.clone())
                 .collect(),
-        })
+        }
     }
 
     /// Returns what equal failures of other jobs and runs have in common.
     pub(crate) fn signature(&self) -> String {
         match &self.known_bug {
             Some(bug) => format!("rule `{}`, like a known bug: {bug}", self.rule),
+            None if self.not_compared => format!("rule `{}`", self.rule),
             None => format!("rule `{}`, like no known bug", self.rule),
         }
     }
 }
 
+/// Describes the last allocations that the servers have removed, and all that they list.
+fn history(view: &View, job: &Job) -> Vec<String> {
+    const REMOVED_MAX: usize = 20;
+    let removed = Vec::from_iter(view.removed_of(job));
+    let mut lines = Vec::new();
+    for alloc in &removed[removed.len().saturating_sub(REMOVED_MAX)..] {
+        lines.push(format!(
+            "no longer listed, last seen as {}",
+            alloc.describe()
+        ));
+    }
+    lines.extend(view.allocations_of(job).map(Alloc::describe));
+    lines
+}
+
+fn describe(eval: &Evaluation) -> String {
+    let mut text = format!("{:.8} for {}: {}", eval.id, eval.triggered_by, eval.status);
+    if let Some(details) = joined_if_any(evaluation_details(eval)) {
+        text += &format!(" ({details})");
+    }
+    text
+}
+
 fn created_ms(scene: &Scene<'_>, eval: &Eval) -> f64 {
-    let created = instant_of(UNIX_EPOCH + Duration::from_nanos(eval.create_time));
+    let created = instant_of(eval.created());
     created.map_or(0.0, |created| scene.recorder.at_ms(created))
 }
 

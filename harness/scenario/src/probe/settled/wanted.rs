@@ -82,6 +82,12 @@ impl<'v> Wanted<'v> {
         self.states().filter_map(State::wait).collect()
     }
 
+    /// Returns the groups that wait, although they have never run an allocation.
+    pub fn never_run(&self, view: &View, job: &Job) -> Vec<&'v str> {
+        let groups = self.0.keys().copied();
+        Vec::from_iter(groups.filter(|group| self.waits_in(group) && !view.has_run(job, group)))
+    }
+
     pub fn waits_in(&self, group: &str) -> bool {
         let mut states = self.0.get(group).into_iter().flatten();
         states.any(|state| state.wait().is_some())
@@ -236,12 +242,17 @@ impl<'v> Rollout<'v> {
 
     /// Judges the allocations that are missing beside the `present` ones. `all` are those that can fill the same places.
     fn add_missing(&mut self, noun: &str, wanted: usize, present: &[&Alloc], all: &[&Alloc]) {
-        let text = format!(
+        let mut text = format!(
             "the group `{}` has {} of {wanted} {noun}",
             self.group.name,
             present.len()
         );
         let names = BTreeSet::from_iter(present.iter().map(|alloc| &alloc.name));
+        if let Some(removed) = self.last_removed(all) {
+            let (name, status) = (&removed.name, &removed.client_status);
+            text +=
+                &format!("; `{name}` was last seen {status}, and the servers no longer list it");
+        }
         let mut newest = BTreeMap::from_iter(all.iter().map(|alloc| (&alloc.name, *alloc)));
         newest.retain(|name, alloc| {
             !names.contains(name) && alloc.awaits_replacement() && !self.keeps_place(alloc)
@@ -256,6 +267,15 @@ impl<'v> Rollout<'v> {
                 self.add_one_missing(ended.next(), !present.is_empty(), &text);
             }
         }
+    }
+
+    /// Returns the newest allocation that is gone from the lists, and has no successor among the `listed` ones.
+    fn last_removed(&self, listed: &[&Alloc]) -> Option<&'v Alloc> {
+        let removed = self.view.removed_of(self.job).filter(|removed| {
+            removed.task_group == self.group.name
+                && listed.iter().all(|alloc| alloc.name != removed.name)
+        });
+        removed.last()
     }
 
     /// `last` has had its place before.
@@ -347,7 +367,7 @@ impl<'v> Rollout<'v> {
         }
         let present = Vec::from_iter(present.into_values());
         self.add_missing(
-            "allocations that run or have finished",
+            "allocations that run or are listed as finished",
             self.group.count,
             &present,
             &all,

@@ -86,12 +86,12 @@ mod tests {
         all[0].status = "blocked".to_owned();
         all[0].failed_tg_allocs = [(
             "web".to_owned(),
-            serde_json::json!({ "DimensionExhausted": { "cpu": 3 } }),
+            serde_json::json!({ "NodesEvaluated": 3, "DimensionExhausted": { "cpu": 3 } }),
         )]
         .into();
         let html = evaluations(&all);
         assert!(
-            html.contains("failed to place web; nodes out of cpu: 3"),
+            html.contains("failed to place web: 3 nodes evaluated, 3 exhausted: cpu"),
             "{html}"
         );
         assert_eq!(html.matches("<tr><td>").count(), EVALUATIONS_PER_JOB + 1);

@@ -1,0 +1,112 @@
+//! Adds Nomad's reasons to the failure of a probe. No probe looks for them itself.
+
+use std::time::{Duration, SystemTime};
+
+use super::{Scene, StepError};
+use crate::directory::Directory;
+use crate::failure_kind::FailureKind;
+use crate::nomad::ApiError;
+use crate::nomad::cause::Reason;
+use crate::nomad::types::AllocStub;
+use crate::probe::{Condition, Probe};
+use crate::spec::AgentName;
+
+/// The types of events with which a client reports that it cannot start a task.
+const START_ERRORS: [&str; 4] = [
+    "Driver Failure",
+    "Failed Artifact Download",
+    "Failed Validation",
+    "Setup Failure",
+];
+/// Nomad's `EvalNackTimeout`: how long the leader waits for the server that has taken an evaluation.
+const NACK_TIMEOUT: Duration = Duration::from_secs(60);
+/// The most time between the beginning of a server's fault and an evaluation that the server may still have taken.
+const AROUND_LOSS: Duration = Duration::from_secs(10);
+
+/// Adds to a failure why allocations of the probe's job do not work, or are missing. A slow machine does not explain a
+/// task that cannot start, or a job that cannot be read.
+pub(super) async fn with_reasons(
+    scene: &Scene<'_>,
+    error: StepError,
+    that: &dyn Probe,
+    agents: &Directory,
+) -> StepError {
+    let (StepError::Failed { why, timed }, Some(job)) = (&error, job_of(scene, that)) else {
+        return error;
+    };
+    let (mut why, mut timed, job) = (why.clone(), *timed, job.as_str());
+
+    match agents.ask(|api| async move { api.job(job).await }).await {
+        Ok(registered) => {
+            let mut current = agents.job_allocations(job).await.unwrap_or_default();
+            current.retain(|alloc| alloc.job_version == registered.version);
+            if current.iter().any(cannot_start) {
+                timed = FailureKind::CannotRun.load_can_explain();
+            }
+        }
+        Err(error) if error.is_retryable() || matches!(error, ApiError::NoServer) => {
+            return StepError::Failed { why, timed };
+        }
+        Err(_) => timed = FailureKind::Refused.load_can_explain(),
+    }
+
+    // A broken rule has its reasons already.
+    if scene.violations().latest.is_empty() {
+        let reasons = agents.ask(|api| async move { api.reasons(job).await });
+        why += &scene.reasons_in_words(&reasons.await.unwrap_or_default());
+    }
+    StepError::Failed { why, timed }
+}
+
+fn job_of(scene: &Scene<'_>, that: &dyn Probe) -> Option<String> {
+    if let Some(Condition::Registered { service, .. }) = that.released()
+        && let Some(job) = scene.job_with_service(service)
+    {
+        return Some(job.id);
+    }
+    that.jobs().pop().map(str::to_owned)
+}
+
+/// Returns whether a task has not started since its driver, or its preparation, reported an error.
+fn cannot_start(alloc: &AllocStub) -> bool {
+    alloc.task_states.values().any(|task| {
+        let newest_first = task.events.iter().rev();
+        let mut since_start = newest_first.take_while(|event| event.event_type != "Started");
+        since_start.any(|event| START_ERRORS.contains(&event.event_type.as_str()))
+    })
+}
+
+impl Scene<'_> {
+    /// Returns the end of a message: each reason after a semicolon.
+    pub(crate) fn reasons_in_words(&self, reasons: &[Reason]) -> String {
+        let mut text = String::new();
+        for reason in reasons {
+            text += &format!("; {reason}");
+            if let Reason::Pending { created, .. } = reason
+                && let Some(server) = self.server_that_may_hold(*created)
+            {
+                let seconds = NACK_TIMEOUT.as_secs();
+                text += &format!(
+                    ": `{server}` was lost at that time, and Nomad retries an evaluation that went to a lost server \
+                     only after {seconds} s (hint: allow {seconds} s more in `within`)"
+                );
+            }
+        }
+        text
+    }
+
+    /// Returns a server that was lost around the time when an evaluation was created, unless its retry is overdue.
+    fn server_that_may_hold(&self, created: SystemTime) -> Option<&AgentName> {
+        let age = created.elapsed().unwrap_or_default();
+        if age > NACK_TIMEOUT + AROUND_LOSS {
+            return None;
+        }
+
+        let mut servers = self.agents.servers().map(|server| &server.info.name);
+        servers.find(|name| {
+            let began = self.ledger.change_began_at(name);
+            self.ledger.disturbed_at(name).is_some()
+                && began.is_some_and(|began| began.elapsed().abs_diff(age) <= AROUND_LOSS)
+        })
+    }
+}
