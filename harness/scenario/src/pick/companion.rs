@@ -4,9 +4,10 @@
 use std::fmt;
 
 use rand::rngs::StdRng;
+use rand::seq::SliceRandom as _;
 
 use super::{INTERVAL, LEADER_WITHIN, Pick, PickError, choose_some, first_node_running};
-use crate::companion::{Product, consul_leader};
+use crate::companion::{Companion, Product, consul_leader};
 use crate::directory::Directory;
 use crate::poll::eventually;
 use crate::spec::AgentName;
@@ -58,11 +59,13 @@ impl<'a> CompanionPick<'a> {
         let mut all = agents.companions().to_vec();
         all.retain(|companion| companion.product == self.product());
         match self {
-            Self::Leader if !all.is_empty() => {
-                let what = "Consul has a leader";
-                let leader = eventually(LEADER_WITHIN, INTERVAL, what, || consul_leader(&all));
-                let leader = leader.await.map_err(PickError::NoLeader)?;
-                return Ok(vec![leader.name.clone()]);
+            Self::Leader if !all.is_empty() => return Ok(vec![find_leader(&all).await?]),
+            Self::Majority if !all.is_empty() => {
+                all.retain(|companion| companion.is_server);
+                // Without a quorum, there is no leader to include.
+                let leader = find_leader(&all).await.ok();
+                let servers = all.into_iter().map(|server| server.name).collect();
+                return Ok(majority_with(leader, servers, rng));
             }
             Self::Beside(job) => {
                 let machine = Some(first_node_running(agents, job).await?);
@@ -78,6 +81,25 @@ impl<'a> CompanionPick<'a> {
     }
 }
 
+async fn find_leader(companions: &[Companion]) -> Result<AgentName, PickError> {
+    let what = "Consul has a leader";
+    let leader = eventually(LEADER_WITHIN, INTERVAL, what, || consul_leader(companions));
+    Ok(leader.await.map_err(PickError::NoLeader)?.name.clone())
+}
+
+/// A leader that survived would keep the blocking queries open, so that a job might not notice the outage.
+fn majority_with(
+    leader: Option<AgentName>,
+    mut servers: Vec<AgentName>,
+    rng: &mut StdRng,
+) -> Vec<AgentName> {
+    servers.shuffle(rng);
+    servers.sort_by_key(|server| Some(server) != leader.as_ref());
+    servers.truncate(servers.len() / 2 + 1);
+    servers.sort();
+    servers
+}
+
 impl fmt::Display for CompanionPick<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -85,6 +107,24 @@ impl fmt::Display for CompanionPick<'_> {
             Self::Majority => f.write_str("a majority of Consul's servers"),
             Self::Beside(job) => write!(f, "a Consul agent beside `{job}`"),
             Self::Vault => f.write_str("Vault"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use rand::SeedableRng as _;
+
+    use super::*;
+
+    #[test]
+    fn a_majority_always_has_the_leader() {
+        let servers = Vec::from_iter((1..=5).map(|n| AgentName(format!("consul.server-{n}"))));
+        for seed in 0..20 {
+            let mut rng = StdRng::seed_from_u64(seed);
+            let chosen = majority_with(Some(servers[3].clone()), servers.clone(), &mut rng);
+            assert_eq!(chosen.len(), 3);
+            assert!(chosen.contains(&servers[3]), "{seed}: {chosen:?}");
         }
     }
 }

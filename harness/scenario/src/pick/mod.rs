@@ -113,7 +113,7 @@ pub const PICKS: &[Word<Pick>] = &[
     ),
     Word::plain(
         "consul_majority",
-        "random Consul servers: just more than half",
+        "Consul's leader and random other Consul servers: just more than half",
         |_| CompanionPick::Majority.into(),
     ),
     Word {
