@@ -136,7 +136,7 @@ run_scenarios() {
     "${of_consul[@]}" vault-away secret-changes # `nomad-tests` runs them
   )
   if may_lack netem; then skipped+=(lossy-line slow-line); else install_need netem; fi
-  [ "$version" != 1.7.7 ] || skipped+=(disconnect-and-reconcile) # it needs Nomad 1.8
+  [ "$version" != 1.7.7 ] || skipped+=(client-reboots-offline disconnect-and-reconcile) # they need Nomad 1.8
   local may_fail=() # because of bugs in Nomad, which docs/nomad-versions.md explains
   [ "$version" != 1.7.7 ] || may_fail=(ec2-api-away=8)
   [ "$version" != 1.9.7 ] || may_fail=(disconnect-and-reconcile=9)

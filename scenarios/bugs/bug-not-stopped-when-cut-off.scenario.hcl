@@ -22,22 +22,19 @@ scenario "bug-not-stopped-when-cut-off" {
     job    = "fenced"
     within = "90s"
   }
-  call {
-    path = "/v1/nodes"
-    save = { node = "[0].ID" }
-  }
-  exec {
-    on       = "client-1"
-    command  = ["sh", "-c", "echo running=$(grep -lasz '^FENCED_ON=${saved.node}$' /proc/[0-9]*/environ | wc -l)."]
-    contains = "running=4."
+  expect "client_tasks" {
+    job     = "fenced"
+    on      = "client-1"
+    running = 4
+    within  = "10s"
   }
   inject "isolate" {
     on = "client-1"
   }
-  exec {
-    on       = "client-1"
-    command  = ["sh", "-c", "echo running=$(grep -lasz '^FENCED_ON=${saved.node}$' /proc/[0-9]*/environ | wc -l)."]
-    contains = "running=0."
-    within   = "50s"
+  expect "client_tasks" {
+    job     = "fenced"
+    on      = "client-1"
+    running = 0
+    within  = "50s"
   }
 }

@@ -13,9 +13,6 @@ job "fenced" {
         command = "sleep"
         args    = ["3617"]
       }
-      env {
-        FENCED_ON = node.unique.id
-      }
     }
   }
 }

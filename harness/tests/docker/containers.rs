@@ -10,9 +10,11 @@ use nomad_harness::poll::{Look, eventually};
 use nomad_harness::spec::Arch;
 
 use super::Sandbox;
+use crate::needs::find;
 
 crate::tests! {
     tasks_in_containers_stop_with_their_client_and_do_not_touch_other_containers: [Docker],
+    containers_are_seen_on_a_client_that_is_cut_off_on_nomad_itself: [Nightly, Docker, Nomad],
 }
 
 const CLUSTER: &str = "boxes";
@@ -167,5 +169,47 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
     sandbox.run_ok(&["down", CLUSTER]).await;
     sandbox.assert_nothing_left(CLUSTER).await;
     assert!(sandbox.docker.image(&image).await.unwrap().is_some());
+    sandbox.docker.remove_image(&image).await.unwrap();
+}
+
+async fn containers_are_seen_on_a_client_that_is_cut_off_on_nomad_itself() {
+    let sandbox = Sandbox::new().await;
+    let mut up = sandbox.rehearse();
+    up.args("up offline --servers=1 --clients=1 --engine=binary --nomad-binary".split(' '));
+    up.arg(find::nomad().unwrap());
+    let (code, _, log) = sandbox.texts(up).await;
+    assert_eq!(code, 0, "{log}");
+
+    let image = image(&sandbox, "offline").await;
+    let expect = |running, when| {
+        format!(
+            "expect \"client_tasks\" {{\njob = \"whoami-docker\"\non = \"client-1\"\n\
+             running = {running}\nstarts = 1\n{when}\n}}"
+        )
+    };
+    let steps = [
+        &format!("submit {{\njob = \"{JOB}\"\nvariables = {{ image = \"{image}\" }}\n}}"),
+        &expect(3, r#"within = "60s""#),
+        r#"inject "isolate" { on = "client-1" }"#,
+        &expect(3, r#"throughout = "2s""#),
+        r#"inject "kill" { on = "client-1" }"#,
+        r#"heal "kill" {}"#,
+        &expect(0, r#"within = "20s""#),
+        &expect(0, r#"throughout = "15s""#),
+    ];
+    let scenario = format!(
+        "scenario \"offline\" {{\ndescription = \"a\"\nneeds {{\nservers = 1\nclients = 1\n}}\n{}\n}}",
+        steps.join("\n")
+    );
+    let path = sandbox.folder.path().join("offline.scenario.hcl");
+    std::fs::write(&path, scenario).unwrap();
+
+    let mut run = sandbox.rehearse();
+    run.args(["run", "--cluster=offline", "--report"]);
+    run.arg(sandbox.folder.path().join("report")).arg(path);
+    let (code, out, log) = sandbox.texts(run).await;
+    assert!(code == 0 && out.contains("1 passed"), "{out}{log}");
+
+    sandbox.run_ok(&["down", "offline"]).await;
     sandbox.docker.remove_image(&image).await.unwrap();
 }

@@ -31,7 +31,7 @@ crate::tests! {
 const JOBS: [&str; 3] = ["desk", "chore", "sign"];
 
 /// Each probe, and its arguments with commas between them. They are true after the first version of a healthy job.
-const FIRST_VERSION: [(&str, &str); 12] = [
+const FIRST_VERSION: [(&str, &str); 13] = [
     ("deployment", r#"job = "desk@NS""#),
     ("allocations", r#"job = "desk@NS", running = 1"#),
     ("same_allocations", r#"job = "desk@NS", running = 1"#),
@@ -45,6 +45,10 @@ const FIRST_VERSION: [(&str, &str); 12] = [
     ("registered", r#"service = "desk@NS", instances = 1"#),
     ("consul_services", r#"job = "sign@NS""#),
     ("placement", r#"job = "desk@NS", on = "client-1""#),
+    (
+        "client_tasks",
+        r#"job = "desk@NS", on = "client-1", running = 1"#,
+    ),
     ("settled", r#"job = "desk@NS""#),
     ("completed", r#"job = "chore@NS", allocations = 1"#),
 ];

@@ -171,7 +171,11 @@ async fn a_client_keeps_its_cgroups_to_itself_on_nomad_itself() {
     let mut run = run_tasks(&sandbox, "cores = 1", command).await;
     assert_eq!(groups_of_tasks("/sys/fs/cgroup".as_ref()), of_host);
     let runs = std::fs::read_dir(sandbox.folder.path().join("rehearse/.processes"));
-    let id = runs.unwrap().next().unwrap().unwrap().file_name();
+    let folder = runs.unwrap().next().unwrap().unwrap();
+    let id = folder.file_name();
+    let links = std::fs::read_dir(folder.path().join("alloc-dirs")).unwrap();
+    let alloc_dirs = Vec::from_iter(links.map(|link| link.unwrap().path().canonicalize().unwrap()));
+    assert_eq!(alloc_dirs.len(), 2);
     let mut own = in_kernel();
     own.retain(|group| group.ends_with(format!("rehearse-{}", id.display())));
     assert!(
@@ -181,6 +185,7 @@ async fn a_client_keeps_its_cgroups_to_itself_on_nomad_itself() {
     run.kill().await.unwrap();
     sandbox.assert_nothing_left().await;
     assert!(own.iter().all(|group| !group.exists()), "{own:?}");
+    assert!(alloc_dirs.iter().all(|dir| !dir.exists()), "{alloc_dirs:?}");
 }
 
 async fn the_cluster_of_a_successful_up_keeps_running() {

@@ -12,6 +12,7 @@ mod proxy;
 #[path = "../released/sessions.rs"]
 mod released;
 mod shrink;
+mod task_api;
 
 use std::path::PathBuf;
 use std::process::{Output, Stdio};
@@ -42,6 +43,7 @@ fn main() {
             proxy::tests(),
             released::tests(),
             shrink::tests(),
+            task_api::tests(),
         ],
     )
 }

@@ -61,6 +61,7 @@ const PARTS: &[(&str, Part)] = &[
     ("ingress", ingress::run),
     ("net", tools::net),
     ("data", tools::data),
+    ("client-state", tools::client_state),
     ("df", tools::df),
     ("after", tools::after),
     ("unit", tools::unit::run),

@@ -226,6 +226,38 @@ impl Target for DockerCluster {
         self.end_of_proxy().await
     }
 
+    fn missing_task_api(&self) -> Option<String> {
+        let processes = self.docker.processes()?;
+        if self.record.engine.simulated || self.setting("client.alloc_dir").is_some() {
+            return None;
+        }
+        self.task_runners().find_map(|client| {
+            let name = &client.name;
+            let why = processes.why_alloc_dir_is_long(self.container(name))?;
+            Some(format!(
+                "tasks on `{name}` have no socket of the Task API: it runs as a process and {why}, so the path is too \
+                 long (use `--target docker`)"
+            ))
+        })
+    }
+
+    fn can_list_client_tasks(&self) -> bool {
+        // Both need clients that have the built-in program, and our paths.
+        self.capabilities.contains(&Capability::KeepTasks)
+    }
+
+    async fn client_tasks(
+        &self,
+        client: &AgentName,
+    ) -> Result<Option<Vec<crate::target::ClientTask>>, ControlError> {
+        let tasks = self.read_client_tasks(client).await;
+        tasks.map_err(|source| ControlError {
+            action: "list the tasks of",
+            agent: self.called(client),
+            source,
+        })
+    }
+
     fn setting(&self, key: &str) -> Option<&str> {
         self.record.spec.set.get(key).map(String::as_str)
     }

@@ -9,6 +9,7 @@ mod authority;
 mod bring_up;
 mod certificates;
 mod client_files;
+mod client_tasks;
 pub mod companions;
 mod conditions;
 mod configuration;

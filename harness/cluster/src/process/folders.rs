@@ -2,11 +2,16 @@
 //! and files use the paths of a container; only this file translates them.
 
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use super::namespaces;
+use rehearse_tools::processes::{ensure_short_alloc_dir, short_alloc_dir};
+
 use super::store::StoredProcess;
-use crate::agent_config::{CONFIG_DIR, HOME_DIR};
+use super::{Processes, namespaces};
+use crate::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR};
+use crate::docker::labels;
 use crate::engine::{BUILT_IN, NOMAD};
+use crate::spec::Role;
 
 pub(super) struct AgentFolders {
     /// Path in a container and path on this machine, the longest first.
@@ -84,6 +89,39 @@ impl AgentFolders {
             configuration,
             pairs.map(|(inside, here)| (quoted(here), inside.clone())),
         )
+    }
+}
+
+/// Gives a client of real Nomad an `alloc_dir` in which the sockets of the Task API fit. On a disk of a fixed size, it
+/// keeps the default, because a full disk must also hit the tasks.
+pub(super) fn shorten_alloc_dir(folder: &Path, plan: &StoredProcess) -> io::Result<()> {
+    let is_client = labels::get(&plan.labels, labels::ROLE) == Some(&Role::Client.to_string());
+    if !is_client || plan.disk.is_some() {
+        return Ok(());
+    }
+    let data_dir = AgentFolders::new(folder, plan).path(DATA_DIR);
+    let (Some(run), Some(data_dir)) = (folder.parent(), data_dir) else {
+        return Ok(());
+    };
+    let alloc_dir = ensure_short_alloc_dir(run, &data_dir)?.unwrap_or(data_dir.join("alloc"));
+
+    // Nomad reads this file before the main one, so a setting of the user wins.
+    let setting = format!("client {{\n  alloc_dir = \"{}\"\n}}\n", quoted(&alloc_dir));
+    fs::write(folder.join("config/alloc.hcl"), setting)
+}
+
+impl Processes {
+    /// Returns why the `alloc_dir` of a client of real Nomad is too long for the sockets of the Task API.
+    pub(crate) fn why_alloc_dir_is_long(&self, client: &str) -> Option<&'static str> {
+        let (folder, plan) = self.agent("look at", client).ok()?;
+        if plan.disk.is_some() {
+            return Some("its data have a fixed size");
+        }
+        let data_dir = AgentFolders::new(&folder, &plan).path(DATA_DIR)?;
+        if short_alloc_dir(&data_dir).is_some() || !data_dir.join("alloc").is_dir() {
+            return None;
+        }
+        Some("programs cannot run in `/var/tmp` or `/tmp`, or an earlier rehearse has created it")
     }
 }
 

@@ -16,7 +16,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 use tokio::sync::{OnceCell, mpsc};
 
-use super::folders::AgentFolders;
+use super::folders::{AgentFolders, shorten_alloc_dir};
 use super::limits::Groups;
 use super::store::StoredProcess;
 use super::{Processes, io_error, namespaces};
@@ -165,6 +165,7 @@ impl Processes {
         set_environment(&mut command, folder, plan);
         if runs_nomad(plan) {
             command.env("TMPDIR", fit_for_sockets(temporary(folder)));
+            shorten_alloc_dir(folder, plan).map_err(io_error(ACTION, &plan.name))?;
         }
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         command.stderr(Stdio::null());

@@ -18,7 +18,7 @@ use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
-use rehearse_tools::processes::{AgentProcess, remove_groups};
+use rehearse_tools::processes::{AgentProcess, remove_groups, remove_short_alloc_dirs};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -179,6 +179,7 @@ impl Processes {
         }
         AgentProcess::new(namespaces::holder_folder(run)).end()?;
         remove_groups(run)?;
+        remove_short_alloc_dirs(run)?;
         remove(run)?;
         super::run::release(run);
         // Fails if there are other runs.

@@ -2,6 +2,7 @@
 //! [`Target`], never Docker or AWS directly, so each of them works on every kind of cluster.
 
 mod capability;
+mod client_task;
 mod engine;
 mod network;
 
@@ -20,6 +21,8 @@ use crate::spec::{AgentName, Arch, Role};
 use crate::tls::Pair;
 
 pub use self::capability::Capability;
+#[doc(hidden)]
+pub use self::client_task::ClientTask;
 pub use self::engine::EngineInfo;
 pub use self::network::{Line, Traffic, Way};
 /// The old names of [`CertificateKind`] and [`ExecOutput`].
@@ -282,6 +285,24 @@ pub trait Target: Send + Sync {
     #[doc(hidden)]
     async fn own_failure(&self) -> Option<String> {
         None
+    }
+    /// Returns why tasks lack the socket of the Task API, which they would have on a real machine.
+    #[doc(hidden)]
+    fn missing_task_api(&self) -> Option<String> {
+        None
+    }
+    /// Returns whether it supports [`Target::client_tasks`].
+    #[doc(hidden)]
+    fn can_list_client_tasks(&self) -> bool {
+        false
+    }
+    /// Returns the tasks that are found on a client itself; `None` if its machine is off.
+    #[doc(hidden)]
+    async fn client_tasks(
+        &self,
+        client: &AgentName,
+    ) -> Result<Option<Vec<ClientTask>>, ControlError> {
+        unsupported("list the tasks of", client)
     }
     /// Starts one more client. From then on, [`Target::agents`] lists it.
     async fn add_client(&self) -> Result<AgentName, ControlError> {

@@ -163,6 +163,15 @@ impl Pick {
         }
     }
 
+    /// Returns whether it needs a server of Nomad that works, to ask it or to choose it.
+    pub(crate) fn asks_servers(&self) -> bool {
+        match self {
+            Self::Named(_) | Self::NodeRunning { .. } => self.job().is_some(),
+            Self::Everyone => false,
+            _ => self.may_choose(Role::Server),
+        }
+    }
+
     /// Returns the same choice by another job.
     pub(crate) fn by_job(&self, job: &str) -> Self {
         match self {

@@ -1,12 +1,13 @@
 //! The probes that [`Condition`] has no variant for, because it is released.
 
 use std::fmt;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Grounds;
-use super::{Condition, log, node, placement, settled};
+use super::{Condition, client_tasks, log, node, placement, settled};
 use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::need::ClusterNeed;
@@ -24,6 +25,14 @@ pub(crate) trait Probe: fmt::Display + Sync {
     /// Returns the jobs that it refers to.
     fn jobs(&self) -> Vec<&str>;
     fn needs(&self) -> Vec<ClusterNeed>;
+    /// Returns whether it needs a server of Nomad. If not, it can be checked while all of them are down.
+    fn asks_servers(&self) -> bool {
+        true
+    }
+    /// Returns the shortest pause between two checks, if they are expensive.
+    fn interval_min(&self) -> Duration {
+        Duration::ZERO
+    }
     /// Returns its choice of agents, which the step replaces by their names.
     fn agents_mut(&mut self) -> Option<&mut Pick> {
         None
@@ -80,6 +89,7 @@ added_probes! {
     Placement(placement::Placement) as placement::WORD,
     Log(log::Log) as log::WORD,
     Settled(settled::Settled) as settled::WORD,
+    ClientTasks(client_tasks::ClientTasks) as client_tasks::WORD,
     #[cfg(test)]
     TestLog(crate::fake::words::TestLog) as crate::fake::words::PROBE,
 }

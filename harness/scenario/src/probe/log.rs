@@ -21,7 +21,7 @@ use crate::poll::Look;
 use crate::step::Scene;
 use crate::target::Capability;
 
-const LINES: usize = 10_000;
+pub(super) const LINES: usize = 10_000;
 
 /// The time of a line of the log, as text or as JSON. Only in JSON does the zone have a colon.
 static TIME: LazyLock<Regex> = LazyLock::new(|| {
@@ -104,13 +104,17 @@ impl Probe for Log {
         vec![Capability::RealNomad.into()]
     }
 
+    fn asks_servers(&self) -> bool {
+        self.on.asks_servers()
+    }
+
     fn agents_mut(&mut self) -> Option<&mut Pick> {
         Some(&mut self.on)
     }
 }
 
 /// Returns when the line at this position was logged. One without a time gets that of the next one.
-fn time_at(log: &str, position: usize) -> SystemTime {
+pub(super) fn time_at(log: &str, position: usize) -> SystemTime {
     let start = log[..position].rfind('\n').map_or(0, |end| end + 1);
     let time = TIME.captures(&log[start..]).and_then(|parts| {
         let zone = match (parts.get(2), parts.get(3)) {

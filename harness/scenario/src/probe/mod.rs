@@ -5,6 +5,7 @@ mod added;
 pub mod allocations;
 mod any_certificate;
 pub mod canaries;
+mod client_tasks;
 pub mod completed;
 mod consul_leader;
 pub(crate) mod consul_services;
@@ -407,6 +408,10 @@ impl Probe for Condition {
             Self::ConsulLeader | Self::ConsulServices { .. } => vec![Capability::Consul.into()],
             _ => Vec::new(),
         }
+    }
+
+    fn asks_servers(&self) -> bool {
+        *self != Self::ConsulLeader
     }
 
     fn released(&self) -> Option<&Condition> {

@@ -611,6 +611,30 @@ fn a_check_without_a_server_to_ask_is_reported() {
 }
 
 #[test]
+fn a_probe_that_needs_no_server_is_accepted_while_all_are_down() {
+    let tasks = "job = \"whoami\"\nrunning = 1";
+    for (probe, args, is_accepted) in [
+        ("consul_leader", String::new(), true),
+        ("log", "on = last\ncontains = \"a\"".to_owned(), true),
+        ("log", "on = leader\ncontains = \"a\"".to_owned(), false),
+        ("client_tasks", format!("{tasks}\non = all(client)"), true),
+        (
+            "client_tasks",
+            format!("{tasks}\non = node_running(\"whoami\")"),
+            false,
+        ),
+        ("client_tasks", tasks.to_owned(), false),
+    ] {
+        let text = format!(
+            "scenario \"a\" {{\ndescription = \"a\"\nsubmit {{ job = builtin.whoami }}\n\
+             inject \"kill\" {{ on = all(server) }}\nexpect \"{probe}\" {{\n{args}\nwithin = \"5s\"\n}}\n}}"
+        );
+        let scenario = read("a.scenario.hcl", &text, None, &BTreeMap::new());
+        assert_eq!(scenario.is_ok(), is_accepted, "{text}: {scenario:?}");
+    }
+}
+
+#[test]
 fn a_key_with_dots_is_told_to_get_quotes() {
     for key in ["server.x", "client.meta.rack", "Servers[0].Voter"] {
         let problems = problems_of(&format!(

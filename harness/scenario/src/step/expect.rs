@@ -167,11 +167,12 @@ pub(super) async fn run(
     measured_as: Option<&str>,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = scene.agents_to_ask(&what)?;
+    let agents = scene.agents_for(that, &what)?;
     let start = Instant::now();
     let interval = that
         .released()
         .map_or(INTERVAL, interval)
+        .max(that.interval_min())
         .max(scene.inputs.pause_between_looks());
     let wait = scene.wait_for_state(within, interval, &what, || {
         Box::pin(fresh::look_with_evidence(scene, that, &agents))

@@ -118,7 +118,7 @@ impl Statement {
         AnyFault::named(&self.args.text(Self::LABEL)).expect("the reader has found it")
     }
 
-    pub(super) fn probe(&self) -> AnyProbe {
+    pub(crate) fn probe(&self) -> AnyProbe {
         if let Some(Object::Probe(condition)) = &self.object {
             return AnyProbe::Released(condition.clone());
         }

@@ -39,8 +39,9 @@ pub(super) async fn throughout(
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = scene.agents_to_ask(&what)?;
-    let looked = poll::throughout(lasting, INTERVAL, &what, || async {
+    let agents = scene.agents_for(that, &what)?;
+    let interval = INTERVAL.max(that.interval_min());
+    let looked = poll::throughout(lasting, interval, &what, || async {
         match that.look(scene, &agents).await {
             Look::Done(_) => Ok(()),
             Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => Err(seen),
@@ -62,11 +63,12 @@ pub(super) async fn never(
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = format!("never {that}");
-    let agents = scene.agents_to_ask(&what)?;
+    let agents = scene.agents_for(that, &what)?;
+    let interval = INTERVAL.max(that.interval_min());
     // The checks without an answer: how long each took, and why.
     let silent = Mutex::new(Vec::new());
     let start = Instant::now();
-    let looked = poll::throughout(lasting, INTERVAL, &what, || async {
+    let looked = poll::throughout(lasting, interval, &what, || async {
         let began = Instant::now();
         let why = match that.look(scene, &agents).await {
             Look::Done(seen) => return Err(seen),
@@ -78,7 +80,7 @@ pub(super) async fn never(
             },
             Look::Silent(why) => why,
         };
-        lock(&silent).push((began.elapsed() + INTERVAL, why));
+        lock(&silent).push((began.elapsed() + interval, why));
         Ok(())
     });
     let looks = looked.await.map_err(|error| {

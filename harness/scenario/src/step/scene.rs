@@ -26,6 +26,7 @@ use crate::journal::JournalError;
 use crate::measure::Measure;
 use crate::mutex::lock;
 use crate::pick::{Pick, PickError, agent_names};
+use crate::probe::Probe;
 use crate::probe::settled::Violations;
 use crate::spec::{AgentName, Role};
 use crate::target::Target;
@@ -101,6 +102,8 @@ pub(super) struct SharedState {
     pub has_stayed_wrong: bool,
     /// Whether a job with containers was submitted.
     pub has_containers: bool,
+    /// Whether a job that names the socket of the Task API was submitted.
+    pub uses_task_api: bool,
     pub measures: Vec<Measure>,
     pub jobs: Vec<RunJob>,
     pub registered: Vec<Registered>,
@@ -372,6 +375,15 @@ impl<'t> Scene<'t> {
         Err(StepError::Inconclusive { why })
     }
 
+    /// Like [`Scene::agents_to_ask`], for a probe, which may need no server.
+    pub(super) fn agents_for(&self, probe: &dyn Probe, what: &str) -> Result<Directory, StepError> {
+        if probe.asks_servers() {
+            self.agents_to_ask(what)
+        } else {
+            Ok(self.untouched())
+        }
+    }
+
     /// Chooses agents among those without an active fault.
     ///
     /// # Errors
@@ -486,6 +498,14 @@ impl<'t> Scene<'t> {
     pub(crate) fn has_containers(&self) -> bool {
         let mut own = self.inputs.own_jobs();
         self.lock().has_containers || own.any(|own| crate::adapt::has_containers(&own.first.job))
+    }
+
+    /// Returns why a job of the run lacks the socket of the Task API, if it names that.
+    pub(crate) fn missing_task_api(&self) -> Option<String> {
+        if !self.lock().uses_task_api {
+            return None;
+        }
+        self.target.missing_task_api()
     }
 
     /// Records a change that cannot be undone, so that no other scenario uses the cluster.

@@ -156,6 +156,7 @@ async fn send(
     }
     scene.record_change_of(id, false).await;
     scene.lock().has_containers |= crate::adapt::has_containers(job);
+    scene.lock().uses_task_api |= names_task_api(job);
     let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = scene.guard() else {
         return api.register_at(body, None).await.map(Ok);
@@ -203,4 +204,9 @@ async fn existing_job(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Option<V
         Err(ApiError::Status { status: 404, .. }) => Ok(None),
         Err(error) => Err(error),
     }
+}
+
+fn names_task_api(job: &Value) -> bool {
+    let text = job.to_string();
+    text.contains("api.sock") || text.contains("NOMAD_UNIX_ADDR")
 }

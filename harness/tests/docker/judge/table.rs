@@ -66,6 +66,10 @@ pub(super) const SITUATIONS: &[Situation] = &[
             Probe("settled", r#"job = "talks""#),
             Probe("node", r#"on = "client-1""#),
             Probe("placement", r#"job = "talks", on = "client-1""#),
+            Probe(
+                "client_tasks",
+                r#"job = "talks", on = "client-1", running = 1"#,
+            ),
             OldState(
                 "log",
                 r#"on = "client-1", contains = "registration complete""#,

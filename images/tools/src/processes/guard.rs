@@ -7,7 +7,7 @@ use std::io;
 use std::path::Path;
 use std::process::ExitCode;
 
-use super::{AgentProcess, CLUSTER, ENDED, KEPT, remove_groups};
+use super::{AgentProcess, CLUSTER, ENDED, KEPT, remove_groups, remove_short_alloc_dirs};
 
 /// Runs this part of the program.
 #[must_use]
@@ -36,6 +36,7 @@ fn end(run: &Path) -> io::Result<()> {
     let cluster = fs::read_to_string(run.join(CLUSTER)).ok();
     end_agents(run)?;
     remove_groups(run)?;
+    remove_short_alloc_dirs(run)?;
     if let Some(cluster) = cluster.filter(|cluster| belongs_to(run, Path::new(cluster))) {
         remove(Path::new(&cluster))?;
     }

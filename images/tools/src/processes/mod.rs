@@ -5,6 +5,7 @@
 //! RUN/kept          the run outlives the process that created it
 //! RUN/cluster       path of the cluster's folder, which is removed with the run
 //! RUN/groups        the folders of its agents' control groups, if there are any
+//! RUN/alloc-dirs    links to its clients' allocation directories, which are elsewhere
 //! RUN/NAME/lock     locked while any process of the agent is running
 //!          agent    its process ID and start time
 //!          code     its exit code, once it has ended
@@ -15,6 +16,7 @@
 //! disks. [`guard`] ends a run after its creator has died. The lock shows whether an agent is running,
 //! because the kernel releases it when the process is killed.
 
+mod alloc_dirs;
 mod groups;
 mod guard;
 #[cfg_attr(not(target_os = "linux"), path = "no_namespaces.rs")]
@@ -29,6 +31,7 @@ use nix::fcntl::{Flock, FlockArg};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+pub use alloc_dirs::{ensure_short_alloc_dir, remove_short_alloc_dirs, short_alloc_dir};
 #[doc(hidden)]
 pub use groups::make_group;
 pub use groups::{GROUPS, group_folders, groups, remove_groups};

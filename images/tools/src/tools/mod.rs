@@ -1,6 +1,7 @@
 //! Tools for containers that contain no other programs: no shell, no `ip`, no `df`.
 
 mod after;
+mod client_state;
 mod data;
 mod df;
 pub(crate) mod net;
@@ -42,6 +43,12 @@ pub fn net(args: &[String]) -> ExitCode {
 #[must_use]
 pub fn after(args: &[String]) -> ExitCode {
     report(after::run(args).map(|never| match never {}))
+}
+
+/// Runs `client-state`: prints the stored state of a client of real Nomad, and the starts of all processes.
+#[must_use]
+pub fn client_state(args: &[String]) -> ExitCode {
+    report(client_state::run(args))
 }
 
 /// Runs `data`: changes an agent's data as a fault does.

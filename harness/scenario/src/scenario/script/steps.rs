@@ -288,7 +288,7 @@ impl Reader<'_> {
                     self.measures.extend(started.takes);
                 }
             }
-            ("expect", _) => self.check_expect(block, &statement.args),
+            ("expect", _) => self.check_expect(block, statement),
             ("start", _) => {
                 let request = load::request_of(&statement.args);
                 if let Some(Err(message)) = request.map(|request| request.build("")) {
@@ -312,15 +312,20 @@ impl Reader<'_> {
         }
     }
 
-    fn check_expect(&mut self, block: &Block, args: &Args) {
-        if let Some(fault) = self.silenced_by {
+    fn check_expect(&mut self, block: &Block, statement: &Statement) {
+        // After a problem, the probe may lack a value.
+        if let Some(fault) = self.silenced_by
+            && self.problems.is_empty()
+            && statement.probe().get().asks_servers()
+        {
             let message = format!(
-                "every server has the fault `{fault}` here, so none can be asked: use `on = majority`, or `heal` it before this"
+                "every server has the fault `{fault}` here, so none can be asked: use `on = majority`, or `heal` it before this; \
+                 `client_tasks` and `log` need no server if you name their agents"
             );
             self.add_problem(block.ident.span(), message);
         }
         let measured = block.body.get_attribute("measured_as");
-        if let Some(attribute) = measured.filter(|_| !args.has("within")) {
+        if let Some(attribute) = measured.filter(|_| !statement.args.has("within")) {
             self.add_problem(attribute.key.span(), "`measured_as` needs `within`");
         }
     }

@@ -1,0 +1,330 @@
+//! Checks on the clients themselves which tasks of a job run, and how often each has started.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::{Duration, UNIX_EPOCH};
+
+use async_trait::async_trait;
+use regex::{Regex, escape};
+use serde::{Deserialize, Serialize};
+
+use super::evidence::{Grounds, first_hand};
+use super::look::done_if;
+use super::{AnyProbe, Probe, log};
+use crate::causes::with_causes;
+use crate::directory::Directory;
+use crate::grammar::{Arg, Type, Word};
+use crate::need::ClusterNeed;
+use crate::pick::Pick;
+use crate::plural::counted;
+use crate::poll::Look;
+use crate::spec::AgentName;
+use crate::step::Scene;
+use crate::target::{Capability, ClientTask};
+
+/// Each check starts Nomad's program once on each client.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// How many tasks a message describes.
+const DESCRIBED_MAX: usize = 8;
+
+const ACCESS_TO_CLIENTS: ClusterNeed = ClusterNeed::Added {
+    word: "client-state",
+    how_to_enable: Some("a local cluster with `--engine binary` or `--engine release`"),
+    is_met_by: |target| target.can_list_client_tasks(),
+};
+
+pub(super) const WORD: Word<AnyProbe> = Word {
+    name: "client_tasks",
+    about: "exactly this many tasks of the job have a process or a container on these clients. It asks no server, so it \
+            also works in an outage, and on a client that is cut off. It needs a local cluster of real Nomad",
+    args: &[
+        Arg::required("job", Type::Job, "the job"),
+        Arg::required("on", Type::Agents, "which clients"),
+        Arg::optional(
+            "task",
+            Type::Text,
+            "only the tasks with this name, of which the clients must know one",
+        ),
+        Arg::required("running", Type::Count, "how many run"),
+        Arg::optional(
+            "starts",
+            Type::Count,
+            "how often each has started on its client, including the starts in allocations that it has replaced there",
+        ),
+    ],
+    takes: &[],
+    build: |args| {
+        AnyProbe::ClientTasks(ClientTasks {
+            on: Pick::of(args.word("on")),
+            job: args.text("job"),
+            task: args.opt_text("task"),
+            running: args.opt_size("running").unwrap_or_default(),
+            starts: args.opt_size("starts"),
+        })
+    },
+};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ClientTasks {
+    on: Pick,
+    job: String,
+    task: Option<String>,
+    running: usize,
+    starts: Option<usize>,
+}
+
+/// The tasks with one name, in the allocations with one name, on one client.
+#[derive(Default)]
+struct Tally {
+    running: usize,
+    /// It is only counted if the step asks for it.
+    starts: usize,
+}
+
+/// By their description in messages.
+type Tallies = BTreeMap<String, Tally>;
+
+impl fmt::Display for ClientTasks {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&counted(self.running, "task"))?;
+        if let Some(task) = &self.task {
+            write!(f, " `{task}`")?;
+        }
+        write!(f, " of `{}` running on {}", self.job, self.on)?;
+        if let Some(starts) = self.starts {
+            write!(f, " after {} each", counted(starts, "start"))?;
+        }
+        Ok(())
+    }
+}
+
+impl ClientTasks {
+    /// The error says why the answer is unknown.
+    async fn tally(&self, scene: &Scene<'_>, client: &AgentName) -> Result<Tallies, String> {
+        if !scene.target.runs_tasks(client) {
+            return Err(format!("`{client}` is not a client"));
+        }
+        let tasks = scene.target.client_tasks(client).await;
+        let tasks = match tasks.map_err(|error| with_causes(&error))? {
+            Some(tasks) => tasks,
+            None if self.starts.is_none() && self.task.is_none() => Vec::new(),
+            None => return Err(format!("`{client}` is down, so its state cannot be read")),
+        };
+
+        let mut tallies = Tallies::new();
+        for task in self.select(&tasks, scene.agents.namespace()) {
+            let name = format!("`{}` of `{}` on `{client}`", task.name, task.alloc_name);
+            let Some(is_running) = task.is_running else {
+                return Err(format!(
+                    "{name} has a driver without a process or a container"
+                ));
+            };
+            let mut starts = 0;
+            if self.starts.is_some() {
+                starts = count_starts(scene, client, task).await.ok_or_else(|| {
+                    format!("the starts of {name} are unknown: Nomad keeps ten events, and the log lacks the others")
+                })?;
+            }
+            let tally = tallies.entry(name).or_default();
+            tally.running += usize::from(is_running);
+            tally.starts += starts;
+        }
+        Ok(tallies)
+    }
+
+    /// Leaves out what has ended with a purged job of the same ID, e.g. in an earlier run.
+    fn select<'t>(&self, tasks: &'t [ClientTask], namespace: &str) -> Vec<&'t ClientTask> {
+        let mut selected = Vec::from_iter(tasks);
+        selected.retain(|task| {
+            task.namespace == namespace && [&task.job_id, &task.parent_job_id].contains(&&self.job)
+        });
+
+        let mut newest = BTreeMap::new();
+        for task in &selected {
+            let index = newest.entry(task.job_id.clone()).or_default();
+            *index = task.job_create_index.max(*index);
+        }
+        selected.retain(|task| {
+            task.is_running == Some(true) || task.job_create_index == newest[&task.job_id]
+        });
+
+        if let Some(name) = &self.task {
+            selected.retain(|task| task.name == *name);
+        }
+        selected
+    }
+
+    fn judge(&self, tallies: &Tallies) -> Look<String> {
+        if tallies.is_empty() {
+            let is_about_a_task = self.task.is_some() || self.starts.unwrap_or(0) > 0;
+            let seen = "there is no such task".to_owned();
+            return done_if(self.running == 0 && !is_about_a_task, seen);
+        }
+        let running: usize = tallies.values().map(|tally| tally.running).sum();
+        let has_other_starts = |tally: &Tally| self.starts.is_some_and(|n| n != tally.starts);
+        let is_true = running == self.running && !tallies.values().any(has_other_starts);
+
+        let mut wrong_first = Vec::from_iter(tallies);
+        wrong_first.sort_by_key(|(_, tally)| !has_other_starts(tally));
+        let mut parts = Vec::new();
+        for (name, tally) in wrong_first.into_iter().take(DESCRIBED_MAX) {
+            let state = match tally.running {
+                0 => "does not run",
+                _ => "runs",
+            };
+            parts.push(match self.starts {
+                Some(_) => format!("{name} {state} after {}", counted(tally.starts, "start")),
+                None => format!("{name} {state}"),
+            });
+        }
+        if tallies.len() > DESCRIBED_MAX {
+            parts.push(format!("and {} more", tallies.len() - DESCRIBED_MAX));
+        }
+        done_if(is_true, format!("{running} running: {}", parts.join(", ")))
+    }
+}
+
+/// Nomad's own counter of restarts misses the start after a reboot, and includes attempts that have failed.
+async fn count_starts(scene: &Scene<'_>, client: &AgentName, task: &ClientTask) -> Option<usize> {
+    let first_event = task.events.first();
+    if first_event.is_none_or(|event| event.event_type == "Received") {
+        return Some(starts_in_events(task));
+    }
+    let log = scene.target.logs(client, log::LINES).await.ok()?;
+    starts_in_log(task, &log)
+}
+
+fn starts_in_events(task: &ClientTask) -> usize {
+    let events = task.events.iter();
+    events.filter(|event| event.event_type == "Started").count()
+}
+
+/// Returns `None` if the log begins after the allocation, or has no task events.
+fn starts_in_log(task: &ClientTask, log: &str) -> Option<usize> {
+    let created = UNIX_EPOCH + Duration::from_nanos(task.alloc_create_time.unsigned_abs());
+    if log::time_at(log, 0) > created {
+        return None;
+    }
+
+    // The fields of a line, as text or as JSON.
+    let (alloc, name) = (escape(&task.alloc_id), escape(&task.name));
+    let fields = format!(r#"alloc_id\W+{alloc}.*\btask(?:=|":)"?{name}"?[ ,]"?type\W+(\w+)"#);
+    let fields = Regex::new(&fields).ok()?;
+    let events = fields.captures_iter(log);
+    let types = Vec::from_iter(events.map(|event| event.extract::<1>().1[0]));
+
+    let starts = types.iter().filter(|name| **name == "Started").count();
+    (types.first() == Some(&"Received") && starts >= starts_in_events(task)).then_some(starts)
+}
+
+#[async_trait]
+impl Probe for ClientTasks {
+    async fn look(&self, scene: &Scene<'_>, _: &Directory) -> Look<String> {
+        let mut tallies = Tallies::new();
+        for client in self.on.names() {
+            match self.tally(scene, client).await {
+                Ok(of_client) => tallies.extend(of_client),
+                Err(why) => return Look::Silent(why),
+            }
+        }
+        self.judge(&tallies)
+    }
+
+    async fn evidence(&self, _: &Scene<'_>, _: &Directory) -> Grounds {
+        first_hand()
+    }
+
+    fn jobs(&self) -> Vec<&str> {
+        Vec::from_iter(self.on.job().into_iter().chain([self.job.as_str()]))
+    }
+
+    fn needs(&self) -> Vec<ClusterNeed> {
+        vec![Capability::RealNomad.into(), ACCESS_TO_CLIENTS]
+    }
+
+    fn asks_servers(&self) -> bool {
+        self.on.asks_servers()
+    }
+
+    fn interval_min(&self) -> Duration {
+        INTERVAL
+    }
+
+    fn job_mut(&mut self) -> Option<&mut String> {
+        Some(&mut self.job)
+    }
+
+    fn agents_mut(&mut self) -> Option<&mut Pick> {
+        Some(&mut self.on)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn probe(running: usize, starts: Option<usize>, task: Option<&str>) -> ClientTasks {
+        ClientTasks {
+            on: Pick::Last,
+            job: "web".to_owned(),
+            task: task.map(str::to_owned),
+            running,
+            starts,
+        }
+    }
+
+    #[test]
+    fn only_tasks_of_the_job_and_its_children_count() {
+        let task = |name: &str, namespace: &str, job: &str, index, is_running| ClientTask {
+            name: name.to_owned(),
+            namespace: namespace.to_owned(),
+            job_id: job.to_owned(),
+            parent_job_id: job.split_once('/').unwrap_or_default().0.to_owned(),
+            job_create_index: index,
+            is_running: Some(is_running),
+            ..ClientTask::default()
+        };
+        let tasks = [
+            task("own", "shop", "web", 5, false),
+            task("child", "shop", "web/dispatch-1", 9, false),
+            task("still running", "shop", "web", 2, true),
+            task("purged", "shop", "web", 2, false),
+            task("other namespace", "default", "web", 7, true),
+            task("other job", "shop", "web-2", 7, true),
+        ];
+        let selected = probe(0, None, None).select(&tasks, "shop");
+        let names = Vec::from_iter(selected.iter().map(|task| &task.name));
+        assert_eq!(names, ["own", "child", "still running"]);
+        assert_eq!(probe(0, None, Some("own")).select(&tasks, "shop").len(), 1);
+    }
+
+    #[test]
+    fn nothing_is_true_of_a_task_that_is_not_there() {
+        let is_true = |probe: ClientTasks| matches!(probe.judge(&Tallies::new()), Look::Done(_));
+        assert!(is_true(probe(0, None, None)));
+        assert!(!is_true(probe(0, Some(1), None)));
+        assert!(!is_true(probe(0, None, Some("misspelt"))));
+    }
+
+    #[test]
+    fn starts_are_counted_only_in_a_log_that_has_them_all() {
+        let task = ClientTask {
+            name: "t".to_owned(),
+            alloc_id: "a1".to_owned(),
+            alloc_create_time: 5_000_000_000,
+            ..ClientTask::default()
+        };
+        let events = r#"Task event: alloc_id=a1 task=t type=Received msg="Task received by client"
+            Task event: alloc_id=a1 task=t type=Started msg="Task started by client"
+            Task event: alloc_id=a1 task=t2 type=Started msg="Task started by client"
+            Task event: alloc_id=b2 task=t type=Started msg="Task started by client"
+            {"@message":"Task event","alloc_id":"a1","failed":false,"task":"t","type":"Started"}"#;
+        let count = |second, lines| {
+            let log = format!("1970-01-01T00:00:0{second}.000Z [INFO]  agent: first\n{lines}");
+            starts_in_log(&task, &log)
+        };
+        assert_eq!(count(1, events), Some(2));
+        assert_eq!(count(9, events), None);
+        assert_eq!(count(1, ""), None);
+    }
+}

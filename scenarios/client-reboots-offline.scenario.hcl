@@ -1,0 +1,63 @@
+# A client that is cut off keeps its tasks running. After a reboot, though, it starts a service's task only once a server
+# has confirmed that the allocation is still wanted. `disconnect` does not change that. So this passes as long as
+# Nomad lacks what https://github.com/hashicorp/nomad/issues/24629 asks for.
+
+scenario "client-reboots-offline" {
+  description = "a client reboots while it is cut off: its service stays down until it reaches a server, and then starts once"
+
+  # The block `disconnect` needs Nomad 1.8.
+  needs {
+    nomad = ">= 1.8"
+  }
+  cluster {
+    servers = 1
+    clients = 1
+  }
+
+  submit {
+    job = builtin.edge
+  }
+  expect "deployment" {
+    job    = "edge"
+    within = "90s"
+  }
+
+  inject "detach" {
+    on = "client-1"
+  }
+  expect "client_tasks" {
+    job        = "edge"
+    on         = "client-1"
+    running    = 1
+    starts     = 1
+    throughout = "3s"
+  }
+
+  inject "kill" {
+    on = "client-1"
+  }
+  heal "kill" {}
+  expect "log" {
+    on       = "client-1"
+    contains = "waiting to contact server before restarting"
+    within   = "60s"
+  }
+  expect "client_tasks" {
+    job        = "edge"
+    on         = "client-1"
+    running    = 0
+    starts     = 1
+    throughout = "10s"
+  }
+
+  # The client pauses between its attempts to register, and to fetch its allocations. That took about 50 s.
+  heal "detach" {}
+  expect "client_tasks" {
+    job         = "edge"
+    on          = "client-1"
+    running     = 1
+    starts      = 2
+    within      = "120s"
+    measured_as = "task_back_ms"
+  }
+}
