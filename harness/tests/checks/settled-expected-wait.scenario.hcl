@@ -1,5 +1,5 @@
 # passed
-# no note: waits for
+# no note: has passed, but
 # nightly
 
 scenario "settled-expected-wait" {

@@ -3,7 +3,7 @@
 # nightly
 
 scenario "settled-waits-again" {
-  description = "a job that has run finds no node for a second allocation"
+  description = "a job that has run finds no node for its next version"
 
   needs {
     servers = 1
