@@ -1,9 +1,11 @@
-# A client that is cut off keeps its tasks running. After a reboot, though, it starts a service's task only once a server
-# has confirmed that the allocation is still wanted. `disconnect` does not change that. So this passes as long as
-# Nomad lacks what https://github.com/hashicorp/nomad/issues/24629 asks for.
+# A client that is cut off keeps its tasks running. After a reboot, though, it starts a service's `raw_exec` task only once
+# a server has confirmed that the allocation is still wanted. `disconnect` does not change that. So this passes as long
+# as Nomad lacks what https://github.com/hashicorp/nomad/issues/24629 asks for.
+#
+# The tasks of system jobs start without a server. So do `docker` tasks whose containers still exist, by their `restart`.
 
 scenario "client-reboots-offline" {
-  description = "a client reboots while it is cut off: its service stays down until it reaches a server, and then starts once"
+  description = "a client reboots while it is cut off: its `raw_exec` service stays down until it reaches a server, and then starts once"
 
   # The block `disconnect` needs Nomad 1.8.
   needs {

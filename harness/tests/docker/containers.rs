@@ -181,21 +181,23 @@ async fn containers_are_seen_on_a_client_that_is_cut_off_on_nomad_itself() {
     assert_eq!(code, 0, "{log}");
 
     let image = image(&sandbox, "offline").await;
-    let expect = |running, when| {
+    let expect = |running, starts, when| {
         format!(
             "expect \"client_tasks\" {{\njob = \"whoami-docker\"\non = \"client-1\"\n\
-             running = {running}\nstarts = 1\n{when}\n}}"
+             running = {running}\nstarts = {starts}\n{when}\n}}"
         )
     };
     let steps = [
         &format!("submit {{\njob = \"{JOB}\"\nvariables = {{ image = \"{image}\" }}\n}}"),
-        &expect(3, r#"within = "60s""#),
+        &expect(3, 1, r#"within = "60s""#),
         r#"inject "isolate" { on = "client-1" }"#,
-        &expect(3, r#"throughout = "2s""#),
+        r#"inject "kill" { on = all(server) }"#,
+        &expect(3, 1, r#"throughout = "2s""#),
         r#"inject "kill" { on = "client-1" }"#,
-        r#"heal "kill" {}"#,
-        &expect(0, r#"within = "20s""#),
-        &expect(0, r#"throughout = "15s""#),
+        r#"heal "kill" { of = client }"#,
+        // The stored state still calls them running. Later the driver finds their containers, and restarts them.
+        &expect(0, 1, r#"within = "5s""#),
+        &expect(3, 2, r#"within = "60s""#),
     ];
     let scenario = format!(
         "scenario \"offline\" {{\ndescription = \"a\"\nneeds {{\nservers = 1\nclients = 1\n}}\n{}\n}}",

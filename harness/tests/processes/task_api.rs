@@ -27,6 +27,10 @@ async fn run(sandbox: &Sandbox, within: &str, options: &[&str]) -> (i32, String)
     let scenario = format!(
         r#"scenario "socket" {{
           description = "a task finds the socket"
+          cluster {{
+            servers = 1
+            clients = 1
+          }}
           submit {{ job = "api.nomad.hcl" }}
           expect "task_output" {{
             job      = "api"
@@ -41,7 +45,7 @@ async fn run(sandbox: &Sandbox, within: &str, options: &[&str]) -> (i32, String)
     std::fs::write(folder.join("socket.hcl"), scenario).unwrap();
 
     let nomad = find::nomad().unwrap().display().to_string();
-    let mut args = vec!["run", "socket.hcl", "--servers=1", "--clients=1"];
+    let mut args = vec!["run", "socket.hcl"];
     args.extend(["--engine=binary", "--nomad-binary", &nomad]);
     args.extend(options);
     let (code, out, err) = sandbox.run(&args).await;

@@ -18,8 +18,8 @@ use crate::nomad::Api;
 use crate::poll::rest;
 use crate::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use crate::target::{
-    AgentInfo, AgentState, Capability, CertificateKind, ControlError, EngineInfo, ExecOutput,
-    Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
+    AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
+    ExecOutput, Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
 };
 
 /// The exit code of a program that SIGKILL ended.
@@ -249,7 +249,7 @@ impl Target for DockerCluster {
     async fn client_tasks(
         &self,
         client: &AgentName,
-    ) -> Result<Option<Vec<crate::target::ClientTask>>, ControlError> {
+    ) -> Result<Option<Vec<ClientTask>>, ControlError> {
         let tasks = self.read_client_tasks(client).await;
         tasks.map_err(|source| ControlError {
             action: "list the tasks of",

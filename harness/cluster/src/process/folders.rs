@@ -121,7 +121,9 @@ impl Processes {
         if short_alloc_dir(&data_dir).is_some() || !data_dir.join("alloc").is_dir() {
             return None;
         }
-        Some("programs cannot run in `/var/tmp` or `/tmp`, or an earlier rehearse has created it")
+        Some(
+            "has no directory in `/var/tmp` or `/tmp` (they may be `noexec`, or an earlier rehearse created it)",
+        )
     }
 }
 

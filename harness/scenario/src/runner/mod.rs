@@ -404,12 +404,9 @@ async fn run_and_heal(
         scene.target.own_failure().await
     };
     report.cluster_fit &= own_failure.is_none();
-    let mut result = stop_and_heal(scene, result, report)
+    let result = stop_and_heal(scene, result, report)
         .await
         .after_own_failure(own_failure);
-    if matches!(result, StepsResult::Failed { .. }) {
-        result = result.despite(scene.missing_task_api());
-    }
     if matches!(result, StepsResult::Failed { .. }) && !scene.target.has_snapshot() {
         report.evaluations = post_mortem::evaluations(scene).await;
         if let Some(obstacle) = post_mortem::obstacle(scenario, scene).await {

@@ -38,6 +38,9 @@ pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
 
 /// Returns why tasks cannot start, if that is because of how this cluster's clients run.
 pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<String> {
+    if let Some(cause) = scene.missing_task_api() {
+        return Some(cause);
+    }
     let has_samples = scenario
         .steps
         .iter()
