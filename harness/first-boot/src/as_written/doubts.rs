@@ -421,7 +421,9 @@ impl Agent {
             || key.ends_with(".no_cgroups")
             || key == "vault.enabled" && failed.version < semver::Version::new(1, 8, 0)
             || agent_config::fault(key, Some(&failed.version))
-                .is_some_and(|fault| fault.kind == KeyFaultKind::OtherVersion && fault.fatal);
+                .is_some_and(|fault| fault.kind == KeyFaultKind::OtherVersion && fault.fatal)
+            || wanted_version(failed)
+                .is_some_and(|wanted| agent_config::doubt(key, &wanted).is_some());
         // Simulated agents know two templates, and no lists or names.
         let is_beyond_simulator = match text.matches("{{").count() {
             0 => {

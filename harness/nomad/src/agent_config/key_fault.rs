@@ -1,6 +1,6 @@
 //! Finds out how a version of Nomad treats a key of its configuration.
 
-use rehearse_jobspec::config::keys::Key;
+use rehearse_jobspec::config::keys::{COMPLETE_UNTIL, Key};
 use semver::Version;
 
 use crate::advisories;
@@ -86,13 +86,13 @@ pub fn fault(path: &str, version: Option<&Version>) -> Option<KeyFault> {
             message: format!("`{name}` is ignored outside of `{block}`"),
         });
     }
-    let Some(unknown) =
-        (1..=parts.len()).find(|length| !Key::all().any(|key| begins(key, &parts[..*length])))
-    else {
+    let Some(unknown) = unknown_length(&parts) else {
         return of_version(path, &parts, version?);
     };
     // Later versions may have other keys.
-    if version.and_then(advisories::newer_than_known).is_some() {
+    if let Some(version) = version
+        && (advisories::newer_than_known(version).is_some() || doubt(path, version).is_some())
+    {
         return None;
     }
     let block = parts[..unknown - 1].join(".");
@@ -111,6 +111,36 @@ pub fn fault(path: &str, version: Option<&Version>) -> Option<KeyFault> {
             hint(&parts[..unknown - 1], name)
         ),
     })
+}
+
+/// Returns a note if the tables lack a key, but are not complete for this version. A key that looks like a misspelled or
+/// misplaced one is a [`fault`] instead.
+#[doc(hidden)]
+#[must_use]
+pub fn doubt(path: &str, version: &Version) -> Option<String> {
+    let is_complete = version.cmp_precedence(&COMPLETE_UNTIL).is_le();
+    // A version that is not known at all has one note for all its keys.
+    if is_complete || advisories::newer_than_known(version).is_some() {
+        return None;
+    }
+    let lowercase = path.to_lowercase();
+    let parts: Vec<&str> = lowercase.split('.').collect();
+    let unknown = unknown_length(&parts)?;
+    let is_ignored = IGNORED_AT_TOP_LEVEL
+        .iter()
+        .any(|(name, _)| *name == parts[0]);
+    if is_ignored || !hint(&parts[..unknown - 1], parts[unknown - 1]).is_empty() {
+        return None;
+    }
+    let shown = parts[..unknown].join(".");
+    Some(format!(
+        "Nomad {COMPLETE_UNTIL} has no `{shown}`, and not all keys of {version} are known"
+    ))
+}
+
+/// Returns the length of the shortest beginning of a path that no key has.
+fn unknown_length(parts: &[&str]) -> Option<usize> {
+    (1..=parts.len()).find(|length| !Key::all().any(|key| begins(key, &parts[..*length])))
 }
 
 fn of_version(path: &str, parts: &[&str], version: &Version) -> Option<KeyFault> {
@@ -244,7 +274,26 @@ mod tests {
             None,
             "a later version may have it"
         );
-        assert!(fault_of("new_key", "2.1.1+ent").is_some());
+    }
+
+    #[test]
+    fn a_key_is_unknown_only_where_the_tables_are_complete_or_it_looks_like_a_typo() {
+        for (path, version, is_fault, is_doubt) in [
+            ("new_key", "2.0.5+ent", true, false),
+            ("new_key", "2.0.6", false, true),
+            ("client.new_block.enabled", "2.1.1+ent", false, true),
+            ("new_key", "2.1.2", false, false),
+            ("acl.enabeld", "2.1.1", true, false),
+            ("bootstrap_expect", "2.1.1", true, false),
+            ("http_disable_http2", "2.0.5", true, false),
+            ("http_disable_http2", "2.0.6", false, false),
+            ("http_disable_websocket_origin_check", "2.1.1", false, false),
+            ("client.selinux.enabled", "2.1.1", false, false),
+        ] {
+            let doubt = doubt(path, &version.parse().unwrap());
+            let found = (fault_of(path, version).is_some(), doubt.is_some());
+            assert_eq!(found, (is_fault, is_doubt), "{path} in {version}");
+        }
     }
 
     #[test]

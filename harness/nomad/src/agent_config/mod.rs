@@ -40,6 +40,8 @@ pub use adopted::substitutions;
 #[doc(hidden)]
 pub use forced::Forced;
 use hcl::{Tree, expression, list, quote};
+#[doc(hidden)]
+pub use key_fault::doubt;
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
 pub use reported::{ReportedConfig, parse_agent_self};
 /// The old names of [`ReportedConfig`] and [`parse_agent_self`].

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use semver::Version;
+
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
-use crate::agent_config::{KeyFault, KeyFaultKind, fault};
+use crate::agent_config::{KeyFaultKind, doubt, fault};
 use crate::terraform::aws::{Machine, Setting};
 use crate::terraform::source::Site;
 
@@ -18,7 +20,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "at its start, Nomad exits with `unexpected keys` because of an unknown key",
         mend: "correct the spelling or the block, or remove the key",
-        check: |subject| keys(subject, Some(KeyFaultKind::Unknown)),
+        check: |subject| faults(subject, Some(KeyFaultKind::Unknown)),
     },
     Rule {
         id: OF_ANOTHER_VERSION,
@@ -26,7 +28,7 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Start,
         why: "at its start, Nomad exits with `unexpected keys` because this version does not support the key",
         mend: "remove the key, or use a version that supports it",
-        check: |subject| keys(subject, Some(KeyFaultKind::OtherVersion)),
+        check: |subject| faults(subject, Some(KeyFaultKind::OtherVersion)),
     },
     Rule {
         id: "key-without-effect",
@@ -34,13 +36,31 @@ pub(super) const RULES: &[Rule] = &[
         effect: Effect::Later,
         why: "Nomad silently ignores this",
         mend: "correct it as in Nomad's documentation of this version, or remove it",
-        check: |subject| keys(subject, None),
+        check: |subject| faults(subject, None),
+    },
+    Rule {
+        id: "key-not-judged",
+        severity: Severity::Note,
+        effect: Effect::Unjudged,
+        why: "this version may have added the key. If not, Nomad ignores it, or exits with `unexpected keys`",
+        mend: "run `nomad config validate` of that version",
+        check: |subject| keys(subject, |key, version| doubt(key, version?)),
     },
 ];
 
 /// Reports the fatal faults of one kind, or without a kind, those that Nomad ignores.
-fn keys(subject: &Subject<'_>, fatal: Option<KeyFaultKind>) -> Vec<Hit> {
-    let belongs_to_rule = |fault: &KeyFault| fault.fatal.then_some(fault.kind) == fatal;
+fn faults(subject: &Subject<'_>, fatal: Option<KeyFaultKind>) -> Vec<Hit> {
+    keys(subject, |key, version| {
+        let fault = fault(key, version)?;
+        (fault.fatal.then_some(fault.kind) == fatal).then_some(fault.message)
+    })
+}
+
+/// Reports each key and empty block for which `message_for` has a message.
+fn keys(
+    subject: &Subject<'_>,
+    message_for: impl Fn(&str, Option<&Version>) -> Option<String>,
+) -> Vec<Hit> {
     let mut hits: Vec<(&Machine, Site, String)> = Vec::new();
     // Check each file separately. A later file does not correct the mistakes of an earlier one.
     let in_images = super::image::agent_files(subject);
@@ -58,19 +78,18 @@ fn keys(subject: &Subject<'_>, fatal: Option<KeyFaultKind>) -> Vec<Hit> {
             // Report an unknown block once, not for each of its keys.
             let mut reported = BTreeSet::new();
             for setting in settings {
-                let fault = fault(&setting.key, version).filter(belongs_to_rule);
-                if let Some(fault) = fault.filter(|fault| reported.insert(fault.message.clone())) {
-                    hits.push((machine, setting.site, fault.message));
+                if let Some(message) = message_for(&setting.key, version)
+                    && reported.insert(message.clone())
+                {
+                    hits.push((machine, setting.site, message));
                 }
             }
             for (block, site) in agent.empty_blocks(path) {
+                let is_known =
+                    fault(&block, version).is_none() && message_for(&block, version).is_none();
                 // Add a key, so that the message calls it a block.
-                let inner = format!("{block}.x");
-                let known = fault(&block, version).is_none();
-                if let Some(fault) =
-                    fault(&inner, version).filter(|found| !known && belongs_to_rule(found))
-                {
-                    hits.push((machine, site, fault.message));
+                if !is_known && let Some(message) = message_for(&format!("{block}.x"), version) {
+                    hits.push((machine, site, message));
                 }
             }
         }

@@ -2,11 +2,15 @@
 //!
 //! Nomad refuses to start if it finds an unknown key, so only keys that the version supports may be
 //! written. Sources: `command/agent/config.go`, `config_parse.go` and `nomad/structs/config/*` at the
-//! tags from 1.1.2 to 2.0.5, and the release notes up to 2.1.1.
+//! tags from 1.1.2 to `COMPLETE_UNTIL`, and the release notes up to 2.1.1.
 
 use semver::Version;
 
 use crate::wildcard::Wildcards;
+
+/// The newest version whose source was read. Later ones may have keys that the tables lack.
+#[doc(hidden)]
+pub const COMPLETE_UNTIL: Version = Version::new(2, 0, 5);
 
 /// A released version: major, minor, patch.
 pub type Release = (u64, u64, u64);
@@ -140,6 +144,8 @@ pub const OTHER_KEYS: &[Key] = &[
     from(1, 10, 0, "client.host_volume_plugin_dir"),
     from(1, 10, 0, "client.host_volumes_dir"),
     from(1, 10, 4, "client.log_file"),
+    // The documentation of 2.1 has this block. It may have come later than 2.0.6.
+    from(2, 0, 6, "client.selinux.*"),
     key("client.server_join.start_join"),
     until(1, 9, ANY, "consul.allow_unauthenticated"),
     key("consul.auth"),
@@ -292,6 +298,8 @@ pub const KEYS: &[Key] = &[
     key("disable_update_check"),
     key("disable_anonymous_signature"),
     key("http_api_response_headers.*"),
+    from(2, 0, 6, "http_disable_http2"),
+    from(2, 0, 6, "http_disable_websocket_origin_check"),
     key("ports.http"),
     key("ports.rpc"),
     key("ports.serf"),

@@ -30,6 +30,7 @@ const TYPES: &[(Type, &str)] = &[
         Type::Flag,
         "enabled enable_syslog enable_debug log_json log_include_location leave_on_interrupt leave_on_terminate \
          disable_update_check disable_anonymous_signature rejoin_after_leave non_voting_server enable_event_broker \
+         http_disable_http2 http_disable_websocket_origin_check \
          memory_oversubscription_enabled reject_job_registration pause_eval_broker batch_scheduler_enabled \
          service_scheduler_enabled sysbatch_scheduler_enabled system_scheduler_enabled fuzzy_enabled \
          no_freelist_sync read_only cpu_disable_dmidecode no_host_uuid disable_remote_exec disable_file_sandbox \
