@@ -100,6 +100,7 @@ pub const TABLE: &[Expected] = &[
 
     entry("*_dir", Always, PATH),
     entry("*_file", Always, PATH),
+    entry("config_paths", Always, PATH),
     entry("files", Always, PATH),
     entry("client.host_volume.*.path", Always, PATH),
     entry("node.HostVolumes.*.Path", Always, PATH),

@@ -239,6 +239,14 @@ fn a_cluster_equals_itself_in_any_order_and_on_new_machines() {
 }
 
 #[test]
+fn the_paths_from_which_nomad_2_has_read_its_configuration_are_no_drift() {
+    let started_with = |path: &str| [client(&[("/agent/ConfigPaths", json!([path]))])];
+    let local = inventory(LOCAL, &started_with("/etc/nomad.d"));
+    let outcome = against_live(&local, &started_with("/opt/nomad/config"));
+    assert_eq!(subjects(&outcome, Kind::Drift), [""; 0]);
+}
+
+#[test]
 fn names_change_no_verdict() {
     let awkward = [
         "auth", "keycloak", "secrets", "Name", "ID", "Meta", "config", "set", "present", "log_dir",
