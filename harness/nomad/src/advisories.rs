@@ -78,6 +78,16 @@ pub const CRASH_ON_PURGE: Advisory = fault(
     "purging a job while it is being scheduled can crash the leader",
 );
 
+/// Seen on 1.9.7. The executor sets its `oom_score_adj` to 0, and calls a nil function if that fails (Nomad's pull
+/// request 26401).
+#[doc(hidden)]
+pub const CRASH_ON_OOM_SCORE: Advisory = fault(
+    Kind::Faulty,
+    (1, 9, 2),
+    (1, 10, 4),
+    "a client that is not root starts no `raw_exec` task if it may not reset `oom_score_adj`, as in a desktop session",
+);
+
 /// All known problems. Vulnerabilities are ordered by severity, the worst first.
 const ADVISORIES: &[Advisory] = &[
     fault(
@@ -116,6 +126,7 @@ const ADVISORIES: &[Advisory] = &[
         (1, 9, 3),
         "servers can lose the cluster's whole state when they are upgraded to it",
     ),
+    CRASH_ON_OOM_SCORE,
     fault(
         Kind::Broken,
         (1, 11, 0),
@@ -351,7 +362,8 @@ mod tests {
             ("1.2.1", "crashes the servers", "1.2.2"),
             ("1.4.0", "crash during the upgrade", "1.4.1"),
             ("1.7.0", "keys are not copied", "1.7.2"),
-            ("1.9.2", "lose the cluster's whole state", "1.9.3"),
+            ("1.9.2", "lose the cluster's whole state", "1.10.4"),
+            ("1.10.3", "starts no `raw_exec` task", "1.10.4"),
             // 1.11.2 fixes this crash, but has the next one.
             ("1.11.0", "deploying a system job", "2.0.0"),
             ("1.11.1", "deploying a system job", "2.0.0"),

@@ -303,9 +303,18 @@ async fn judge(
             .extend(reporting::tested(scenario, application, &seen.allocations));
     }
     report.observed = seen.observed(failed);
+    let has_failure = matches!(steps, StepsResult::Failed { .. }) || !seen.dropped.is_empty();
+    let mut obstacle = None;
+    if has_failure && !scene.target.has_snapshot() {
+        obstacle = post_mortem::obstacle(scenario, scene).await;
+    }
+    if obstacle.is_some() {
+        report.scheduler.violations.clear();
+    }
     let recording = RunRecording {
         steps,
         seen,
+        obstacle,
         has_stayed_wrong: scene.has_stayed_wrong(),
         load: meter.stop().await,
     };
@@ -409,10 +418,6 @@ async fn run_and_heal(
         .after_own_failure(own_failure);
     if matches!(result, StepsResult::Failed { .. }) && !scene.target.has_snapshot() {
         report.evaluations = post_mortem::evaluations(scene).await;
-        if let Some(obstacle) = post_mortem::obstacle(scenario, scene).await {
-            report.scheduler.violations.clear();
-            result = result.despite(Some(obstacle));
-        }
     }
     let result = result.explained_by(scene.ledger.without_effect());
     let result = result.despite(scene.agents.take_relay_trouble());

@@ -2,16 +2,22 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::advisories::CRASH_ON_OOM_SCORE;
 use semver::Version;
+use serde_json::Value;
 
+use crate::adapt::json::{list, text};
 use crate::nomad::types::{AllocStub, Evaluation};
 use crate::nomad::{Api, ApiError, Query};
 use crate::scenario::Scenario;
+use crate::spec::Role;
 use crate::step::Scene;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 /// Their `raw_exec` passes an invalid cgroup to every task, unless the client runs as root.
 const NEED_CGROUPS: std::ops::Range<Version> = Version::new(1, 7, 0)..Version::new(1, 9, 6);
+/// An exit code that a shell does not choose by itself.
+const RESET_DENIED: i64 = 13;
 
 /// Returns the evaluations of the jobs that broke a rule, or else of all the run's jobs, by job and the oldest first.
 pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
@@ -46,12 +52,16 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
         .iter()
         .any(|step| step.sample_job().is_some());
     let engine = scene.target.engine();
-    let needs_cgroups = !engine.simulated
-        && !scene.target.is_live()
-        && engine
-            .version
-            .parse()
-            .is_ok_and(|version: Version| NEED_CGROUPS.contains(&version));
+    let is_local_nomad = !engine.simulated && !scene.target.is_live();
+    let version = Version::parse(&engine.version)
+        .ok()
+        .filter(|_| is_local_nomad);
+    if let Some(version) = &version
+        && let Some(obstacle) = oom_score_obstacle(scene, version).await
+    {
+        return Some(obstacle);
+    }
+    let needs_cgroups = version.is_some_and(|version| NEED_CGROUPS.contains(&version));
     if !has_samples && !needs_cgroups {
         return None;
     }
@@ -71,6 +81,66 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
     let agents = scene.in_all_namespaces(&scene.agents);
     let found = agents.read_or_stale(RESPONSE_WITHIN, read).await;
     found.ok()?.into_value()
+}
+
+/// Returns why a `raw_exec` task has not started, if this Nomad must reset `oom_score_adj` and may not do so here.
+async fn oom_score_obstacle(scene: &Scene<'_>, version: &Version) -> Option<String> {
+    let fixed = CRASH_ON_OOM_SCORE.fixed_after(version)?;
+    let agents = scene.in_all_namespaces(&scene.agents);
+    let failed = agents
+        .read_or_stale(RESPONSE_WITHIN, has_failed_raw_exec)
+        .await;
+    if !failed.ok()?.into_value() {
+        return None;
+    }
+
+    // All clients have inherited the same lower limit.
+    let mut agents = scene.target.agents().iter();
+    let client = agents.find(|agent| agent.role == Role::Client)?;
+    let script = format!("echo 0 > /proc/self/oom_score_adj || exit {RESET_DENIED}");
+    let command = ["/bin/sh".to_owned(), "-c".to_owned(), script];
+    let reset = scene.target.exec(&client.name, &command).await.ok()?;
+    if reset.code != RESET_DENIED {
+        return None;
+    }
+    Some(format!(
+        "the clients may not reset `oom_score_adj` here, as in a desktop session, and Nomad {version} then cannot start a \
+         `raw_exec` task (hint: use Nomad {fixed} or later, or a Docker daemon that runs as root)"
+    ))
+}
+
+/// Returns whether the driver `raw_exec` has failed to start a task.
+async fn has_failed_raw_exec(api: Api) -> Result<bool, ApiError> {
+    let all = Query::default();
+    for alloc in api.get_pages::<AllocStub>("allocations", &all).await? {
+        for (task, state) in &alloc.task_states {
+            if !state
+                .events
+                .iter()
+                .any(|event| event.event_type == "Driver Failure")
+            {
+                continue;
+            }
+            let whole = api
+                .get_value(&format!("allocation/{}", alloc.id), &all)
+                .await?
+                .value;
+            if driver_of(&whole["Job"], &alloc.task_group, task) == Some("raw_exec") {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+fn driver_of<'j>(job: &'j Value, group_name: &str, task_name: &str) -> Option<&'j str> {
+    let group = list(job, "TaskGroups")
+        .iter()
+        .find(|group| text(group, "Name") == group_name)?;
+    let task = list(group, "Tasks")
+        .iter()
+        .find(|task| text(task, "Name") == task_name)?;
+    Some(text(task, "Driver"))
 }
 
 /// Returns why not one task has started. For jobs that only sleep, that says nothing about the scheduler.

@@ -13,6 +13,9 @@ use crate::report::Verdict;
 pub struct RunRecording {
     pub(super) steps: StepsResult,
     pub(super) seen: Seen,
+    /// Why the clients cannot start tasks on this machine, whatever the jobs are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) obstacle: Option<String>,
     /// Whether a step has given the cluster all the time that the load asks for, and its state has stayed wrong.
     #[serde(default)]
     pub(super) has_stayed_wrong: bool,
@@ -29,6 +32,12 @@ impl RunRecording {
             .filter(|_| !self.has_stayed_wrong)
             .or(disk.as_ref());
         let mut diagnoses = diagnosis::diagnose(&self.seen);
+        if let Some(obstacle) = &self.obstacle {
+            for found in diagnoses.iter_mut().filter(|found| found.fails()) {
+                found.finding.kind = Kind::Doubt;
+                found.finding.text += &format!("; but {obstacle}");
+            }
+        }
         findings.extend(diagnosis::states(&self.seen, &diagnoses));
         let mut untested = diagnosis::take_untested(&self.seen, &mut diagnoses);
         let judges_each = !self.seen.dropped.is_empty();
@@ -47,7 +56,7 @@ impl RunRecording {
                 found.finding.text += &format!("; but {problem}");
             }
         }
-        let mut steps = self.steps.clone();
+        let mut steps = self.steps.clone().despite(self.obstacle.clone());
         if matches!(steps, StepsResult::Passed | StepsResult::Failed { .. })
             && !diagnoses.iter().any(diagnosis::Diagnosis::fails)
         {

@@ -294,6 +294,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
         load.stall = None;
         load.busy = None;
         let recording = RunRecording {
+            obstacle: None,
             has_stayed_wrong: false,
             steps: result,
             seen: diagnosis::Seen::default(),
