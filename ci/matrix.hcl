@@ -24,12 +24,12 @@ cells "simulated-emulated" {
   scenarios = ["leader-failover", "job-rollout"]
 }
 
-# What users get by default: the newest Nomad, Consul and Vault. The version is named, so that no older one replaces it.
+# What users get by default: the default releases of Nomad, Consul and Vault.
 # The jobs of the last two scenarios read Consul and Vault through templates.
 cells "default" {
   when        = ["change"]
   engine      = "release"
-  versions    = ["2.1.1"]
+  versions    = ["2.0.5"]
   archs       = ["amd64"]
   scenarios   = ["leader-failover", "job-rollout", "consul-agent-restarts", "vault-away"]
   options     = ["--consul", "--vault"]

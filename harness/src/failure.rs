@@ -197,12 +197,7 @@ fn engine_code(error: &EngineError) -> Exit {
         | EngineError::NoWorkbench { .. }
         | EngineError::ImageArch { .. } => Exit::WrongInput,
         EngineError::Release { source, .. } => match source.as_ref() {
-            // That one exists, so the mirror lacks it.
-            ReleaseError::NoSuchVersion { version, .. }
-                if *version == crate::engine::release::newest() =>
-            {
-                Exit::MachineProblem
-            }
+            error if error.is_gap_in_mirror() => Exit::MachineProblem,
             ReleaseError::Unavailable(_)
             | ReleaseError::NoSuchVersion { .. }
             | ReleaseError::NotBuilt { .. } => Exit::WrongInput,

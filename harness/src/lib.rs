@@ -1,6 +1,7 @@
 #![doc = include_str!("front_page.md")]
 
 mod api;
+mod newer_nomad;
 
 // What the command does between reading its options and printing.
 #[doc(hidden)]

@@ -45,6 +45,7 @@ pub async fn start(
     }
     if let Some(jobs) = jobs {
         jobs.adapt_cluster(&mut request);
+        request.why_newer = request.why_newer.or_else(|| jobs.why_newer_nomad([]));
     }
     let mut as_written = None;
     if let (Some(terraform), Some(source)) = (from, &mut source) {

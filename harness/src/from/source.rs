@@ -129,6 +129,7 @@ impl ExecutedConfiguration {
         }
         let (draft, results, booted) = terraform.run_user_data(request, host).await?;
         let agent_files = agent_files(&booted);
+        request.why_newer = crate::newer_nomad::for_agents(&agent_files);
         let finished = draft.finish(booted, &mut request.spec);
         if finished.is_err() {
             store_recording(&results, host)?;

@@ -84,6 +84,20 @@ impl Files {
         }
     }
 
+    /// Returns why the default release is too old for one of the jobs, or of `others`.
+    pub fn why_newer_nomad<'a>(
+        &'a self,
+        others: impl IntoIterator<Item = &'a UserJob>,
+    ) -> Option<String> {
+        let mut why = self
+            .jobs
+            .iter()
+            .chain(others)
+            .find_map(UserJob::why_newer_nomad)?;
+        self.given.secrets().hide(&mut why);
+        Some(why)
+    }
+
     /// Asks for real Consul and Vault, if the jobs use them.
     pub fn add_companions(&self, request: &ClusterRequest) {
         let used = Vec::from_iter(self.jobs.iter().flat_map(|job| job.profile().companions));

@@ -9,10 +9,12 @@ use semver::Version;
 use super::launch::JobInputs;
 use crate::adapt::{JobFile, JobSettings, Outline, Profile};
 use crate::advisories;
+use crate::engine::{DEFAULT_VERSION, release};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
 use crate::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
+use crate::newer_nomad;
 use crate::own_job::Lines;
 use crate::runs::secrets::hide_value_of;
 
@@ -160,6 +162,17 @@ impl UserJob {
         job_check::check_with(self.name(), text, &options, &values).findings
     }
 
+    /// Returns why the default release is too old for it.
+    pub(super) fn why_newer_nomad(&self) -> Option<String> {
+        newer_nomad::for_job(|version| {
+            let mut findings = self.findings(version, &self.source.text);
+            for finding in &mut findings {
+                self.source.relocate(finding);
+            }
+            findings
+        })
+    }
+
     /// Returns its file, or where else it comes from.
     pub fn name(&self) -> &str {
         &self.source.name
@@ -172,6 +185,27 @@ impl UserJob {
         reads_hcl1: bool,
     ) -> Result<Vec<Finding>, Failure> {
         self.check_rendered()?;
+        let failure = match self.check_with(version, reads_hcl1) {
+            Ok(warnings) => return Ok(warnings),
+            Err(failure) => failure,
+        };
+
+        if self.file.is_hcl1 {
+            return Err(
+                failure.hint("--nomad-version 1.8.4    # if you submit this file with `-hcl1`")
+            );
+        }
+        for newer in [DEFAULT_VERSION, release::newest()] {
+            if newer > *version && self.check_with(&newer, reads_hcl1).is_ok() {
+                return Err(failure.hint(format!(
+                    "--nomad-version {newer}    # for a new cluster of real Nomad"
+                )));
+            }
+        }
+        Err(failure)
+    }
+
+    fn check_with(&self, version: &Version, reads_hcl1: bool) -> Result<Vec<Finding>, Failure> {
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
             build: "ent".parse().unwrap_or_default(),
@@ -209,12 +243,7 @@ impl UserJob {
         if errors.is_empty() {
             return Ok(remarks);
         }
-        let failure = Failure::in_files(errors);
-        Err(if self.file.is_hcl1 {
-            failure.hint("--nomad-version 1.8.4    # if you submit this file with `-hcl1`")
-        } else {
-            failure
-        })
+        Err(Failure::in_files(errors))
     }
 
     /// Returns the places of its settings.

@@ -231,6 +231,15 @@ impl Watched {
         results.into_iter().collect()
     }
 
+    /// Returns why the default release is too old for a job that runs or is checked.
+    pub fn why_newer_nomad(&self) -> Option<String> {
+        let mut others = Vec::from_iter(self.other_versions());
+        for index in self.since.iter().flat_map(|since| &since.changed_skipped) {
+            others.push(&self.skipped[*index]);
+        }
+        self.files.why_newer_nomad(others)
+    }
+
     /// Returns whether a file was refused, while the others ran.
     pub fn has_refused(&self) -> bool {
         !lock(&self.rejections).is_empty()

@@ -45,7 +45,7 @@ fn the_projects_matrix_covers_each_architecture_on_every_change() {
 #[test]
 fn the_projects_matrix_runs_the_default_release_on_every_change() {
     let matrix = read("ci/matrix.hcl", FILE, &names()).expect("it is right");
-    let default = Some(crate::engine::release::newest());
+    let default = Some(crate::engine::DEFAULT_VERSION);
     assert!(
         matrix
             .on(Occasion::Change)

@@ -59,6 +59,7 @@ impl NewClusters {
         if let Some(cluster) = booted? {
             cluster.tear_down(&Progress::silent()).await?;
         }
+        self.request.why_newer = request.why_newer;
         self.from = Some(BootedConfiguration {
             spec: request.spec,
             as_written: source.machines.ok().filter(|machines| machines.is_kept),

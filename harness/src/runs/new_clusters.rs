@@ -1,10 +1,12 @@
 //! Fits the cluster that the user has described to each scenario.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use super::{BootedConfiguration, runs_on_configuration};
+use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
 use crate::engine::EngineKind;
+use crate::jobs::Watched;
+use crate::newer_nomad;
 use crate::scenario::Scenario;
 use crate::spec::{ClusterSpec, DataSize, Role};
 use crate::target::Capability;
@@ -21,6 +23,8 @@ pub struct NewClusters {
     pub snapshot_settings: BTreeMap<String, String>,
     /// The configuration of `--from`.
     pub(super) from: Option<BootedConfiguration>,
+    /// Why the default release is too old for the runs.
+    why_newer: OnceLock<String>,
 }
 
 /// The size of a cluster, and other properties that a scenario can require.
@@ -73,6 +77,20 @@ impl NewClusters {
             snapshot: None,
             snapshot_settings: BTreeMap::new(),
             from: None,
+            why_newer: OnceLock::new(),
+        }
+    }
+
+    /// Gives all clusters the newest release instead of the default, if a job or a scenario needs that.
+    pub(super) fn fit_version(&self, runs: &[ScenarioRun], watched: Option<&Watched>) {
+        let engine = &self.request.engine;
+        if engine.names_nomad() || !matches!(engine.kind, EngineKind::Auto | EngineKind::Release) {
+            return;
+        }
+        let of_jobs = watched.and_then(Watched::why_newer_nomad);
+        let mut scenarios = runs.iter().map(|run| &run.scenario);
+        if let Some(why) = of_jobs.or_else(|| scenarios.find_map(newer_nomad::for_scenario)) {
+            self.why_newer.get_or_init(|| why);
         }
     }
 
@@ -207,6 +225,7 @@ impl NewClusters {
     pub(super) fn for_run(&self, keep_failed: bool) -> ClusterRequest {
         let mut request = self.request.clone();
         request.spec.name = format!("run-{:08x}", rand::random::<u32>());
+        request.why_newer = request.why_newer.or(self.why_newer.get().cloned());
         request.options.keep = keep_failed;
         // `sweep` must not remove a kept cluster after this process has ended.
         request.options.ephemeral = !keep_failed;

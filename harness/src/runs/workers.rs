@@ -134,6 +134,7 @@ pub async fn run_all(
             if let Some(why) = new.weak_boot() {
                 options.reporter.weak_boot.get_or_init(|| why);
             }
+            new.fit_version(&runs, options.watched);
             let machine = engine.report().await?;
             let sizes = runs.iter().map(|run| options.clusters.size_for(run));
             let largest = sizes.map(|size| size.agents()).max();

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::http::StatusCode;
-use nomad_harness::engine::release;
+use nomad_harness::engine::{DEFAULT_VERSION, release};
 use nomad_harness::spec::Arch;
 use tokio::process::Command;
 
@@ -15,7 +15,9 @@ crate::tests! {
     routes_to_all_private_networks_are_named_and_a_subnet_can_be_chosen: [Docker, Namespaces],
     a_tag_of_the_user_outlives_the_image_of_an_older_program: [Docker],
     root_in_an_ordinary_container_runs_nomad_itself: [Docker, Nomad, Machines],
-    a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself: [Agents, Nomad],
+    the_default_release_is_replaced_only_by_a_newer_one_that_is_needed: [Agents],
+    a_running_cluster_names_the_version_that_a_job_needs: [Agents],
+    a_session_in_which_nomad_itself_starts_no_task_makes_a_run_inconclusive: [Nightly, Namespaces, Versions],
     a_skip_that_the_options_show_starts_no_cluster: [Agents],
     a_wrong_setting_fails_the_check_but_not_a_run_that_skips_it: [Agents],
     a_dead_docker_proxy_is_a_problem_of_this_machine: [Docker],
@@ -136,54 +138,203 @@ async fn root_in_an_ordinary_container_runs_nomad_itself() {
     assert!(code == 0 && out.contains("1 passed"), "{code}: {out}{err}");
 }
 
-async fn a_default_release_that_does_not_come_up_is_replaced_by_nomad_itself() {
+/// A desktop session has a lower limit for `oom_score_adj`. Setting one needs `CAP_SYS_RESOURCE`, which containers lack, so
+/// a read-only `/proc` denies the write here.
+async fn a_session_in_which_nomad_itself_starts_no_task_makes_a_run_inconclusive() {
     let sandbox = Sandbox::without_docker().await;
-    let (folder, newest) = (sandbox.folder.path(), release::newest().to_string());
-    let broken = [newest.as_str(), "2.0.5"];
-    for version in broken {
-        let source = format!(
-            r#"int puts(const char *); int main(int count, char **words) {{ puts("Nomad v{version}"); return words[1][0] == 'a'; }}"#
-        );
-        std::fs::write(folder.join("broken.c"), source).unwrap();
-        let built = Command::new("cc")
-            .args(["broken.c", "-o", "broken"])
-            .current_dir(folder)
-            .status();
-        assert!(built.await.unwrap().success());
-        cache_release(folder, version, &folder.join("broken"));
+    let folder = sandbox.folder.path();
+    let job = r#"job "a" {
+  group "a" {
+    task "a" {
+      driver = "raw_exec"
+      config { command = "/no/such/program" }
     }
-    cache_release(folder, "1.11.3", &find::nomad().unwrap());
-    let named = format!("--nomad-version={newest}");
-    for (option, exit) in [
-        (named.as_str(), 20),
-        ("--set=server.raft_multiplier=2", 20),
-        ("--pull=never", 0),
+  }
+}"#;
+    let scenario = r#"scenario "a" {
+  description = "the task runs"
+  cluster {
+    servers = 1
+    clients = 1
+  }
+  submit { job = "a.nomad.hcl" }
+  expect "allocations" {
+    job     = "a"
+    running = 1
+    within  = "5s"
+  }
+}"#;
+    std::fs::write(folder.join("a.nomad.hcl"), job).unwrap();
+    std::fs::write(folder.join("a.scenario.hcl"), scenario).unwrap();
+    let script = r#"set -e; rm -f program nomad; cp "$0" program; cp "$1" nomad; chown -R nobody .
+        mount -o "remount,bind,$2" /proc
+        HOME=$PWD REHEARSE_AGENT=$PWD/program exec setpriv --reuid=65534 --regid=65534 --clear-groups \
+            ./program $3 --target=process --engine=binary --nomad-binary=./nomad"#;
+
+    // The task fails in each case, but only Nomad 1.9.7 with a denied write has an excuse.
+    let (run, job_test) = (
+        "run a.scenario.hcl",
+        "job test a.nomad.hcl --job-network=open --servers=1",
+    );
+    for (version, access, line, expected) in [
+        ("1.9.7", "ro", run, 31),
+        ("1.9.7", "ro", job_test, 31),
+        ("1.9.7", "rw", run, 30),
+        ("1.11.3", "ro", run, 30),
+    ] {
+        let mut command = Command::new("unshare");
+        command
+            .args([
+                "--mount",
+                "sh",
+                "-c",
+                script,
+                env!("CARGO_BIN_EXE_rehearse"),
+            ])
+            .args([&find::nomad_of(version).unwrap(), access, line])
+            .current_dir(folder)
+            .env("XDG_STATE_HOME", folder)
+            .env("XDG_CACHE_HOME", folder)
+            .env("REHEARSE_TEST_LOAD", "calm");
+        let (code, out, err) = sandbox.texts(command).await;
+        assert_eq!(code, expected, "{version}, {access}, {line}: {out}{err}");
+        let names_cause = out.contains("the clients may not reset `oom_score_adj`");
+        assert_eq!(
+            names_cause,
+            expected == 31,
+            "{version}, {access}, {line}: {out}"
+        );
+    }
+}
+
+/// Writes `old.nomad.hcl`, which Nomad 2.0.5 accepts, and `new.nomad.hcl`, which needs 2.0.6.
+fn write_old_and_new_job(folder: &Path) {
+    for (name, delay) in [("old", "5s"), ("new", "1s")] {
+        let job = format!(
+            r#"job "a" {{
+  group "a" {{
+    reschedule {{ delay = "{delay}" }}
+    task "a" {{
+      driver = "raw_exec"
+      config {{ command = "/bin/true" }}
+    }}
+  }}
+}}"#
+        );
+        std::fs::write(folder.join(format!("{name}.nomad.hcl")), job).unwrap();
+    }
+}
+
+/// Caches a program that has this version, and fails as an agent.
+async fn cache_broken_release(folder: &Path, version: &str) {
+    let source = format!(
+        r#"int puts(const char *); int main(int count, char **words) {{ puts("Nomad v{version}"); return words[1][0] == 'a'; }}"#
+    );
+    std::fs::write(folder.join("broken.c"), source).unwrap();
+    let built = Command::new("cc")
+        .args(["broken.c", "-o", "broken"])
+        .current_dir(folder)
+        .status();
+    assert!(built.await.unwrap().success());
+    cache_release(folder, version, &folder.join("broken"));
+}
+
+/// Writes three scenarios, each of which needs a newer Nomad than 2.0.5 in another way.
+fn write_new_scenarios(folder: &Path) {
+    for (name, block) in [
+        ("needs", r#"needs { nomad = ">= 2.1" }"#),
+        ("submits", r#"submit { job = "new.nomad.hcl" }"#),
+        (
+            "configures",
+            "configure {\n on = leader\n set = { http_disable_http2 = \"true\" }\n}",
+        ),
+    ] {
+        let script = format!(
+            "scenario \"{name}\" {{\n description = \"a\"\n {block}\n expect \"leader\" {{ within = \"9s\" }}\n}}"
+        );
+        std::fs::write(folder.join(format!("{name}.scenario.hcl")), script).unwrap();
+    }
+}
+
+/// No release comes up here, so each command ends after its choice.
+async fn the_default_release_is_replaced_only_by_a_newer_one_that_is_needed() {
+    let sandbox = Sandbox::without_docker().await;
+    let folder = sandbox.folder.path();
+    let (default, newest) = (DEFAULT_VERSION.to_string(), release::newest().to_string());
+    for version in ["1.11.3", &default, &newest] {
+        cache_broken_release(folder, version).await;
+    }
+    write_old_and_new_job(folder);
+    write_new_scenarios(folder);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let empty_mirror = format!("http://{}", listener.local_addr().unwrap());
+    tokio::spawn(axum::serve(listener, axum::Router::new()).into_future());
+
+    for (line, why_newer) in [
+        ("up --job old.nomad.hcl", None),
+        ("up --job new.nomad.hcl", Some("line 3 of new.nomad.hcl")),
+        (
+            "up --set http_disable_http2=true",
+            Some("`http_disable_http2`"),
+        ),
+        ("run job-rollout --job old.nomad.hcl", None),
+        (
+            "run job-rollout --job new.nomad.hcl",
+            Some("line 3 of new.nomad.hcl"),
+        ),
+        ("run needs.scenario.hcl", Some("needs Nomad >=2.1")),
+        ("run submits.scenario.hcl", Some("line 3 of job `new`")),
+        ("run configures.scenario.hcl", Some("`http_disable_http2`")),
+        (
+            "job test new.nomad.hcl --job-network open",
+            Some("line 3 of new.nomad.hcl"),
+        ),
     ] {
         let mut command = sandbox.rehearse();
-        command.args([
-            "up",
-            "--engine=release",
-            "--servers=1",
-            "--clients=0",
-            option,
-        ]);
         command
+            .args(line.split(' '))
+            .arg("--engine=release")
+            .current_dir(folder)
             .env("XDG_CACHE_HOME", folder.join("cache"))
-            .env("REHEARSE_RELEASES", "http://127.0.0.1:1");
+            .env("REHEARSE_RELEASES", &empty_mirror);
         let (code, out, err) = sandbox.texts(command).await;
-        assert_eq!(code, exit, "{option}: {out}{err}");
-        for version in broken {
-            let note = format!("trying an older release, because Nomad {version} did not come up");
-            assert_eq!(err.contains(&note), exit == 0, "{err}");
-        }
+        assert_eq!(code, 20, "{line}: {out}{err}");
+
+        let expected = if why_newer.is_some() {
+            &newest
+        } else {
+            &default
+        };
+        let engines = Vec::from_iter(err.lines().filter(|line| line.contains("engine: ")));
+        assert!(
+            matches!(engines[..], [only] if only.contains(expected)),
+            "{line}: {err}"
+        );
+        let note = err
+            .lines()
+            .find(|line| line.contains("instead of the default"));
+        assert_eq!(note.is_some(), why_newer.is_some(), "{line}: {err}");
+        assert!(
+            note.unwrap_or_default()
+                .contains(why_newer.unwrap_or_default()),
+            "{line}: {err}"
+        );
     }
+}
+
+async fn a_running_cluster_names_the_version_that_a_job_needs() {
+    let sandbox = Sandbox::without_docker().await;
+    write_old_and_new_job(sandbox.folder.path());
+    sandbox.run_ok(&[&["up"], &ONE_SERVER[..]].concat()).await;
+    let mut command = sandbox.rehearse();
+    command
+        .args(["job", "run", "new.nomad.hcl"])
+        .current_dir(sandbox.folder.path());
+    let (code, _, err) = sandbox.texts(command).await;
     sandbox.run_ok(&["down"]).await;
-    let printed = up_with_cache(&sandbox, "http://127.0.0.1:1").await;
-    assert!(
-        printed.contains("did not come up on this machine")
-            && printed.matches("engine: ").count() == 1,
-        "{printed}"
-    );
+
+    let hint = format!("hint: --nomad-version {}", release::newest());
+    assert!(code == 2 && err.contains(&hint), "{code}: {err}");
 }
 
 /// Starts and removes a cluster with the default engine. Returns its progress.
@@ -204,7 +355,7 @@ async fn up_with_cache(sandbox: &Sandbox, mirror: &str) -> String {
 async fn without_a_download_a_cached_release_of_nomad_itself_runs() {
     let sandbox = Sandbox::without_docker().await;
     cache_release(sandbox.folder.path(), "1.11.3", &find::nomad().unwrap());
-    // Only a second request learns that this mirror lacks the newest release.
+    // Only a second request learns that this mirror lacks the default release.
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mirror = format!("http://{}", listener.local_addr().unwrap());
     static WAS_ASKED: AtomicBool = AtomicBool::new(false);

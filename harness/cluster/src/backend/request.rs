@@ -3,11 +3,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use rehearse_jobspec::config::keys::Key;
+
 use super::as_written::Machines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
 use super::{JobNetwork, Options, UpError};
-use crate::engine::EngineRequest;
+use crate::engine::{DEFAULT_VERSION, EngineRequest, release};
 use crate::owner::Owner;
 use crate::process::Runtime;
 use crate::spec::{Arch, ClusterSpec, Role, Subnet};
@@ -37,6 +39,9 @@ pub struct ClusterRequest {
     /// Where the logs of an ephemeral cluster go if its process is killed.
     #[doc(hidden)]
     pub log_folder: Option<std::path::PathBuf>,
+    /// Why the default release is too old for the command's jobs, scenarios or Terraform files.
+    #[doc(hidden)]
+    pub why_newer: Option<String>,
     /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
     fixed_counts: Vec<Role>,
     /// The process with which an ephemeral cluster ends.
@@ -71,6 +76,7 @@ impl ClusterRequest {
             options: Options::default(),
             job_network: JobNetwork::default(),
             log_folder: None,
+            why_newer: None,
             fixed_counts: Vec::new(),
             owner: Owner::this(),
         }
@@ -116,6 +122,20 @@ impl ClusterRequest {
     /// Finds invalid values without asking Docker.
     pub fn validate(&self) -> Result<(), UpError> {
         Ok(self.whole_spec().validate()?)
+    }
+
+    /// Returns why the default release is too old: for the command, or for this cluster's settings or snapshot.
+    pub(super) fn why_newer_nomad(&self) -> Option<String> {
+        if let Some(why) = &self.why_newer {
+            return Some(why.clone());
+        }
+        for key in self.spec.set.keys().filter_map(|path| Key::find(path)) {
+            if !key.is_supported_by(&DEFAULT_VERSION) && key.is_supported_by(&release::newest()) {
+                return Some(format!("that lacks the setting `{}`", key.path));
+            }
+        }
+        let nodes = self.snapshot.as_ref()?.newer_nodes(&DEFAULT_VERSION)?;
+        Some(format!("the snapshot's nodes have {nodes}"))
     }
 
     /// Returns the specification with the architecture of each agent.

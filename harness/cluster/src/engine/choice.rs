@@ -5,10 +5,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use semver::Version;
 
-use super::default_release::{self, FALLBACKS, FailedReleases};
 use super::{
-    EngineContext, EngineError, EngineRequest, Program, ReleaseError, binary, image, license,
-    release, report_version, simulator,
+    DEFAULT_VERSION, EngineContext, EngineError, EngineRequest, Program, ReleaseError, binary,
+    image, license, release, report_version, simulator,
 };
 use crate::causes::with_causes;
 
@@ -48,7 +47,7 @@ pub(super) async fn choose(
     Box::pin(best_release(context, request)).await
 }
 
-/// Tries the default release, the cached ones, and the fallbacks. The simulator is the last resort.
+/// Tries the default release, and then the cached ones. The simulator is the last resort.
 async fn best_release(
     context: &EngineContext<'_>,
     request: &EngineRequest,
@@ -58,7 +57,7 @@ async fn best_release(
     let mut accident = None;
     let why = match known {
         Some(why) => why,
-        None if release::available(&release::newest(), context.arch).is_err() => {
+        None if release::available(&DEFAULT_VERSION, context.arch).is_err() => {
             format!("no releases for {}", context.arch)
         }
         None => match wanted_release(context, request, "no `nomad` on PATH").await {
@@ -69,12 +68,7 @@ async fn best_release(
     };
     let mut others = source.cached_versions(context.arch);
     others.reverse();
-    let is_down = matches!(&accident, Some(EngineError::Release { source, .. }) if matches!(**source, ReleaseError::Download(_)));
-    if !is_down && !failed_servers().contains_key(&source.base) {
-        others.extend(FALLBACKS);
-    }
-    let failed = FailedReleases::new(&source, context.docker);
-    others.retain(|version| !release::is_enterprise(version) && !failed.contains(version));
+    others.retain(|version| !release::is_enterprise(version));
     let reason = format!("no `nomad` on PATH, and {why}");
     for version in &others {
         match from_release(context, request, version, &reason).await {
@@ -143,7 +137,7 @@ fn is_only_unavailable(error: &EngineError) -> bool {
     }
 }
 
-/// Provides the release that the user has named. The default is the newest, unless that did not come up here.
+/// Provides the release that the user has named, or else the default. If that is too old, it is the newest known one.
 pub(super) async fn wanted_release(
     context: &EngineContext<'_>,
     request: &EngineRequest,
@@ -152,26 +146,14 @@ pub(super) async fn wanted_release(
     if let Some(version) = &request.version {
         return from_release(context, request, version, reason).await;
     }
-    let newest = release::newest();
-    let failed = FailedReleases::new(&request.releases(), context.docker);
-    let mut usable = default_release::in_order().filter(|version| {
-        !failed.contains(version) && context.failed_release.is_none_or(|failed| version < failed)
-    });
-    let fallback = match usable.next() {
-        Some(version) if version != newest && request.upgrade_to.is_none() => version,
-        _ => return from_release(context, request, &newest, reason).await,
+    let Some(why) = context.why_newer else {
+        return from_release(context, request, &DEFAULT_VERSION, reason).await;
     };
-    let replaced = context.failed_release.unwrap_or(&newest);
-    let reason = format!(
-        "{replaced} did not come up on this machine (`--nomad-version {replaced}` tries it again)"
-    );
-    let mut outcome = from_release(context, request, &fallback, &reason).await;
-    for version in usable {
-        if outcome.as_ref().is_err_and(is_only_unavailable) {
-            outcome = from_release(context, request, &version, &reason).await;
-        }
-    }
-    outcome
+    let newest = release::newest();
+    context.progress.note(format!(
+        "choosing Nomad {newest} instead of the default, {DEFAULT_VERSION}, because {why}"
+    ));
+    from_release(context, request, &newest, reason).await
 }
 
 async fn from_release(

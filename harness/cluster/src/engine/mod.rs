@@ -6,7 +6,6 @@ mod binary;
 mod choice;
 mod cloud;
 pub mod companion;
-pub(crate) mod default_release;
 mod elf;
 #[cfg(all(feature = "simulator", target_os = "linux"))]
 mod embedded;
@@ -61,6 +60,8 @@ pub use next::unsupported as unsupported_upgrade;
 pub use next::{Next, provide_next};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;
+#[doc(hidden)]
+pub use tested::DEFAULT_VERSION;
 pub use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
 pub use workbench::workbench;
@@ -261,7 +262,7 @@ pub(crate) struct EngineContext<'a> {
     pub(crate) progress: &'a Progress,
     pull: Pull,
     timeout: Option<Duration>,
-    failed_release: Option<&'a Version>,
+    why_newer: Option<&'a str>,
     is_for_clients: bool,
 }
 
@@ -295,8 +296,8 @@ pub struct Supply<'a> {
     pub pull: Pull,
     /// Raises the time limits for programs of this machine.
     pub timeout: Option<Duration>,
-    /// The release that has just failed to come up. The default is then an older one.
-    pub(crate) failed_release: Option<&'a Version>,
+    /// Why the default release is too old for the cluster.
+    pub(crate) why_newer: Option<&'a str>,
     /// The architectures of the clients that will run the program.
     pub(crate) client_archs: BTreeSet<Arch>,
 }
@@ -314,7 +315,7 @@ impl<'a> Supply<'a> {
             progress,
             pull: Pull::default(),
             timeout: None,
-            failed_release: None,
+            why_newer: None,
             client_archs: BTreeSet::new(),
         }
     }
@@ -327,7 +328,7 @@ impl<'a> Supply<'a> {
             progress: self.progress,
             pull: self.pull,
             timeout: self.timeout,
-            failed_release: self.failed_release,
+            why_newer: self.why_newer,
             is_for_clients: self.client_archs.contains(&arch),
         }
     }

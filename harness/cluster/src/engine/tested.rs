@@ -5,6 +5,9 @@ use semver::Version;
 
 use crate::companion::Product;
 
+/// The release that runs if the user names no Nomad, and nothing needs a newer one.
+pub const DEFAULT_VERSION: Version = Version::new(2, 0, 5);
+
 /// All versions that the scenarios and the conformance suite have run with.
 pub const TESTED: &[Version] = &[
     Version::new(1, 1, 2),
@@ -62,6 +65,11 @@ fn is_among(version: &Version, list: &[Version]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_default_version_has_run() {
+        assert!(TESTED.contains(&DEFAULT_VERSION));
+    }
 
     #[test]
     fn an_enterprise_build_counts_as_its_version() {

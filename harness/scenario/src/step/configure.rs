@@ -94,6 +94,18 @@ pub(super) struct Configured {
     trusting_new: BTreeSet<AgentName>,
 }
 
+impl Step {
+    /// Returns the keys of the agents' configuration that a step `configure` sets.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn configured_keys(&self) -> Vec<&str> {
+        match self.carried() {
+            Some(AddedStep::Configure(change)) => change.set.keys().map(String::as_str).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
 impl fmt::Display for Reconfiguration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "configure {}", self.on)?;

@@ -161,14 +161,6 @@ impl From<SnapshotError> for UpError {
 }
 
 impl UpError {
-    /// Returns whether the agents were started, and did not form a cluster.
-    pub(super) fn is_of_agents(&self) -> bool {
-        matches!(
-            self,
-            Self::Died { .. } | Self::NotReady { .. } | Self::Files(FilesError::Refused(_))
-        )
-    }
-
     /// Returns the command that fixes it.
     #[must_use]
     pub fn hint(&self) -> Option<String> {

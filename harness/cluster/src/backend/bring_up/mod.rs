@@ -12,13 +12,12 @@ mod wait;
 
 use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
-use semver::Version;
 use tokio::sync::{Notify, OnceCell};
 
 use super::as_written::{self, Machines};
@@ -30,8 +29,7 @@ use super::{CloseError, ClusterRequest, DockerCluster};
 #[cfg(feature = "simulator")]
 use crate::cluster::reaper;
 use crate::docker::{DockerEngine, labels};
-use crate::engine::default_release::{FALLBACKS, FailedReleases};
-use crate::engine::{EngineError, EngineKind, EngineRequest};
+use crate::engine::{EngineError, EngineRequest};
 use crate::environment::Environment;
 use crate::nomad::Token;
 use crate::process;
@@ -53,9 +51,6 @@ pub struct Options {
 }
 
 /// Starts a cluster, and returns it when it is ready.
-///
-/// If the request names no version, and the newest release does not come up, an older one that has run is used
-/// instead. The cache remembers that.
 ///
 /// The start is cancelled when `interrupt` completes. Pass a future that waits for signals, or one that never
 /// completes.
@@ -87,66 +82,16 @@ impl ClusterRequest {
         progress: &Progress,
         mut interrupt: BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
-        let mut failed = Vec::new();
-        loop {
-            let release = OnceLock::new();
-            let attempt = self.attempt(
-                failed.last(),
-                environment,
-                &docker,
-                progress,
-                &release,
-                &mut interrupt,
-            );
-            let outcome = Box::pin(attempt).await;
-            let Some(version) = release.into_inner() else {
-                return outcome;
-            };
-            match outcome {
-                Ok(cluster) => {
-                    // Only now is it known that their versions were the cause.
-                    let remembered = FailedReleases::new(&self.engine.releases(), docker.as_ref());
-                    for other in &failed {
-                        remembered.set(other, true);
-                    }
-                    remembered.set(&version, false);
-                    return Ok(cluster);
-                }
-                Err(error) if error.is_of_agents() && self.may_replace(&version) => {
-                    progress.note(format!(
-                        "trying an older release, because Nomad {version} did not come up: {}",
-                        error.to_string().lines().next().unwrap_or_default()
-                    ));
-                    failed.push(version);
-                }
-                Err(error) => return Err(error),
-            }
-        }
+        Box::pin(self.attempt(environment, &docker, progress, &mut interrupt)).await
     }
 
-    /// Returns whether an older release may run in place of one that did not come up.
-    fn may_replace(&self, failed: &Version) -> bool {
-        // With the user's own settings or state, the failure is a result, which another version must not hide.
-        let is_plain =
-            self.spec.adoption.is_none() && self.spec.set.is_empty() && self.snapshot.is_none();
-        let is_default = self.engine.version.is_none() && self.engine.upgrade_to.is_none();
-        is_plain && is_default && !self.options.keep && FALLBACKS.iter().any(|older| older < failed)
-    }
-
-    /// `release` gets the version of this attempt, if it uses one of HashiCorp's releases.
     async fn attempt(
         &self,
-        failed_release: Option<&Version>,
         environment: &Environment,
         docker: &Arc<dyn DockerEngine>,
         progress: &Progress,
-        release: &OnceLock<Version>,
         interrupt: &mut BoxFuture<'_, ()>,
     ) -> Result<DockerCluster, UpError> {
-        let mut request = self.engine.clone();
-        if failed_release.is_some() {
-            request.kind = EngineKind::Release;
-        }
         let (spec, options) = (&self.whole_spec(), &self.options);
         spec.validate()?;
         let adapted;
@@ -176,8 +121,8 @@ impl ClusterRequest {
             snapshot: self.snapshot.as_deref(),
             subnet: self.subnet,
             consul_tokens: OnceCell::new(),
-            request: &request,
-            failed_release,
+            request: &self.engine,
+            why_newer: self.why_newer_nomad(),
             options,
             environment,
             docker: docker.clone(),
@@ -188,7 +133,6 @@ impl ClusterRequest {
             has_optional: AtomicBool::new(false),
             all_run: Notify::new(),
             token: Mutex::new(None),
-            release,
         };
         // Without optimisation, each caller would copy this large future, and a test has only 2 MiB of stack.
         match Box::pin(attempt.run_or_undo(interrupt)).await {
@@ -198,15 +142,7 @@ impl ClusterRequest {
                 for product in optional {
                     self.companions.give_up(product, &error, progress);
                 }
-                Box::pin(self.attempt(
-                    failed_release,
-                    environment,
-                    docker,
-                    progress,
-                    release,
-                    interrupt,
-                ))
-                .await
+                Box::pin(self.attempt(environment, docker, progress, interrupt)).await
             }
             outcome => outcome,
         }
@@ -222,8 +158,8 @@ struct Attempt<'a> {
     subnet: Option<Subnet>,
     consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,
-    /// The release of the previous attempt.
-    failed_release: Option<&'a Version>,
+    /// Why the default release is too old for the cluster.
+    why_newer: Option<String>,
     options: &'a Options,
     environment: &'a Environment,
     docker: Arc<dyn DockerEngine>,
@@ -238,7 +174,6 @@ struct Attempt<'a> {
     all_run: Notify,
     /// The management token, as soon as it is known.
     token: Mutex<Option<Token>>,
-    release: &'a OnceLock<Version>,
 }
 
 impl Attempt<'_> {
@@ -269,10 +204,6 @@ impl Attempt<'_> {
     }
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = Box::pin(self.prepare()).await?;
-        let program = layout::main_program(&programs);
-        if matches!(program.info.kind.parse(), Ok(EngineKind::Release)) {
-            self.release.get_or_init(|| program.version.clone());
-        }
         if self
             .common
             .labels

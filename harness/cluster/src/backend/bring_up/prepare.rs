@@ -64,7 +64,7 @@ impl Attempt<'_> {
     pub(super) fn supply<'a>(&'a self, progress: &'a Progress) -> Supply<'a> {
         let mut supply = Supply::new(self.environment, self.docker.as_ref(), progress);
         (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
-        supply.failed_release = self.failed_release;
+        supply.why_newer = self.why_newer.as_deref();
         supply.client_archs = self.spec.archs_of(Role::Client);
         supply
     }

@@ -71,7 +71,7 @@ impl Snapshot {
         let runs = program.version.clone();
         let has_clients =
             spec.clients > 0 || spec.adoption.is_some() || spec.set.contains_key("client.enabled");
-        match self.version.clone() {
+        match self.newer_nodes(&runs) {
             _ if has_clients
                 || !spec.further_regions.is_empty()
                 || program.info.simulated
@@ -80,11 +80,15 @@ impl Snapshot {
             {
                 Err(SnapshotError::Unfit)
             }
-            Some(nodes) if (nodes.major, nodes.minor) > (runs.major, runs.minor) => {
-                Err(SnapshotError::TooNew { runs, nodes })
-            }
-            _ => Ok(()),
+            Some(nodes) => Err(SnapshotError::TooNew { runs, nodes }),
+            None => Ok(()),
         }
+    }
+
+    /// Returns the version of its nodes, if that is a later minor version.
+    pub(super) fn newer_nodes(&self, than: &Version) -> Option<Version> {
+        let nodes = self.version.clone();
+        nodes.filter(|nodes| (nodes.major, nodes.minor) > (than.major, than.minor))
     }
 }
 

@@ -8,6 +8,7 @@
 use semver::Version;
 
 use crate::advisories::{self, Kind, is_enterprise};
+use crate::engine::DEFAULT_VERSION;
 use crate::spec::Arch;
 
 /// The last patch of each minor version of the Community Edition. Later patches of a closed minor
@@ -93,7 +94,7 @@ impl Unavailable {
             Self::EnterpriseOnly { last, .. } => format!("rehearse up --nomad-version {last}"),
             Self::Withdrawn { instead, .. } => format!("rehearse up --nomad-version {instead}"),
             Self::TooOld { .. } | Self::NoSuchVersion { .. } => {
-                format!("rehearse up --nomad-version {}", newest())
+                format!("rehearse up --nomad-version {DEFAULT_VERSION}")
             }
         }
     }

@@ -90,7 +90,7 @@ impl ReleaseSource {
         let mut status = fetcher.reachable(&url).await?;
         // A mirror may refuse only to list its folders, but a filtering proxy also refuses files.
         if is_refusal(status) {
-            let version = super::newest();
+            let version = crate::engine::DEFAULT_VERSION;
             url.push_str(&format!("{version}/nomad_{version}_SHA256SUMS"));
             status = fetcher.reachable(&url).await?;
         }

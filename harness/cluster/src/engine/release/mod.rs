@@ -38,6 +38,7 @@ use no_signature as signature;
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
 
+use crate::engine::DEFAULT_VERSION;
 use crate::environment::Environment;
 use crate::spec::Arch;
 
@@ -228,6 +229,13 @@ impl ReleaseError {
                 || crate::environment::is_ci())
     }
 
+    /// Returns whether the server lacks a release that `rehearse` chooses by itself, and that therefore exists.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_gap_in_mirror(&self) -> bool {
+        matches!(self, Self::NoSuchVersion { version, .. } if [DEFAULT_VERSION, newest()].contains(version))
+    }
+
     /// Returns the command that fixes it, if there is one.
     #[must_use]
     pub fn hint(&self) -> Option<String> {
@@ -235,10 +243,8 @@ impl ReleaseError {
         const ANOTHER_MIRROR: &str = "rehearse up --releases URL    # another mirror";
         let hint = match self {
             Self::Unavailable(unavailable) => unavailable.hint(),
-            Self::NoSuchVersion { version, .. } if *version == newest() => {
-                ANOTHER_MIRROR.to_owned()
-            }
-            Self::NoSuchVersion { .. } => format!("rehearse up --nomad-version {}", newest()),
+            Self::NoSuchVersion { .. } if self.is_gap_in_mirror() => ANOTHER_MIRROR.to_owned(),
+            Self::NoSuchVersion { .. } => format!("rehearse up --nomad-version {DEFAULT_VERSION}"),
             Self::NotBuilt { arch, .. } => format!(
                 "rehearse up --nomad-binary {arch}=PATH    # a self-compiled Nomad; or --engine simulator"
             ),
@@ -271,9 +277,7 @@ impl ReleaseError {
             Self::NoCache => "export XDG_CACHE_HOME=DIR".to_owned(),
             Self::Locked { .. } => return None,
         };
-        if matches!(self, Self::Download(_) | Self::NoKey { .. })
-            || matches!(self, Self::NoSuchVersion { version, .. } if *version == newest())
-        {
+        if matches!(self, Self::Download(_) | Self::NoKey { .. }) || self.is_gap_in_mirror() {
             return Some(format!(
                 "{hint}. For simulated agents, set REHEARSE_ENGINE=simulator"
             ));

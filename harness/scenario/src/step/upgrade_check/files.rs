@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::config::hcl::{self, Block, Value};
+use rehearse_jobspec::config::values::settings_of;
 use semver::Version;
 
 use super::{Forecast, one_line};
@@ -25,6 +26,13 @@ impl AgentFiles {
             }
         }
         config
+    }
+
+    /// Returns the keys that the files set.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn keys(&self) -> Vec<String> {
+        settings_of(&self.config()).into_keys().collect()
     }
 
     /// Returns the settings by which a server admits and completes jobs, as for `--set`. None is an address or a secret.

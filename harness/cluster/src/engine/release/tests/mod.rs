@@ -315,12 +315,13 @@ async fn a_version_that_is_not_on_the_server_is_reported_as_missing() {
         "{error_text}"
     );
 
-    let newest = super::catalog::newest();
-    let error = source
-        .fetch(&newest, Arch::Amd64, &quiet)
-        .await
-        .unwrap_err();
-    assert!(error.hint().unwrap().contains("--releases URL"), "{error}");
+    for chosen in [crate::engine::DEFAULT_VERSION, super::newest()] {
+        let error = source
+            .fetch(&chosen, Arch::Amd64, &quiet)
+            .await
+            .unwrap_err();
+        assert!(error.hint().unwrap().contains("--releases URL"), "{error}");
+    }
 }
 
 #[tokio::test]

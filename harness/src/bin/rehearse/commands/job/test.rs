@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use agent::jobspec::releases::NEWEST;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
+use nomad_harness::engine::DEFAULT_VERSION;
 use nomad_harness::engine::gateway::AllowedHost;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::Watched;
@@ -112,7 +113,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let secrets = runs::secrets::with_jobs(context.secrets(), Some(&watched));
     let mut jobs = watched.outcomes(&secrets);
     jobs.fails_on_untested = args.fail_on == FailOn::Untested;
-    let nomad = expected_nomad(&request, context).await;
+    let nomad = expected_nomad(&request, &watched, context).await;
     let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
     watched.add_changes_without_run(&version, reads_hcl1, &mut jobs);
     if needs_no_run {
@@ -164,15 +165,28 @@ fn cluster_request(
 
 /// Returns the version to check the files for, and whether the agents may be simulated ones, which also read HCL 1.
 /// `None` if only the cluster will show the version.
-async fn expected_nomad(request: &ClusterRequest, context: &Context) -> Option<(Version, bool)> {
+async fn expected_nomad(
+    request: &ClusterRequest,
+    watched: &Watched,
+    context: &Context,
+) -> Option<(Version, bool)> {
     let engine = &request.engine;
     let is_simulated = engine.kind == EngineKind::Simulator;
     if let Some(version) = engine.named_version().await {
         return Some((version, is_simulated));
     }
+    if is_simulated {
+        return Some((NEWEST, true));
+    }
     let is_default =
         !engine.names_nomad() && context.host().environment.find_program("nomad").is_none();
-    (is_simulated || is_default).then_some((NEWEST, true))
+    if !is_default {
+        return None;
+    }
+    match watched.why_newer_nomad() {
+        Some(_) => Some((NEWEST, true)),
+        None => Some((DEFAULT_VERSION, true)),
+    }
 }
 
 fn repeated_arguments(context: &Context) -> String {
