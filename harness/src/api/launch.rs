@@ -10,8 +10,9 @@ use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
 use crate::adapt::json::text_or;
 use crate::cluster::disclose;
+use crate::directory::Directory;
 use crate::jobs::launch::JobCluster;
-use crate::jobs::{Jobs, exit_code, has_canaries};
+use crate::jobs::{Jobs, allocations, exit_code, has_canaries};
 use crate::nomad::types::AllocStub;
 use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, cause};
 use crate::poll::{self, Look, eventually};
@@ -63,8 +64,8 @@ async fn run(
     if let Some(warning) = cluster.inner().open_network_warning().await {
         print(warning);
     }
-    let api = cluster.api().await?;
-    let site = JobCluster::through(cluster.inner(), api.timeout(job.timeout), &progress).await?;
+    cluster.leader().await?;
+    let site = JobCluster::look(cluster.inner(), job.timeout, &progress).await?;
     let adapted = Box::pin(jobs.files.fitted(&site, &[])).await?.remove(0)?;
     let deployment = Deployment::new(cluster, &adapted.fitted, job.timeout);
     let id = adapted.fitted.id();
@@ -77,13 +78,16 @@ async fn run(
     let namespace = text_or(written, "Namespace", DEFAULT_NAMESPACE);
     let origin = [file.name(), namespace, text_or(written, "ID", id)].map(str::to_owned);
     cluster.changes().jobs.insert(id.to_owned(), origin);
-    let earlier = api.job_allocations(id).await?;
+    let earlier = allocations_of(&site.servers, id).await?;
     let start = Instant::now();
     let outcome = tokio::select! {
         outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
-        why = first_failure(&api, id, &earlier), if !file.programs.is_empty() => {
+        why = first_failure(&site.servers, id, &earlier), if !file.programs.is_empty() => {
             let explained = adapted.explain(&site, &jobs.files.given, start.elapsed()).await;
-            let (why, details) = explained.unwrap_or((why, Vec::new()));
+            let (why, details) = match explained {
+                Some((cause, details)) => (cause, [details, vec![format!("  observed: {why}")]].concat()),
+                None => (why, Vec::new()),
+            };
             return Err(deployment.failure(format!("job `{id}`: failed: {why}\n{}", details.join("\n"))));
         }
     };
@@ -98,11 +102,16 @@ async fn run(
     Ok(deployment)
 }
 
+async fn allocations_of(servers: &Directory, job: &str) -> Result<Vec<AllocStub>, ApiError> {
+    let read = |api: Api| async move { api.job_allocations(job).await };
+    servers.ask_leader(read).await
+}
+
 /// Ends when a new allocation has failed. Nomad would go on trying for minutes.
-async fn first_failure(api: &Api, job: &str, earlier: &[AllocStub]) -> String {
+async fn first_failure(servers: &Directory, job: &str, earlier: &[AllocStub]) -> String {
     loop {
         poll::rest(2 * INTERVAL).await;
-        let mut new = api.job_allocations(job).await.unwrap_or_default();
+        let mut new = allocations_of(servers, job).await.unwrap_or_default();
         new.retain(|alloc| earlier.iter().all(|old| old.id != alloc.id));
         if let Some(why) = new.iter().find_map(failure_of) {
             return why;
@@ -110,7 +119,8 @@ async fn first_failure(api: &Api, job: &str, earlier: &[AllocStub]) -> String {
     }
 }
 
-/// With other exit codes than those of a panic, a task may only be waiting for another one.
+/// Returns why a test need not wait for Nomad's next attempt. With other exit codes than those of a panic, a task may
+/// only be waiting for another one.
 fn failure_of(alloc: &AllocStub) -> Option<String> {
     const PANIC_AND_ABORT: [&str; 2] = ["101", "134"];
     let mut events = alloc.task_states.values().flat_map(|task| &task.events);
@@ -132,6 +142,25 @@ fn failure_of(alloc: &AllocStub) -> Option<String> {
         None => return None,
     };
     Some(format!("`{}` has failed: {why}", alloc.name))
+}
+
+/// Is done when a dispatched job has finished its work.
+async fn look_at_dispatched(servers: &Directory, id: &str) -> Result<Look<()>, ApiError> {
+    let read =
+        |api: Api| async move { Ok((api.job_whole(id).await?, api.job_allocations(id).await?)) };
+    let (job, allocs) = servers.ask_leader(read).await?;
+    if let Some(why) = allocs.iter().find_map(failure_of) {
+        return Ok(Look::Never(why));
+    }
+
+    let status = text_or(&job, "Status", "unknown");
+    if status != "dead" {
+        return Ok(Look::NotYet(format!("it is {status}")));
+    }
+    if allocs.is_empty() {
+        return Ok(Look::Never("it is dead, and had no allocation".to_owned()));
+    }
+    allocations::look(servers, &job, &allocs, false).await
 }
 
 impl Deployment<'_> {
@@ -194,39 +223,40 @@ impl Deployment<'_> {
     /// Starts this parameterized job, waits until it has finished, and returns the [logs](Deployment::logs) of its tasks.
     ///
     /// # Errors
-    /// If Nomad refuses the values, or it does not succeed within [`Job::timeout`]. The error has its output.
+    /// If Nomad refuses the values, or it does not succeed within [`Job::timeout`]. A task that Nomad has killed has not
+    /// succeeded. The error has the reason and the output.
     pub async fn dispatch(
         &self,
         meta: &[(&str, &str)],
         payload: Option<&str>,
     ) -> Result<String, Failure> {
-        let meta = meta
+        let meta = &meta
             .iter()
             .map(|(key, value)| (key.to_string(), value.to_string()))
             .collect();
-        let (api, token) = (self.api().await?, uuid::Uuid::new_v4().to_string());
-        let id = api
-            .dispatch_job(self.id(), &meta, payload, &token)
-            .await
-            .map_err(Failure::input)?;
-        let look = || async {
-            let (job, all) = (api.job(&id).await?, api.job_allocations(&id).await?);
-            let is_complete =
-                !all.is_empty() && all.iter().all(|alloc| alloc.client_status == "complete");
-            Ok(match all.iter().find_map(failure_of) {
-                Some(why) => Look::Never(why),
-                None if is_complete && job.status == "dead" => Look::Done(()),
-                None => Look::NotYet(format!("it is {}", job.status)),
-            })
-        };
+        let cluster = self.cluster()?;
+        cluster.leader().await?;
+        let servers = Directory::of(cluster.inner()).of_region(None);
+
+        // With the same token, a repeated call starts no second job.
+        let token = &uuid::Uuid::new_v4().to_string();
+        let dispatch =
+            |api: Api| async move { api.dispatch_job(self.id(), meta, payload, token).await };
+        let id = servers.ask_leader(dispatch).await.map_err(Failure::input)?;
         let ended = eventually(self.timeout, INTERVAL, &id, || async {
-            look().await.unwrap_or_else(|error| Look::failed(&error))
+            let look = look_at_dispatched(&servers, &id).await;
+            look.unwrap_or_else(|error| Look::failed(&error))
         })
         .await;
+
         let output = self.of_job(&id).all_logs().await;
-        match ended {
-            Ok(()) => output,
-            Err(error) => Err(self.failure(format!("{error}\n{}", output.unwrap_or_default()))),
+        let Err(error) = ended else {
+            return output;
+        };
+        let mut message = error.to_string();
+        if let Some(reasons) = allocations::reasons(&servers, &id).await {
+            message.push_str(&format!("; {reasons}"));
         }
+        Err(self.failure(format!("{message}\n{}", output.unwrap_or_default())))
     }
 }

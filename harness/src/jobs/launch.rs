@@ -1,47 +1,37 @@
-//! Runs a job file on a cluster: reads it, adapts it to what the cluster offers, registers it, and follows the job
-//! until it runs or fails.
+//! Starts a job file on a cluster: reads it, adapts it to what the cluster offers, and registers it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use agent::jobspec::{self, Values};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::token_wait::TokenWait;
+use serde_json::Value;
 
-use super::progress::{Ending, JobProgress};
+use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
 use super::{Candidate, Files, UserJob};
 use crate::adapt::{
     self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
 };
-
+use crate::directory::Directory;
 use crate::escape;
 use crate::failure::Failure;
 use crate::grammar::suggest;
-use crate::host::lock;
 use crate::job_check::unrendered;
 use crate::nomad::types::{Job, JobRegistered};
-use crate::nomad::{Api, ApiError, Exchange};
-use crate::poll::{self, Look, PollError};
+use crate::nomad::{Api, ApiError};
 use crate::runs::secrets::add_texts;
-use crate::spec::{Pull, Role};
+use crate::spec::Pull;
+use crate::target::Target as _;
 use crate::target::docker::DockerCluster;
-use crate::target::{AgentInfo, AgentState, Target as _};
-
-/// How long to retry a registration. A new cluster may lose its leader for a moment when many jobs are registered at
-/// the same time.
-const REGISTER_WITHIN: Duration = Duration::from_secs(30);
-/// Pause before another request.
-const RETRY_AFTER: Duration = Duration::from_millis(250);
 
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
     /// The cluster itself.
     pub target: &'c DockerCluster,
-    /// One of its servers.
-    pub api: Api,
+    /// The agents of its first region.
+    pub servers: Directory,
     /// The drivers and services that it offers.
     pub offer: ClusterFeatures,
     /// Gets a line about each long wait, e.g. for an image.
@@ -56,30 +46,15 @@ impl<'c> JobCluster<'c> {
         timeout: Duration,
         progress: &'c (dyn Fn(&str) + Sync),
     ) -> Result<Self, Failure> {
-        let api = cluster.api(&running_server(cluster).await.name);
-        Self::through(cluster, api.timeout(timeout), progress).await
-    }
-
-    /// Like [`Self::look`], with the API of this server.
-    pub(crate) async fn through(
-        cluster: &'c DockerCluster,
-        api: Api,
-        progress: &'c (dyn Fn(&str) + Sync),
-    ) -> Result<Self, Failure> {
-        let look = || async {
-            // The server checks the token of this call itself, as it will for `jobs/parse`.
-            api.agent_self_whole().await?;
-            ClusterFeatures::look(&api).await
-        };
-        let wait = TokenWait::new(cluster.engine().slowness);
-        let mut offer = wait
-            .call(&api, look)
+        let servers = Directory::of(cluster).of_region(None).with_timeout(timeout);
+        let mut offer = servers
+            .ask_leader(|api| async move { ClusterFeatures::look(&api).await })
             .await
             .map_err(cluster_failure(cluster))?;
         offer.is_closed = cluster.job_network().await?.is_closed();
         Ok(Self {
             target: cluster,
-            api,
+            servers,
             offer,
             progress,
             pulls: Pulls::default(),
@@ -87,19 +62,11 @@ impl<'c> JobCluster<'c> {
     }
 }
 
-/// Returns the first running server, or the first server if none is running.
-pub async fn running_server(cluster: &DockerCluster) -> AgentInfo {
-    for agent in cluster.agents().iter().filter(|a| a.role == Role::Server) {
-        if matches!(cluster.state(&agent.name).await, Ok(AgentState::Running)) {
-            return agent.clone();
-        }
-    }
-    cluster.agents()[0].clone()
-}
-
 /// A registered job.
 pub struct Launched {
     pub job: Job,
+    /// The job with all its fields.
+    pub(super) whole: Value,
     pub reply: JobRegistered,
 }
 
@@ -246,8 +213,9 @@ pub(super) async fn fitted(
     } else if is_simulated {
         file.for_simulator().map_err(wrong)?
     } else {
-        let whole = jobspec::complete(text, values).map_err(wrong)?;
-        let job = site.api.parse_job(&whole).await;
+        let whole = &jobspec::complete(text, values).map_err(wrong)?;
+        let parse = |api: Api| async move { api.parse_job(whole).await };
+        let job = site.servers.ask_leader(parse).await;
         let job = job.map_err(|error| unregistered(name, site.target.name(), error))?;
         file.as_parsed_by_nomad(job)
     };
@@ -279,10 +247,11 @@ pub(super) async fn fitted(
 
 /// Asks Nomad whether it would accept a job without our changes.
 async fn validate(site: &JobCluster<'_>, file: &str, job: &ParsedJob) -> Result<(), Failure> {
-    let body = serde_json::json!({ "Job": job.to_validate(&site.offer) });
-    let answer = retried(file, || site.api.post_value("validate/job", &body))
+    let body = &serde_json::json!({ "Job": job.to_validate(&site.offer) });
+    let answer = site
+        .servers
+        .ask_leader(|api| async move { api.post_value("validate/job", body).await })
         .await
-        .map_err(Failure::environment)?
         .map_err(|error| unregistered(file, site.target.name(), error))?;
     match answer["Error"].as_str().unwrap_or_default() {
         "" => Ok(()),
@@ -302,8 +271,12 @@ pub(super) async fn attach_policies(
     let mut policies = offer.production.policies.clone();
     policies.retain(|[job, ..]| job == fitted.id());
     for (number, [_, file, rules]) in (0..).zip(policies) {
-        let rules = for_default_namespace(&rules, &fitted.written);
-        let written = adapt::write_policy(&site.api, &mut fitted.job, number, &rules).await;
+        let rules = &for_default_namespace(&rules, &fitted.written);
+        let job = &tokio::sync::Mutex::new(&mut fitted.job);
+        let write = |api: Api| async move {
+            adapt::write_policy(&api, *job.lock().await, number, rules).await
+        };
+        let written = site.servers.ask_leader(write).await;
         written.map_err(|error| {
             if error.is_retryable() {
                 Failure::environment(error)
@@ -321,22 +294,14 @@ pub(super) async fn provide(
     fitted: &mut FittedJob,
     offer: &ClusterFeatures,
 ) -> Result<(), Failure> {
-    let id = fitted.id().to_owned();
-    // Vault, and the Consul agent beside a running server.
-    let mut companions = site.target.companions();
-    companions.retain(|companion| {
-        companion
-            .machine
-            .iter()
-            .all(|name| site.target.api(name).addr() == site.api.addr())
-    });
-    let filled = adapt::fill_companions(fitted, &companions, &offer.production).await;
-    filled.map_err(cluster_failure(site.target))?;
-    let fitted = tokio::sync::Mutex::new(fitted);
-    let provided = retried(&id, || async {
-        adapt::provide_variables(&site.api, *fitted.lock().await, offer).await
-    });
-    let provided = provided.await.map_err(cluster_failure(site.target))?;
+    let fitted = &tokio::sync::Mutex::new(fitted);
+    let provide = |api: Api| async move {
+        let mut fitted = fitted.lock().await;
+        let companions = companions_beside(&site.servers, &api);
+        adapt::fill_companions(&mut fitted, &companions, &offer.production).await?;
+        adapt::provide_variables(&api, &mut fitted, offer).await
+    };
+    let provided = site.servers.ask_leader(provide).await;
     provided.map_err(cluster_failure(site.target))
 }
 
@@ -378,7 +343,7 @@ pub(super) async fn provide_artifacts(site: &JobCluster<'_>, fitted: &mut Fitted
 }
 
 /// Every job runs in `default` here, so that namespace and the job's own change places in its policy.
-fn for_default_namespace(rules: &str, job: &serde_json::Value) -> String {
+fn for_default_namespace(rules: &str, job: &Value) -> String {
     let [own, default] = [job["Namespace"].as_str().unwrap_or("default"), "default"]
         .map(|name| format!("namespace \"{name}\""));
     Vec::from_iter(rules.split(&own).map(|part| part.replace(&default, &own))).join(&default)
@@ -389,24 +354,9 @@ pub(super) async fn provide_given(
     site: &JobCluster<'_>,
     variables: &Variables,
 ) -> Result<(), Failure> {
-    let create = || adapt::create_given_variables(&site.api, variables);
-    let provided = retried("Nomad variables", create);
-    let provided = provided.await.map_err(cluster_failure(site.target))?;
+    let create = |api: Api| async move { adapt::create_given_variables(&api, variables).await };
+    let provided = site.servers.ask_leader(create).await;
     provided.map_err(cluster_failure(site.target))
-}
-
-/// Tries again if the servers have no leader.
-async fn retried<T, F: Future<Output = Result<T, ApiError>>>(
-    what: &str,
-    call: impl Fn() -> F,
-) -> Result<Result<T, ApiError>, PollError> {
-    let look = || async {
-        match call().await {
-            Err(error) if error.is_retryable() => Look::Silent(error.to_string()),
-            settled => Look::Done(settled),
-        }
-    };
-    poll::eventually(REGISTER_WITHIN, RETRY_AFTER, what, look).await
 }
 
 /// Returns what turns an error of a cluster into a failure.
@@ -441,91 +391,17 @@ pub async fn register(
     Candidate { fitted, lines, .. }: &Candidate,
 ) -> Result<Launched, Failure> {
     let id = fitted.id();
-    let body = serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });
+    let body = &serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });
     // A retry is harmless: registering the same job twice creates only one version.
-    let registered = retried(name, || async {
-        let reply = site.api.register_at(body.clone(), None).await?;
-        let job = site.api.job(id).await?;
-        Ok(Launched { job, reply })
-    });
-    let registered = registered.await.map_err(Failure::environment)?;
+    let register = |api: Api| async move {
+        Ok(Launched {
+            reply: api.register_at(body.clone(), None).await?,
+            job: api.job(id).await?,
+            whole: api.job_whole(id).await?,
+        })
+    };
+    let registered = site.servers.ask_leader(register).await;
     registered.map_err(|error| unregistered(name, site.target.name(), error))
-}
-
-/// Follows a job until it runs, has finished or has failed, and passes a line about each change to `print`. Fails if
-/// that takes longer than `within`, or if the event stream fails. Also returns the last line that names a cause.
-pub async fn follow(
-    site: &JobCluster<'_>,
-    launched: &Launched,
-    within: Duration,
-    print: impl Fn(&str) + Send + Sync,
-) -> Result<(Ending, Option<String>), String> {
-    let progress = Mutex::new(JobProgress::of(&launched.job, &launched.reply));
-    let followed = follow_events(&site.api, &launched.job.id, &progress, print);
-    match tokio::time::timeout(within, followed).await {
-        Ok(ending) => Ok((ending?, lock(&progress).cause.take())),
-        Err(_) => {
-            let last_seen = lock(&progress).last_seen().unwrap_or_default();
-            let checks = site.api.failing_checks(&launched.job.id).await;
-            // The lines only explain the problem, so an error here is not reported.
-            let checks = checks.unwrap_or_default();
-            let checks: String = checks.iter().map(|line| format!("; {line}")).collect();
-            Err(format!("no result within {within:?}{last_seen}{checks}"))
-        }
-    }
-}
-
-async fn follow_events(
-    api: &Api,
-    id: &str,
-    progress: &Mutex<JobProgress>,
-    print: impl Fn(&str) + Send + Sync,
-) -> Result<Ending, String> {
-    let topics =
-        ["Evaluation", "Allocation", "Deployment"].map(|topic| format!("topic={topic}:{id}"));
-    let index = lock(progress).since;
-    let path = format!("event/stream?{}&index={index}", topics.join("&"));
-    loop {
-        let request = Exchange::new("GET", &path);
-        let streamed = api
-            .exchange_until(&request, |body| {
-                let mut progress = lock(progress);
-                for line in progress.read(body) {
-                    print(&line);
-                }
-                progress.ending().is_some() || progress.has_started_nothing()
-            })
-            .await;
-        // The events that were received count, even if the stream failed afterwards.
-        if let Some(ending) = lock(progress).ending() {
-            return Ok(ending);
-        }
-        if !lock(progress).has_started_nothing() {
-            match streamed {
-                Err(error) if !error.is_retryable() => return Err(error.to_string()),
-                // The server or the leader was lost. The next stream begins at the same event.
-                _ => {
-                    poll::rest(RETRY_AFTER).await;
-                    lock(progress).restart_stream();
-                    continue;
-                }
-            }
-        }
-        let deployment = api.latest_deployment(id).await;
-        let allocs = api.job_allocations(id).await;
-        let (deployment, allocs) = match (deployment, allocs) {
-            (Ok(deployment), Ok(allocs)) => (deployment, allocs),
-            (Err(error), _) | (_, Err(error)) => return Err(error.to_string()),
-        };
-        let mut progress = lock(progress);
-        for line in progress.add_existing(deployment, &allocs) {
-            print(&line);
-        }
-        if let Some(ending) = progress.ending() {
-            return Ok(ending);
-        }
-        progress.restart_stream();
-    }
 }
 
 /// Returns the error for a job that could not be registered. It is an error of the file only if a server refused the

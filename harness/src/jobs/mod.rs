@@ -1,7 +1,9 @@
 //! Runs the user's own job files on a local cluster: for `up --job`, `run --job` and `job run`.
 
+pub(crate) mod allocations;
 mod candidate;
 mod files;
+mod follow;
 pub(crate) mod image_arch;
 pub mod launch;
 mod old_jobs;
@@ -23,9 +25,10 @@ use agent::jobspec::{JobspecError, Problem};
 
 pub use self::candidate::{Candidate, flaws};
 pub use self::files::Files;
+pub use self::follow::{Ending, follow};
 pub use self::old_jobs::{ChangedOption, OldOptions};
 pub use self::old_tree::OldTree;
-pub use self::progress::{Ending, has_canaries};
+pub use self::progress::has_canaries;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
 pub use self::watched::{Watched, WithJobs};

@@ -1,4 +1,4 @@
-//! Follows a job in Nomad's event stream: describes each change in one line, and decides when the job is done.
+//! Follows a job in Nomad's event stream: describes each change in one line, and knows how far the servers have come.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,17 @@ use crate::adapt::json::list;
 use crate::nomad::cause;
 use crate::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 
-/// The result for a job.
+const NONE_RUNS: &str = "none of its allocations is running";
+
+/// What the servers have made of a registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// The deployment succeeded, or all allocations run or have finished.
-    Succeeded,
-    /// The deployment or an allocation failed, or could not be placed.
+pub enum Stage {
+    /// They have placed all allocations, whose health now decides.
+    Placed {
+        /// Whether a deployment has succeeded.
+        is_deployed: bool,
+    },
+    /// The deployment failed, or a group could not be placed.
     Failed,
     /// The canaries are healthy, and the user must promote them.
     WaitsForPromotion,
@@ -25,19 +30,17 @@ pub struct JobProgress {
     version: u64,
     eval: String,
     /// The index of the registration: older events do not matter.
-    pub(super) since: u64,
+    since: u64,
     /// Number of allocations that the file asks for. For a system job, on each node.
     count: u32,
-    /// Whether it is a batch job, which finishes.
-    is_batch: bool,
     /// Whether the user must report the health of allocations (`health_check = "manual"`).
     has_manual_health: bool,
     /// Number of bytes of the stream that were read.
     read: usize,
     /// Status of each evaluation, by ID.
     evals: BTreeMap<String, String>,
-    /// Status of each allocation, by ID.
-    allocs: BTreeMap<String, String>,
+    /// The allocations of this registration, by ID.
+    allocs: BTreeMap<String, AllocStub>,
     deployment: Option<Deployment>,
     /// The last line about each object, by ID, so that none is repeated.
     lines: BTreeMap<String, String>,
@@ -62,14 +65,14 @@ impl JobProgress {
             eval: reply.eval_id.clone(),
             since: reply.eval_create_index,
             count: job.task_groups.iter().map(|group| group.count).sum(),
-            is_batch: job.job_type.ends_with("batch"),
             ..Self::default()
         }
     }
 
-    /// Must be called before a new stream is read. It repeats the events of the last one.
-    pub fn restart_stream(&mut self) {
+    /// Must be called before a new stream is read. It repeats the events of the last one, from the returned index.
+    pub fn restart_stream(&mut self) -> u64 {
         self.read = 0;
+        self.since
     }
 
     /// Returns whether the evaluation is complete and started nothing, and [`Self::add_existing`] was not called yet.
@@ -95,11 +98,11 @@ impl JobProgress {
         }
         for alloc in allocs.iter().filter(|alloc| !alloc.is_told_to_stop()) {
             lines.push(self.allocation(alloc).1);
-            let status = alloc.client_status.clone();
-            self.allocs.insert(alloc.id.clone(), status);
+            self.allocs.insert(alloc.id.clone(), alloc.clone());
         }
         if self.allocs.is_empty() && self.count > 0 {
-            lines.push("none of its allocations is running".to_owned());
+            lines.push(NONE_RUNS.to_owned());
+            self.cause.get_or_insert_with(|| NONE_RUNS.to_owned());
         }
         lines
     }
@@ -178,9 +181,13 @@ impl JobProgress {
         // registration were created after it, or its evaluation updated them in place.
         let is_new = alloc.create_index >= self.since;
         let was_updated = alloc.eval_id == self.eval && !alloc.is_told_to_stop();
-        if is_new || was_updated || self.allocs.contains_key(&alloc.id) {
-            let status = alloc.client_status.clone();
-            self.allocs.insert(alloc.id.clone(), status);
+        let counts = match self.allocs.get(&alloc.id) {
+            // A new stream repeats older states.
+            Some(known) => alloc.modify_index >= known.modify_index,
+            None => is_new || was_updated,
+        };
+        if counts {
+            self.allocs.insert(alloc.id.clone(), alloc.clone());
         }
         (alloc.id.clone(), line)
     }
@@ -194,6 +201,9 @@ impl JobProgress {
         );
         let id = deployment.id.clone();
         if deployment.job_version == self.version {
+            if matches!(deployment.status.as_str(), "failed" | "cancelled") {
+                self.cause.get_or_insert_with(|| line.clone());
+            }
             self.deployment = Some(deployment);
         }
         (id, line)
@@ -214,7 +224,7 @@ impl JobProgress {
             if self
                 .allocs
                 .get(id)
-                .is_some_and(|status| status != "complete")
+                .is_some_and(|alloc| alloc.client_status != "complete")
             {
                 seen.push(line);
             }
@@ -225,42 +235,37 @@ impl JobProgress {
         Some(format!("; last seen: {}", seen.join("; ")))
     }
 
-    /// Returns whether as many allocations run as the file asks for.
-    fn all_run(&self) -> bool {
-        let count = usize::try_from(self.count).unwrap_or(usize::MAX);
-        self.allocs.len() >= count && self.allocs.values().all(|status| status == "running")
+    /// Returns the last known state of each allocation that belongs to the registration.
+    pub fn allocations(&self) -> Vec<AllocStub> {
+        self.allocs.values().cloned().collect()
     }
 
-    /// Returns the result, if the job is done.
-    pub fn ending(&self) -> Option<Ending> {
+    /// Returns `None` while the scheduler or the deployment is still at work.
+    pub fn stage(&self) -> Option<Stage> {
         if !self.is_evaluated() || self.has_started_nothing() {
             return None;
         }
         if self.unplaced {
-            return Some(Ending::Failed);
+            return Some(Stage::Failed);
         }
-        if let Some(deployment) = &self.deployment {
-            return match deployment.status.as_str() {
-                "successful" => Some(Ending::Succeeded),
-                "failed" | "cancelled" => Some(Ending::Failed),
-                _ if waits_for_promotion(deployment) => Some(Ending::WaitsForPromotion),
-                // The deployment waits for the user, but the new version runs.
-                _ if self.has_manual_health && !has_canaries(deployment) && self.all_run() => {
-                    Some(Ending::Succeeded)
-                }
-                _ => None,
-            };
-        }
-        for status in self.allocs.values() {
-            if status == "pending" || (status == "running" && self.is_batch) {
-                return None;
+
+        let Some(deployment) = &self.deployment else {
+            if self.allocs.is_empty() && self.count > 0 {
+                return Some(Stage::Failed);
             }
+            return Some(Stage::Placed { is_deployed: false });
+        };
+        let has_placed_all = self.allocs.len() as u64 >= u64::from(self.count);
+        match deployment.status.as_str() {
+            "successful" => Some(Stage::Placed { is_deployed: true }),
+            "failed" | "cancelled" => Some(Stage::Failed),
+            _ if waits_for_promotion(deployment) => Some(Stage::WaitsForPromotion),
+            // The deployment waits for the user, but the new version is there.
+            _ if self.has_manual_health && !has_canaries(deployment) && has_placed_all => {
+                Some(Stage::Placed { is_deployed: false })
+            }
+            _ => None,
         }
-        let failed = self.allocs.values().any(|status| status == "failed");
-        if failed || self.allocs.is_empty() && self.count > 0 {
-            return Some(Ending::Failed);
-        }
-        Some(Ending::Succeeded)
     }
 }
 
@@ -387,19 +392,24 @@ mod tests {
         assert_eq!(progress.read(both.as_bytes()).len(), 1);
     }
 
+    const PLACED: Option<Stage> = Some(Stage::Placed { is_deployed: false });
+
+    fn statuses(progress: &JobProgress) -> Vec<String> {
+        let allocs = progress.allocations().into_iter();
+        allocs.map(|alloc| alloc.client_status).collect()
+    }
+
     #[test]
-    fn without_a_deployment_a_service_must_run_and_a_batch_job_must_finish() {
-        for (kind, status, ending) in [
-            ("service", "pending", None),
-            ("service", "running", Some(Ending::Succeeded)),
-            ("batch", "running", None),
-            ("batch", "complete", Some(Ending::Succeeded)),
-            ("batch", "failed", Some(Ending::Failed)),
-        ] {
-            let mut progress = progress(kind);
-            progress.read(format!("{}{}", placed(status), evaluated()).as_bytes());
-            assert_eq!(progress.ending(), ending, "{kind} {status}");
-        }
+    fn a_repeated_event_does_not_bring_back_an_older_state() {
+        let at = |index: u64, status: &str| {
+            let alloc = json!({ "ID": "a", "ModifyIndex": index, "ClientStatus": status });
+            frame("Allocation", &alloc)
+        };
+        let mut progress = progress("service");
+        progress.read((at(1, "running") + &at(2, "pending")).as_bytes());
+        progress.restart_stream();
+        progress.read(at(1, "running").as_bytes());
+        assert_eq!(statuses(&progress), ["pending"]);
     }
 
     /// A system job is updated to version 1. The allocation of version 0 is replaced, or updated in place. The
@@ -423,17 +433,16 @@ mod tests {
         let placed = |status: &str| alloc("new", 51, "eval-0001", "run", status);
         let updated = |status: &str| alloc("old", 20, "eval-0001", "run", status);
         let old = alloc("old", 20, "eval-0000", "stop", "running");
-        for (stream, ending) in [
-            (old.clone() + &placed("pending"), None),
-            (old.clone() + &placed("running"), Some(Ending::Succeeded)),
-            (old + &placed("failed"), Some(Ending::Failed)),
-            (updated("pending"), None),
-            (updated("failed"), Some(Ending::Failed)),
+        for (stream, status) in [
+            (old.clone() + &placed("pending"), "pending"),
+            (old + &placed("failed"), "failed"),
+            (updated("pending"), "pending"),
         ] {
             let mut progress = JobProgress::of(&job, &reply);
             let stream = (stream.clone() + &evaluated()).replace("\"Index\":1", "\"Index\":51");
             progress.read(stream.as_bytes());
-            assert_eq!(progress.ending(), ending, "{stream}");
+            assert_eq!(progress.stage(), PLACED, "{stream}");
+            assert_eq!(statuses(&progress), [status], "{stream}");
         }
     }
 
@@ -449,51 +458,21 @@ mod tests {
             status: status.to_owned(),
             ..Deployment::default()
         };
-        for (kind, allocs, deployed, ending) in [
-            (
-                "batch",
-                vec![alloc("failed", "run")],
-                None,
-                Some(Ending::Failed),
-            ),
-            (
-                "batch",
-                vec![alloc("complete", "run")],
-                None,
-                Some(Ending::Succeeded),
-            ),
-            (
-                "service",
-                vec![alloc("running", "run")],
-                Some("successful"),
-                Some(Ending::Succeeded),
-            ),
-            (
-                "service",
-                vec![alloc("running", "run")],
-                Some("running"),
-                None,
-            ),
-            (
-                "service",
-                vec![alloc("failed", "run")],
-                Some("successful"),
-                Some(Ending::Failed),
-            ),
-            (
-                "service",
-                vec![alloc("failed", "stop")],
-                None,
-                Some(Ending::Succeeded),
-            ),
+        for (existing, deployed, stage, counted) in [
+            (alloc("failed", "run"), None, PLACED, 1),
+            (alloc("failed", "run"), Some("successful"), PLACED, 1),
+            (alloc("running", "run"), Some("running"), None, 1),
+            (alloc("failed", "stop"), None, Some(Stage::Failed), 0),
         ] {
-            let mut progress = progress(kind);
+            let mut progress = progress("service");
+            progress.count = 1;
             progress.read(evaluated().as_bytes());
             assert!(progress.has_started_nothing());
-            assert_eq!(progress.ending(), None);
-            let lines = progress.add_existing(deployed.map(deployment), &allocs);
+            assert_eq!(progress.stage(), None);
+            let lines = progress.add_existing(deployed.map(deployment), &[existing]);
             assert!(lines[0].starts_with("nothing was started"), "{lines:?}");
-            assert_eq!(progress.ending(), ending, "{kind} {allocs:?}");
+            assert_eq!(progress.stage(), stage, "{lines:?}");
+            assert_eq!(progress.allocations().len(), counted, "{lines:?}");
         }
     }
 
@@ -509,8 +488,8 @@ mod tests {
 
     #[test]
     fn a_job_runs_even_if_its_deployment_waits_for_the_user_to_report_its_health() {
-        for (health_check, canaries, ending) in [
-            ("manual", 0, Some(Ending::Succeeded)),
+        for (health_check, canaries, stage) in [
+            ("manual", 0, PLACED),
             ("manual", 1, None),
             ("checks", 0, None),
         ] {
@@ -536,30 +515,34 @@ mod tests {
             let mut progress = JobProgress::of(&job, &reply);
             let deployed = frame("Deployment", &deployment) + &evaluated();
             progress.read(deployed.as_bytes());
-            assert_eq!(progress.ending(), None, "nothing runs yet");
+            assert_eq!(progress.stage(), None, "nothing runs yet");
             progress.read((deployed + &placed("running")).as_bytes());
-            assert_eq!(progress.ending(), ending, "{health_check} {canaries}");
+            assert_eq!(progress.stage(), stage, "{health_check} {canaries}");
         }
     }
 
     #[test]
     fn a_deployment_decides() {
-        for (status, description, ending) in [
+        for (status, description, stage) in [
             ("running", "Deployment is running", None),
             (
                 "running",
                 "Deployment is running but requires manual promotion",
-                Some(Ending::WaitsForPromotion),
+                Some(Stage::WaitsForPromotion),
             ),
-            ("successful", "done", Some(Ending::Succeeded)),
-            ("failed", "no", Some(Ending::Failed)),
+            (
+                "successful",
+                "done",
+                Some(Stage::Placed { is_deployed: true }),
+            ),
+            ("failed", "no", Some(Stage::Failed)),
         ] {
             let group = json!({ "DesiredCanaries": 1, "HealthyAllocs": 1 });
             let deployment = json!({ "ID": "d", "Status": status, "StatusDescription": description, "TaskGroups": { "g": group } });
             let mut progress = progress("service");
             let stream = format!("{}{}", frame("Deployment", &deployment), evaluated());
             progress.read(stream.as_bytes());
-            assert_eq!(progress.ending(), ending, "{description}");
+            assert_eq!(progress.stage(), stage, "{description}");
         }
     }
 }

@@ -1,6 +1,5 @@
 //! `rehearse up --job`: runs the user's own jobs on the new cluster, all at the same time.
 
-use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
@@ -9,12 +8,10 @@ use serde::Serialize;
 
 use super::files::{Files, PARALLEL};
 use super::launch::{self, JobCluster};
-use super::progress::Ending;
-use super::{Candidate, UserJob};
+use super::{Candidate, Ending, UserJob, follow};
 use crate::adapt::Difference;
 use crate::escape;
 use crate::failure::Failure;
-use crate::host::lock;
 use crate::target::docker::DockerCluster;
 
 /// The result for a job.
@@ -124,22 +121,21 @@ impl Jobs {
             outcome.state = State::Registered;
             return Ok(());
         }
-        let last_line = Mutex::new(None);
         let id = &launched.job.id;
-        let keep = |line: &str| {
-            (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
-            *lock(&last_line) = Some(line.to_owned());
-        };
+        let print = |line: &str| (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
         let within = self.within + healthy_time(&adapted.job);
-        let ending = launch::follow(site, &launched, within, keep).await;
+        let ending = follow(&site.servers, &launched, within, &print).await;
         outcome.after_ms = start.elapsed().as_millis();
-        let (state, reason) = match ending {
-            Ok((Ending::Succeeded | Ending::WaitsForPromotion, _)) => (State::Up, None),
-            Ok((Ending::Failed, cause)) => (State::Failed, cause.or(lock(&last_line).take())),
-            Err(why) => (State::NotSettled, Some(why)),
+        (outcome.state, outcome.reason) = match ending {
+            Ending::Succeeded | Ending::WaitsForPromotion => (State::Up, None),
+            Ending::Failed {
+                reason,
+                last_seen: Some(line),
+            } => (State::Failed, Some(format!("{reason}; last seen: {line}"))),
+            Ending::Failed { reason, .. } => (State::Failed, Some(reason)),
+            Ending::Unknown(why) => (State::NotSettled, Some(why)),
         };
-        (outcome.state, outcome.reason) = (state, reason);
-        if state != State::Up {
+        if outcome.state != State::Up {
             outcome.explain(candidate.explain(site, given, start.elapsed()).await);
         }
         Ok(())
@@ -154,9 +150,12 @@ fn healthy_time(job: &serde_json::Value) -> Duration {
 }
 
 impl Outcome {
+    /// Puts a diagnosis first. The reason that was observed moves below it.
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
-        if let Some((cause, details)) = explanation {
-            self.reason = Some(cause);
+        if let Some((cause, mut details)) = explanation {
+            if let Some(reason) = self.reason.replace(cause) {
+                details.push(format!("  observed: {reason}"));
+            }
             self.details.splice(0..0, details);
         }
     }

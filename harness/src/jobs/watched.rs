@@ -345,7 +345,8 @@ impl Watched {
         versions
             .first
             .extend(first.into_iter().map(|job| (job.fitted.job, job.lines)));
-        versions.add_running(&site.api, &self.ids).await?;
+        let server = site.servers.wait_for_server().await?.into_value();
+        versions.add_running(&server.api, &self.ids).await?;
         for (index, job) in next.into_iter().enumerate() {
             versions.add_next(
                 self.next_versions.get(index).map_or("", UserJob::name),

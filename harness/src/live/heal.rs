@@ -18,7 +18,6 @@ use crate::poll::{self, Look};
 use crate::runner::{self, UndoOutcome, UndoScope};
 use crate::spec::AgentName;
 use crate::step::journal::{Change, RunChange, RunEntry};
-use crate::target::Target as _;
 use crate::target::aws::{Done, Entry, LeverError, Machines};
 
 /// How long Nomad may take to answer after its machines were started.
@@ -351,8 +350,9 @@ impl Healer<'_> {
     async fn undo_run(&mut self) -> Result<(), Failure> {
         let mut undone = runner::undo_leftovers(&self.cluster, UndoScope::All).await?;
         if self.forget && !undone.left.is_empty() {
-            let api = self.cluster.api(&self.cluster.agents()[0].name);
-            let nodes = api.nodes().await.map_err(AttachError::from)?;
+            let servers = Directory::of(&self.cluster);
+            let nodes = servers.ask(|api| async move { api.nodes().await }).await;
+            let nodes = nodes.map_err(AttachError::from)?;
             let forgotten = strike(&self.survey.folder, |change| match change {
                 RunChange::Inject { agent, .. } => {
                     nodes.iter().all(|node| node.name != agent.as_str())

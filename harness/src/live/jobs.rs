@@ -55,7 +55,8 @@ impl Session<'_> {
                     "the job `{id}` exists, and only a `submit` outside of other steps can replace it"
                 )));
             }
-            let is_same = self.api().plan(&submitted.job).await?.diff["Type"] == "None";
+            let planned = self.ask(async |api| api.plan(&submitted.job).await).await?;
+            let is_same = planned.diff["Type"] == "None";
             notes.extend(begin_with_update(&mut scenario.steps, &submitted, is_same));
         }
         Ok(())
@@ -108,7 +109,7 @@ impl Session<'_> {
         let (mut job, is_sample) = match step {
             Step::Register { job, .. } => (job.clone(), false),
             Step::Submit { name, hcl, .. } => {
-                let parsed = self.api().parse_job(hcl).await;
+                let parsed = self.ask(async |api| api.parse_job(hcl).await).await;
                 (
                     parsed.map_err(|error| Stop::Error(refused(name, error)))?,
                     is_built_in_job(name, hcl),
@@ -122,7 +123,10 @@ impl Session<'_> {
         let id = job["ID"].as_str().unwrap_or_default().to_owned();
         check_region(&id, &job, self.survey.region()).map_err(Stop::Error)?;
         let named = match step {
-            Step::Submit { hcl, .. } if !is_sample => named_namespace(&self.api(), hcl).await?,
+            Step::Submit { hcl, .. } if !is_sample => {
+                self.ask(async |api| named_namespace(&api, hcl).await)
+                    .await?
+            }
             _ => Value::Null,
         };
         if let Some(namespace) = named.as_str()
@@ -143,17 +147,20 @@ impl Session<'_> {
     /// Refuses to touch a job that is there, unless the user allows it and it can be brought back.
     async fn check_existing(&self, id: &str, steps: &[&Step]) -> Result<Option<String>, Stop> {
         const OTHER: &str = "set NOMAD_NAMESPACE to another namespace";
-        let api = self.api();
-        if let Some(child) = api.jobs_with_prefix(&format!("{id}/")).await?.first() {
+        let prefix = format!("{id}/");
+        let children = self.ask(async |api| api.jobs_with_prefix(&prefix).await);
+        if let Some(child) = children.await?.first() {
             return Err(Stop::Skip(format!(
                 "the job `{child}` exists, and would be taken for one of this run; {OTHER}"
             )));
         }
-        let existing = match api.job_whole(id).await {
+        let existing = match self.ask(async |api| api.job_whole(id).await).await {
             Err(error) if error.status() == Some(404) => return Ok(None),
             existing => existing?,
         };
-        let deployment = api.latest_deployment(id).await?;
+        let deployment = self
+            .ask(async |api| api.latest_deployment(id).await)
+            .await?;
         let why = if existing["Type"] != "service" && existing["Type"] != "system" {
             format!(
                 "the batch job `{id}` exists, and would run again when it is brought back; {OTHER}"
@@ -179,12 +186,13 @@ impl Session<'_> {
 
     /// Skips the scenario if Nomad would push other allocations out to make room for a job.
     async fn refuse_evictions(&self, submitted: &Submitted) -> Result<(), Stop> {
-        let (api, id) = (self.api(), &submitted.id);
+        let id = &submitted.id;
         let (path, body) = (
             format!("job/{}/plan", segment(id)),
             json!({ "Job": submitted.job }),
         );
-        let plan = match api.put::<Value>(&path, &Query::default(), &body).await {
+        let plan = self.ask(async |api| api.put::<Value>(&path, &Query::default(), &body).await);
+        let plan = match plan.await {
             Ok(plan) => plan.value,
             // A job that Nomad refuses evicts nobody, and a later version may be meant to be refused.
             Err(error) if error.status().is_some() && !error.is_of_this_server() => return Ok(()),
@@ -211,8 +219,7 @@ impl Session<'_> {
     async fn check_placement(&self, submitted: &Submitted) -> Result<Option<String>, Stop> {
         let id = &submitted.id;
         let plan = self
-            .api()
-            .plan(&submitted.job)
+            .ask(async |api| api.plan(&submitted.job).await)
             .await
             .map_err(|error| Stop::Error(refused(id, error)))?;
         let Some(metrics) = plan.failed_tg_allocs.values().next() else {

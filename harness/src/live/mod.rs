@@ -32,7 +32,7 @@ use crate::causes::with_causes;
 use crate::directory::Directory;
 use crate::failure::Failure;
 use crate::jobs::{Watched, WrittenJobs};
-use crate::nomad::Api;
+use crate::nomad::{Api, ApiError};
 use crate::own_job::Application;
 use crate::runner::{self, Interrupt};
 use crate::runs::{Reporter, ScenarioRun, Schedule};
@@ -191,10 +191,7 @@ impl<'a> Session<'a> {
     }
 
     async fn take_census(&mut self) -> Result<(), Failure> {
-        let agents = Directory::of(self.target());
-        let census = agents
-            .ask(|api| async move { Census::take(&api).await })
-            .await;
+        let census = self.ask(async |api| Census::take(&api).await).await;
         self.census = census.map_err(AttachError::from)?;
         if self.has_reason_to_keep_machines_on() {
             self.keep_machines_on();
@@ -271,9 +268,9 @@ impl<'a> Session<'a> {
         self.cluster.nomad().lines()
     }
 
-    /// Returns the API of a server.
-    fn api(&self) -> Api {
-        self.target().api(&self.target().agents()[0].name)
+    /// Makes a call that changes nothing on a server that works.
+    async fn ask<T>(&self, call: impl AsyncFn(Api) -> Result<T, ApiError>) -> Result<T, ApiError> {
+        Directory::of(self.target()).ask(|api| call(api)).await
     }
 
     /// Runs scenarios one after the other, each with the plan that was shown for it. Returns the names of those that were not started.

@@ -164,14 +164,13 @@ impl Proxy {
         let path = head.uri.path_and_query().map_or("/", |path| path.as_str());
         let server = self
             .servers
-            .choose()
+            .choose(&head.uri)
             .await
             .ok_or("no server of the cluster responds")?;
-        let call = server
-            .http()
-            .request(head.method, format!("{}{path}", server.addr()));
+        let url = format!("{}{path}", server.api.addr());
+        let call = server.api.http().request(head.method, url);
         let call = call.headers(head.headers).body(Body::wrap(body));
-        let given_up = self.servers.given_up(&server);
+        let given_up = self.servers.given_up(server);
         tokio::select! {
             answer = call.send() => Ok(response_of(answer?, client, given_up)),
             () = given_up.clone() => Err(GIVEN_UP.into()),

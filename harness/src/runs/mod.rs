@@ -31,6 +31,7 @@ pub(crate) use self::schedule::Schedule;
 pub use self::selection::{Scripts, Selection};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
 use crate::companion::Product;
+use crate::directory::Directory;
 use crate::escape;
 use crate::failure::Failure;
 use crate::fault::AnyFault;
@@ -164,6 +165,16 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
     Folder::try_out(folder)
         .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
     reporter::clear(folder)
+}
+
+/// Returns the server whose address the user's own commands get.
+#[doc(hidden)]
+pub async fn working_server(cluster: &DockerCluster) -> AgentInfo {
+    let servers = Directory::of(cluster).of_region(None);
+    match servers.first_working_server().await {
+        Some(server) => server.info.clone(),
+        None => cluster.agents()[0].clone(),
+    }
 }
 
 /// Returns the variables that the command lines and API clients of Nomad, Consul and Vault read.

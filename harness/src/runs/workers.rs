@@ -457,7 +457,8 @@ async fn with_jobs(
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
     if options.allow_commands || only_checks {
-        let variables = super::nomad_variables(cluster, &cluster.agents()[0]);
+        let server = super::working_server(cluster).await;
+        let variables = super::nomad_variables(cluster, &server);
         let variables = variables
             .into_iter()
             .map(|(name, value)| (name.to_owned(), value));

@@ -41,6 +41,7 @@ mod regions;
 #[path = "../rewrite/mod.rs"]
 mod rewrite;
 mod scale;
+mod servers;
 mod skipping;
 mod starts;
 mod upgrades;
@@ -119,6 +120,7 @@ fn main() {
         planted::tests(),
         regions::tests(),
         scale::tests(),
+        servers::tests(),
         skipping::tests(),
         starts::tests(),
         upgrades::tests(),

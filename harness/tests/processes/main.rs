@@ -4,6 +4,7 @@ mod command;
 mod faults;
 mod fleet;
 mod inventory;
+mod job_health;
 mod killed;
 #[path = "../needs/mod.rs"]
 mod needs;
@@ -38,6 +39,7 @@ fn main() {
             faults::tests(),
             fleet::tests(),
             inventory::tests(),
+            job_health::tests(),
             killed::tests(),
             options::tests(),
             proxy::tests(),

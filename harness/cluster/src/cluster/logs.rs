@@ -6,15 +6,16 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use std::{fs, io};
 
-use futures::future::{join_all, select_ok};
+use futures::future::join_all;
+use rehearse_nomad::directory::Directory;
 use rehearse_nomad::secrets::RunSecrets;
 
 use super::Error;
 use crate::backend::DockerCluster;
 use crate::causes::with_causes;
-use crate::nomad::Stream;
 use crate::nomad::types::AllocStub;
-use crate::spec::{AgentName, Role};
+use crate::nomad::{Api, Stream};
+use crate::spec::AgentName;
 use crate::target::Target as _;
 
 const SECRETS: &str = "secrets.json";
@@ -132,24 +133,10 @@ async fn agent_log(cluster: &DockerCluster, agent: &AgentName) -> (String, Strin
 
 /// Returns a file for each job, with its name.
 async fn task_logs(cluster: &DockerCluster, first_index: u64) -> BTreeMap<String, String> {
-    let servers = cluster
-        .agents()
-        .iter()
-        .filter(|agent| agent.role == Role::Server && agent.region.is_none());
-    let lists = servers.map(|server| {
-        let api = cluster
-            .api(&server.name)
-            .timeout(ANSWER_WITHIN)
-            .in_namespace("*");
-        Box::pin(async move {
-            match api.all_allocations().await {
-                Err(_) => api.stale().all_allocations().await,
-                listed => listed,
-            }
-        })
-    });
-    let mut allocations = match select_ok(lists).await {
-        Ok((allocations, _)) => allocations,
+    let servers = Directory::of(cluster).of_region(None).in_namespace("*");
+    let list = |api: Api| async move { api.all_allocations().await };
+    let mut allocations = match servers.read_or_stale(ANSWER_WITHIN, list).await {
+        Ok(allocations) => allocations.into_value(),
         Err(error) => return [("jobs.log".to_owned(), no_log(&error))].into(),
     };
     allocations.retain(|alloc| alloc.create_index > first_index);

@@ -6,6 +6,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::directory::Directory;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -122,7 +123,8 @@ async fn open_and_clean(
         return Err("it has several regions".into());
     }
     let within = cluster.engine().slowness.allowed(CLEAN_WITHIN);
-    let api = cluster.api(&cluster.agents()[0].name);
+    let servers = Directory::of(&cluster);
+    let api = servers.wait_for_server().await?.into_value().api.clone();
     for node in api.nodes().await? {
         if node.scheduling_eligibility != "eligible" {
             return Err(format!("`{}` gets no new work", node.name).into());

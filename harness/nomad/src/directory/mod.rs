@@ -2,17 +2,21 @@
 //! is cheap, while the target itself is only borrowed.
 
 mod ask;
+mod choice;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use tokio::time::Instant;
 
 use crate::client::types::{AllocStub, TaskState};
 use crate::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use crate::companion::Companion;
 use crate::relay::Relay;
+use crate::slowness::Slowness;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
 use crate::token_wait::TokenWait;
@@ -41,6 +45,9 @@ pub struct Directory {
     /// When all tasks of a client had ended together with it.
     tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
     token_wait: TokenWait,
+    slowness: Slowness,
+    /// Since when [`Directory::wait_for_server`] has found no leader.
+    no_leader_since: Arc<Mutex<Option<Instant>>>,
 }
 
 /// The client status that [`Directory::job_allocations`] gives to an allocation which the servers still list as running.
@@ -59,6 +66,7 @@ impl Directory {
             with_nodes: Arc::new(names.filter(|name| target.runs_tasks(name)).collect()),
             companions: target.companions().into(),
             token_wait: TokenWait::new(target.engine().slowness),
+            slowness: target.engine().slowness,
             ..Self::new(entries.collect())
         }
     }
@@ -77,6 +85,8 @@ impl Directory {
             with_nodes: Arc::default(),
             tasks_ended: Arc::default(),
             token_wait: TokenWait::default(),
+            slowness: Slowness::default(),
+            no_leader_since: Arc::default(),
         }
     }
 
@@ -149,6 +159,14 @@ impl Directory {
         }
         let Ok(moved) = self.with_clients(|api| Ok::<_, Infallible>(api.in_namespace(namespace)));
         moved
+    }
+
+    /// Returns the same agents, with this timeout for their calls.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_timeout(&self, after: Duration) -> Self {
+        let Ok(changed) = self.with_clients(|api| Ok::<_, Infallible>(api.timeout(after)));
+        changed
     }
 
     /// Returns the same agents, each with a client that is made from its own.

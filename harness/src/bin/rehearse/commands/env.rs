@@ -4,8 +4,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::launch::running_server;
-use nomad_harness::runs::nomad_variables;
+use nomad_harness::runs::{nomad_variables, working_server};
 use nomad_harness::target::Target as _;
 
 use crate::context::Context;
@@ -19,7 +18,7 @@ use crate::print::output::{self, Format};
 /// PowerShell: `rehearse env --shell powershell | Invoke-Expression`.
 #[derive(clap::Args)]
 pub struct Args {
-    /// The cluster, and the agent to use [default: a running server].
+    /// The cluster, and the agent to use [default: the first server that reaches a leader].
     #[arg(value_name = names::CLUSTER_AND_AGENTS)]
     names: Vec<String>,
     #[command(flatten)]
@@ -46,7 +45,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
     let agent = match selected.agents.as_slice() {
-        [] => running_server(&cluster).await,
+        [] => working_server(&cluster).await,
         [wanted] => {
             let names = cluster.named(std::slice::from_ref(wanted))?;
             let agent = cluster.agents().iter().find(|agent| agent.name == names[0]);

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use futures::future::join_all;
+use nomad_harness::directory::{Directory, Read};
 use nomad_harness::failure::Failure;
 use nomad_harness::runner;
 use rehearse_live::attach::ReadableCluster;
@@ -70,7 +72,10 @@ fn target(args: &Args, context: &Context) -> Where {
 async fn read_local(args: &Args, context: &Context) -> Result<Inventory, Failure> {
     let name = context.or_only_cluster(context.cluster_name(&args.cluster)?);
     match context.open(&name).await {
-        Ok(cluster) => Ok(Inventory::take(&cluster).await),
+        Ok(cluster) => {
+            wait_for_failover(&Directory::of(&cluster)).await;
+            Ok(Inventory::take(&cluster).await)
+        }
         Err(failure)
             if variable("NOMAD_ADDR").is_some() && !context.root().cluster(&name).exists() =>
         {
@@ -78,5 +83,15 @@ async fn read_local(args: &Args, context: &Context) -> Result<Inventory, Failure
                 .hint("rehearse inventory --target nomad    # reads the cluster at NOMAD_ADDR"))
         }
         Err(failure) => Err(failure),
+    }
+}
+
+/// Waits until the agents have got over the loss of a server. The inventory itself says what could not be read.
+async fn wait_for_failover(agents: &Directory) {
+    for region in agents.by_region() {
+        if let Ok(Read::Consistent(_)) = region.wait_for_server().await {
+            let clients = region.clients();
+            join_all(clients.map(|client| region.wait_for_client(client))).await;
+        }
     }
 }

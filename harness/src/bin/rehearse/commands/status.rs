@@ -5,10 +5,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::companion::{Companion, Product};
+use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
 use nomad_harness::nomad::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
 use nomad_harness::nomad::{Api, ApiError, Query};
-use nomad_harness::spec::Role;
 use nomad_harness::target::docker::DockerCluster;
 use nomad_harness::target::{AgentState, Target as _};
 use serde::Serialize;
@@ -166,29 +166,21 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// Asks the running servers of a region, one after the other, until one knows a leader and answers all requests.
-/// Otherwise returns the first answer. A server that has just started may refuse the token because it does not have
-/// it yet.
+/// Asks the leader of a region, or without one any server that responds.
 async fn query_region(
     cluster: &DockerCluster,
     agents: &[AgentRow],
     region: Option<&str>,
 ) -> Option<Nomad> {
-    let servers = agents.iter().filter(|agent| {
-        agent.info.role == Role::Server
-            && agent.info.region.as_deref() == region
-            && agent.process == AgentState::Running
-    });
-    let mut first = None;
-    for server in servers {
-        let api = cluster.api(&server.info.name).stale().timeout(ANSWER_MAX);
-        match query(server.info.name.as_str(), &api).await {
-            Ok(nomad) if nomad.leader.is_some() && nomad.trouble.is_none() => return Some(nomad),
-            Ok(nomad) => first = first.or(Some(nomad)),
-            Err(_) => {}
-        }
-    }
-    first
+    let stopped = agents
+        .iter()
+        .filter(|agent| agent.process != AgentState::Running)
+        .map(|agent| agent.info.name.clone())
+        .collect();
+    let servers = Directory::of(cluster).of_region(region).without(&stopped);
+    let server = servers.wait_for_server().await.ok()?.into_value();
+    let api = server.api.stale().timeout(ANSWER_MAX);
+    query(server.info.name.as_str(), &api).await.ok()
 }
 
 async fn query(name: &str, api: &Api) -> Result<Nomad, ApiError> {

@@ -5,12 +5,14 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::try_join_all;
+use nomad_harness::directory::Directory;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::nomad::types::AllocStub;
 use nomad_harness::nomad::{Api, ApiError, Stream, cause};
+use nomad_harness::spec::AgentName;
 
-use super::run::api;
+use super::run::servers;
 use super::status::failed;
 use crate::context::Context;
 use crate::options::names;
@@ -43,10 +45,11 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (_cluster, api) = api(&args.cluster, context).await?;
-    let job = api.job(&args.job).await;
-    let job = job.map_err(|error| failed(&args.job, error))?;
-    let allocs = api.job_allocations(&job.id).await?;
+    let servers = servers(&args.cluster, context).await?;
+    let job = &args.job;
+    let read = |api: Api| async move { api.job_allocations(&api.job(job).await?.id).await };
+    let allocs = servers.ask_leader(read).await;
+    let allocs = allocs.map_err(|error| failed(job, error))?;
     let newest = allocs.iter().max_by_key(|alloc| alloc.create_index);
     let why = newest.and_then(cause::of);
     let outputs = outputs(allocs, args.task.as_deref());
@@ -59,7 +62,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         let hint = format!("rehearse job status {}", args.job);
         return Err(Failure::input_line(&problem).hint(escape::line(&hint)));
     }
-    let printed = outputs.iter().map(|log| log.print_all(&api, &args));
+    let printed = outputs.iter().map(|log| log.print_all(&servers, &args));
     try_join_all(printed).await?;
     Ok(ExitCode::SUCCESS)
 }
@@ -67,6 +70,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 /// Standard output or standard error of a task.
 struct Output {
     alloc: String,
+    client: AgentName,
     task: String,
     stream: Stream,
     /// Prefix of each line.
@@ -94,6 +98,7 @@ fn outputs(mut allocs: Vec<AllocStub>, task: Option<&str>) -> Vec<Output> {
             for (stream, suffix) in [(Stream::Stdout, ""), (Stream::Stderr, " stderr")] {
                 outputs.push(Output {
                     alloc: alloc.id.clone(),
+                    client: AgentName(alloc.node_name.clone()),
                     task: name.clone(),
                     stream,
                     prefix: escape::line(&format!("{} {name}{suffix}", alloc.name)) + " | ",
@@ -106,24 +111,48 @@ fn outputs(mut allocs: Vec<AllocStub>, task: Option<&str>) -> Vec<Output> {
 
 impl Output {
     /// Prints the existing lines and, with `--follow`, new ones.
-    async fn print_all(&self, api: &Api, args: &Args) -> Result<(), ApiError> {
-        let text = api
-            .task_output(&self.alloc, &self.task, self.stream)
-            .await?;
+    async fn print_all(&self, servers: &Directory, args: &Args) -> Result<(), ApiError> {
+        let read =
+            |api: Api| async move { api.task_output(&self.alloc, &self.task, self.stream).await };
+        let text = self.ask(servers, read).await?;
         let begin = args.tail.map_or(0, |lines| last_lines(&text, lines));
         if !self.print(&text[begin..]) || !args.follow {
             return Ok(());
         }
-        let printed = AtomicUsize::new(0);
+        let printed = AtomicUsize::new(text.len());
+        self.ask(servers, |api| self.follow(api, &printed)).await
+    }
+
+    /// Prefers the task's client, because a server that forwards the call waits for all other servers, even one that is
+    /// cut off. A client that loses its server during the call responds with an empty log, so it must have one first.
+    async fn ask<T, Response>(
+        &self,
+        agents: &Directory,
+        call: impl Fn(Api) -> Response,
+    ) -> Result<T, ApiError>
+    where
+        Response: Future<Output = Result<T, ApiError>>,
+    {
+        if let Some(client) = agents.get(&self.client)
+            && agents.wait_for_client(client).await
+        {
+            return call(client.api.clone()).await;
+        }
+        agents.ask_leader(call).await
+    }
+
+    /// Prints the lines after the first `printed` bytes, and adds to that number.
+    async fn follow(&self, api: Api, printed: &AtomicUsize) -> Result<(), ApiError> {
+        let offset = printed.load(Ordering::Relaxed);
         let print_new = |body: &[u8]| {
-            let from = printed.load(Ordering::Relaxed);
+            let from = printed.load(Ordering::Relaxed) - offset;
             // Only complete lines: the rest of the last one has not arrived yet.
             let end = body.iter().rposition(|byte| *byte == b'\n');
             let end = end.map_or(from, |end| end + 1).max(from);
-            printed.store(end, Ordering::Relaxed);
+            printed.store(offset + end, Ordering::Relaxed);
             !self.print(&body[from..end])
         };
-        api.follow_task_output(&self.alloc, &self.task, self.stream, text.len(), print_new)
+        api.follow_task_output(&self.alloc, &self.task, self.stream, offset, print_new)
             .await
     }
 

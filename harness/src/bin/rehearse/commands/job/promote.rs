@@ -5,8 +5,9 @@ use std::process::ExitCode;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::has_canaries;
+use nomad_harness::nomad::Api;
 
-use super::run::api;
+use super::run::servers;
 use super::status::failed;
 use crate::context::Context;
 use crate::options::names;
@@ -26,10 +27,11 @@ pub struct Args {
 
 /// Runs the command, for the newest deployment.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (_cluster, api) = api(&args.cluster, context).await?;
+    let servers = servers(&args.cluster, context).await?;
     let job = &args.job;
-    let found = api.job(job).await.map_err(|error| failed(job, error))?;
-    let deployment = api.latest_deployment(&found.id).await?;
+    let read = |api: Api| async move { api.latest_deployment(&api.job(job).await?.id).await };
+    let deployment = servers.ask_leader(read).await;
+    let deployment = deployment.map_err(|error| failed(job, error))?;
     let waiting = deployment.filter(|latest| latest.status == "running" && has_canaries(latest));
     let Some(deployment) = waiting else {
         let problem = format!("job `{job}` has no canaries that wait for promotion");
@@ -37,7 +39,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Err(Failure::input_line(&problem).hint(escape::line(&hint)));
     };
     // Nomad refuses this while a canary is not healthy.
-    api.promote_deployment(&deployment.id).await?;
+    let id = &deployment.id;
+    let promote = |api: Api| async move { api.promote_deployment(id).await };
+    servers.ask_leader(promote).await?;
     let version = deployment.job_version;
     match context.format {
         Format::Json => output::json(&serde_json::json!({ "promoted": deployment.id })),

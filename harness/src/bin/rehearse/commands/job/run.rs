@@ -4,14 +4,11 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
-
-use nomad_harness::jobs::launch::{self, JobCluster, running_server};
-use nomad_harness::jobs::{Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
-use nomad_harness::nomad::Api;
+use nomad_harness::jobs::launch::{self, JobCluster};
+use nomad_harness::jobs::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
 use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::DockerCluster;
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
@@ -20,9 +17,10 @@ use crate::print::output;
 
 /// Run a job, and show what happens to it.
 ///
-/// Ends when the deployment has ended; without a deployment, when every allocation runs or has
-/// finished. If the same job is already registered, Nomad starts nothing, and the existing
-/// allocations decide. Exit code 30 if the deployment or an allocation fails, or cannot be placed.
+/// Succeeds when the deployment has, and the main tasks run. Without a deployment, the checks must
+/// pass, too. The tasks of a batch job must finish, and not be killed. If the same job is already
+/// registered, Nomad starts nothing, and the existing allocations decide. Exit code 30 if the
+/// deployment or an allocation fails, or cannot be placed, and 31 after `--timeout`.
 ///
 /// If the cluster does not offer what the job needs, e.g. the `docker` driver or Consul, a stand-in
 /// takes its place, and each difference is printed. The file is not changed.
@@ -45,12 +43,10 @@ pub struct Args {
     production: crate::options::job_variables::ProductionArgs,
 }
 
-/// Opens a cluster, and returns the API of a running server.
-pub async fn api(name: &str, context: &Context) -> Result<(DockerCluster, Api), Failure> {
+/// Opens a cluster, and returns the agents of its first region.
+pub async fn servers(name: &str, context: &Context) -> Result<Directory, Failure> {
     let cluster = context.open_any(name.to_owned()).await?;
-    let server = running_server(&cluster).await;
-    let api = cluster.api(&server.name);
-    Ok((cluster, api))
+    Ok(Directory::of(&cluster).of_region(None))
 }
 
 /// Runs the command.
@@ -123,9 +119,9 @@ async fn follow(
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(Exit::Passed);
     }
-    let followed = launch::follow(site, &launched, timeout, output::line).await;
-    Ok(match followed.map(|(ending, _)| ending) {
-        Ok(Ending::Succeeded) => {
+    let ending = jobs::follow(&site.servers, &launched, timeout, &output::line).await;
+    Ok(match ending {
+        Ending::Succeeded => {
             if !candidate.fitted.stand_ins.is_empty() {
                 let tasks = candidate.fitted.stand_ins.join("`, `");
                 output::line(&format!(
@@ -134,14 +130,17 @@ async fn follow(
             }
             Exit::Passed
         }
-        Ok(Ending::WaitsForPromotion) => {
+        Ending::WaitsForPromotion => {
             output::line(&format!(
                 "the canaries are healthy; to update the other instances: rehearse job promote {id}"
             ));
             Exit::Passed
         }
-        Ok(Ending::Failed) => Exit::Failed,
-        Err(why) => {
+        Ending::Failed { reason, .. } => {
+            output::line(&format!("job `{id}`: failed: {reason}"));
+            Exit::Failed
+        }
+        Ending::Unknown(why) => {
             output::line(&why);
             Exit::Inconclusive
         }

@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::directory::Directory;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::PURGE_WITHIN;
@@ -9,7 +10,7 @@ use nomad_harness::nomad::types::{AllocStub, Deployment, Job};
 use nomad_harness::nomad::{Api, ApiError, Query, cause};
 use serde::Serialize;
 
-use super::run::api;
+use super::run::servers;
 use crate::context::Context;
 use crate::options::names;
 use crate::print::lists::{JobStub, jobs_table};
@@ -52,16 +53,19 @@ struct Shown {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let (_cluster, api) = api(&args.cluster, context).await?;
-    let Some(name) = args.job else {
-        return list(&api, context.format).await;
+    let servers = servers(&args.cluster, context).await?;
+    let Some(name) = &args.job else {
+        return list(&servers, context.format).await;
     };
-    let job = api.job(&name).await.map_err(|e| failed(&name, e))?;
-    let shown = Shown {
-        deployment: api.latest_deployment(&job.id).await?,
-        allocations: api.job_allocations(&job.id).await?,
-        job,
+    let read = |api: Api| async move {
+        Ok(Shown {
+            job: api.job(name).await?,
+            deployment: api.latest_deployment(name).await?,
+            allocations: api.job_allocations(name).await?,
+        })
     };
+    let shown = servers.ask_leader(read).await;
+    let shown = shown.map_err(|error| failed(name, error))?;
     match context.format {
         Format::Json => output::json(&shown),
         Format::Text => output::text(&shown.text()),
@@ -69,8 +73,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
-    let jobs: Vec<JobStub> = api.get("jobs", &Query::default()).await?.value;
+async fn list(servers: &Directory, format: Format) -> Result<ExitCode, Failure> {
+    let read = |api: Api| async move { api.get("jobs", &Query::default()).await };
+    let jobs: Vec<JobStub> = servers.ask_leader(read).await?.value;
     match format {
         Format::Json => output::json(&jobs),
         Format::Text if jobs.is_empty() => output::text("no jobs"),
@@ -81,15 +86,21 @@ async fn list(api: &Api, format: Format) -> Result<ExitCode, Failure> {
 
 /// Runs `rehearse job stop`.
 pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {
-    let (_cluster, api) = api(&args.cluster, context).await?;
-    let job = api.job_whole(&args.job).await;
-    let job = job.map_err(|error| failed(&args.job, error))?;
-    if args.purge {
-        api.purge_job(&args.job, PURGE_WITHIN).await?;
-        nomad_harness::adapt::remove_variables(&api, &job).await?;
-    } else {
-        api.stop_job(&args.job, false).await?;
-    }
+    let servers = servers(&args.cluster, context).await?;
+    let id = &args.job;
+    let read = |api: Api| async move { api.job_whole(id).await };
+    let job = servers.ask_leader(read).await;
+    let job = &job.map_err(|error| failed(id, error))?;
+
+    let stop = |api: Api| async move {
+        if args.purge {
+            api.purge_job(id, PURGE_WITHIN).await?;
+            nomad_harness::adapt::remove_variables(&api, job).await
+        } else {
+            api.stop_job(id, false).await.map(drop)
+        }
+    };
+    servers.ask_leader(stop).await?;
     output::line(&format!("job `{}`: stopped", args.job));
     Ok(ExitCode::SUCCESS)
 }

@@ -4,12 +4,10 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use nomad_harness::directory::Directory;
 use nomad_harness::host::lock;
-use nomad_harness::jobs::launch::running_server;
-use nomad_harness::nomad::Exchange;
+use nomad_harness::nomad::{Api, ApiError, Exchange};
 use nomad_harness::poll;
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::DockerCluster;
 use serde_json::Value;
 
 /// Number of lines to keep: more than fit on a terminal.
@@ -60,23 +58,27 @@ impl RecentEvents {
     }
 }
 
-/// Follows the event stream of a running server. Reconnects forever.
-pub async fn follow(cluster: &DockerCluster, events: &Mutex<RecentEvents>) {
+/// Follows the event stream of the leader. Reconnects forever.
+pub async fn follow(servers: &Directory, events: &Mutex<RecentEvents>) {
     loop {
-        let server = running_server(cluster).await;
-        let api = cluster.api(&server.name).timeout(STREAM_FOR);
-        let index = lock(events).index + 1;
-        let request = Exchange::new("GET", &format!("event/stream?topic=*&index={index}"));
-        let read = Mutex::new(0);
-        let enough = |body: &[u8]| {
-            let mut read = lock(&read);
-            *read += lock(events).read(&body[*read..]);
-            body.len() > STREAM_MAX
-        };
         // Whatever ended the stream, the next one continues after the last event.
-        drop(api.exchange_until(&request, enough).await);
+        drop(servers.ask_leader(|api| read_stream(api, events)).await);
         poll::rest(PAUSE).await;
     }
+}
+
+/// Reads the stream of one server, from the last known event on.
+pub async fn read_stream(api: Api, events: &Mutex<RecentEvents>) -> Result<(), ApiError> {
+    let index = lock(events).index + 1;
+    let request = Exchange::new("GET", &format!("event/stream?topic=*&index={index}"));
+    let read = Mutex::new(0);
+    let enough = |body: &[u8]| {
+        let mut read = lock(&read);
+        *read += lock(events).read(&body[*read..]);
+        body.len() > STREAM_MAX
+    };
+    let api = api.timeout(STREAM_FOR);
+    api.exchange_until(&request, enough).await.map(drop)
 }
 
 /// Describes an event. Returns `None` for events that are not shown, such as heartbeats.

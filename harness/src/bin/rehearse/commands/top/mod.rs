@@ -17,6 +17,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
+use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
 use nomad_harness::target::docker::DockerCluster;
 
@@ -48,11 +49,15 @@ pub struct Args {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
-    let cluster = Arc::new(context.open(&name).await?);
+    let cluster = context.open(&name).await?;
+    let servers = Directory::of(&cluster).of_region(None);
     let events = Arc::new(Mutex::new(RecentEvents::default()));
     if args.once {
-        // `follow` never returns, so this always ends with the timeout.
-        drop(tokio::time::timeout(EVENTS_WAIT, events::follow(&cluster, &events)).await);
+        if let Ok(server) = servers.wait_for_server().await {
+            let stream = events::read_stream(server.into_value().api.clone(), &events);
+            // A stream has no end, so this ends with the timeout.
+            drop(tokio::time::timeout(EVENTS_WAIT, stream).await);
+        }
         let state = query::cluster_state(&cluster, &events).await;
         let width = output::terminal_columns().unwrap_or(WIDTH);
         output::text(&draw::text(&state, width));
@@ -62,8 +67,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Err(Failure::input("standard output is not a terminal").hint("rehearse top --once"));
     }
     let listener = tokio::spawn({
-        let (cluster, events) = (cluster.clone(), events.clone());
-        async move { events::follow(&cluster, &events).await }
+        let events = events.clone();
+        async move { events::follow(&servers, &events).await }
     });
     let screen = Screen::open().map_err(Failure::environment)?;
     let outcome = show(&cluster, &events, screen).await;

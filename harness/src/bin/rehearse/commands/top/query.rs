@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use nomad_harness::directory::Directory;
 use nomad_harness::host::lock;
 use nomad_harness::nomad::types::{AllocStub, Deployment as Stub, NodeStub};
 use nomad_harness::nomad::{Api, ApiError, Query};
@@ -65,26 +66,29 @@ pub async fn cluster_state(cluster: &DockerCluster, events: &Mutex<RecentEvents>
     }
 }
 
-/// Asks the running servers of a region, one after the other, until one answers.
+/// Asks the leader of a region, or without one any server that responds. A live view does not wait for an election.
 async fn query_region(
     cluster: &DockerCluster,
     processes: &[(AgentInfo, AgentState)],
     region: Option<&str>,
 ) -> Answers {
-    let mut last_error = "no server is running".to_owned();
-    for (info, state) in processes {
-        let in_region = info.role == Role::Server && info.region.as_deref() == region;
-        if !in_region || *state != AgentState::Running {
-            continue;
-        }
-        let api = cluster.api(&info.name).stale().timeout(ANSWER_MAX);
-        match query(&api).await {
-            Ok(answers) => return answers,
-            Err(error) => last_error = error.to_string(),
-        }
-    }
+    let stopped = processes
+        .iter()
+        .filter(|(_, state)| *state != AgentState::Running)
+        .map(|(info, _)| info.name.clone())
+        .collect();
+    let servers = Directory::of(cluster).of_region(region).without(&stopped);
+    let answers = match servers.choose_server().await {
+        Ok(server) => query(&server.into_value().api.stale().timeout(ANSWER_MAX)).await,
+        Err(error) => Err(error),
+    };
+    let error = match answers {
+        Ok(answers) => return answers,
+        Err(ApiError::NoServer) => "no server is running".to_owned(),
+        Err(error) => error.to_string(),
+    };
     Answers {
-        error: Some(last_error),
+        error: Some(error),
         ..Answers::default()
     }
 }

@@ -1,0 +1,165 @@
+//! Follows a registered job until it works, or has failed.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use tokio::sync::Notify;
+
+use super::allocations;
+use super::launch::Launched;
+use super::progress::{JobProgress, Stage};
+use crate::directory::Directory;
+use crate::host::lock;
+use crate::nomad::{Api, ApiError, Exchange};
+use crate::poll::{self, Look};
+
+/// The pause before a stream is opened again, and between two reads of the checks, which cause no events.
+const INTERVAL: Duration = Duration::from_millis(250);
+
+/// The result for a job.
+#[derive(Debug)]
+pub enum Ending {
+    /// All allocations work, or have finished their work.
+    Succeeded,
+    /// The canaries are healthy, and the user must promote them.
+    WaitsForPromotion,
+    /// The deployment or an allocation failed, or could not be placed.
+    Failed {
+        reason: String,
+        /// The last line about the failure that was printed.
+        last_seen: Option<String>,
+    },
+    /// There is no result, for this reason.
+    Unknown(String),
+}
+
+struct Follower<'a> {
+    servers: &'a Directory,
+    launched: &'a Launched,
+    print: &'a (dyn Fn(&str) + Sync),
+    progress: Mutex<JobProgress>,
+    has_changed: Notify,
+    /// What the last look at the allocations has found wrong.
+    flaw: Mutex<Option<String>>,
+}
+
+/// Follows a job for at most `within`, and passes a line about each change to `print`.
+pub async fn follow(
+    servers: &Directory,
+    launched: &Launched,
+    within: Duration,
+    print: &(dyn Fn(&str) + Sync),
+) -> Ending {
+    let follower = Follower {
+        servers,
+        launched,
+        print,
+        progress: Mutex::new(JobProgress::of(&launched.job, &launched.reply)),
+        has_changed: Notify::new(),
+        flaw: Mutex::default(),
+    };
+    let stage = tokio::select! {
+        biased;
+        stage = follower.wait_for_result() => stage,
+        error = follower.read_events() => return Ending::Unknown(error.to_string()),
+        () = poll::rest(within) => {
+            let last_seen = lock(&follower.progress).last_seen().unwrap_or_default();
+            let reason = follower.reason().await;
+            let reason = reason.map(|reason| format!("; {reason}")).unwrap_or_default();
+            return Ending::Unknown(format!("no result within {within:?}{last_seen}{reason}"));
+        }
+    };
+
+    match stage {
+        Stage::Placed { .. } => Ending::Succeeded,
+        Stage::WaitsForPromotion => Ending::WaitsForPromotion,
+        Stage::Failed => {
+            let last_seen = lock(&follower.progress).cause.take();
+            match follower.reason().await {
+                Some(reason) => Ending::Failed { reason, last_seen },
+                None => Ending::Failed {
+                    reason: last_seen.unwrap_or_else(|| "Nomad gives no reason".to_owned()),
+                    last_seen: None,
+                },
+            }
+        }
+    }
+}
+
+impl Follower<'_> {
+    /// Returns [`Stage::Placed`] only when the allocations work.
+    async fn wait_for_result(&self) -> Stage {
+        loop {
+            if let Some(stage) = self.result().await {
+                return stage;
+            }
+            tokio::select! {
+                () = self.has_changed.notified() => {}
+                () = poll::rest(INTERVAL) => {}
+            }
+        }
+    }
+
+    async fn result(&self) -> Option<Stage> {
+        let stage = lock(&self.progress).stage()?;
+        let Stage::Placed { is_deployed } = stage else {
+            return Some(stage);
+        };
+
+        let allocs = lock(&self.progress).allocations();
+        let look = allocations::look(self.servers, &self.launched.whole, &allocs, is_deployed);
+        let (result, flaw) = match look.await {
+            Ok(Look::Done(())) => return Some(stage),
+            Ok(Look::Never(flaw)) => (Some(Stage::Failed), flaw),
+            Ok(Look::NotYet(flaw) | Look::Silent(flaw)) => (None, flaw),
+            Err(error) => (None, error.to_string()),
+        };
+        *lock(&self.flaw) = Some(flaw);
+        result
+    }
+
+    async fn reason(&self) -> Option<String> {
+        let reasons = allocations::reasons(self.servers, &self.launched.job.id).await;
+        reasons.or_else(|| lock(&self.flaw).take())
+    }
+
+    /// Ends only with an error that no other server would avoid.
+    async fn read_events(&self) -> ApiError {
+        loop {
+            match self.servers.ask_leader(|api| self.read_stream(api)).await {
+                Err(error) if !error.is_retryable() => return error,
+                _ => poll::rest(INTERVAL).await,
+            }
+        }
+    }
+
+    /// Reads the events since the registration, until the stream ends or shows that Nomad has started nothing.
+    async fn read_stream(&self, api: Api) -> Result<(), ApiError> {
+        let id = &self.launched.job.id;
+        let topics =
+            ["Evaluation", "Allocation", "Deployment"].map(|topic| format!("topic={topic}:{id}"));
+        let index = lock(&self.progress).restart_stream();
+        let path = format!("event/stream?{}&index={index}", topics.join("&"));
+        let read = |body: &[u8]| {
+            let mut progress = lock(&self.progress);
+            self.report(&progress.read(body));
+            progress.has_started_nothing()
+        };
+        api.exchange_until(&Exchange::new("GET", &path), read)
+            .await?;
+
+        if lock(&self.progress).has_started_nothing() {
+            let deployment = api.latest_deployment(id).await?;
+            let allocs = api.job_allocations(id).await?;
+            self.report(&lock(&self.progress).add_existing(deployment, &allocs));
+        }
+        Ok(())
+    }
+
+    fn report(&self, lines: &[String]) {
+        for line in lines {
+            (self.print)(line);
+        }
+        self.has_changed.notify_one();
+    }
+}
