@@ -319,6 +319,27 @@ pub fn of(alloc: &AllocStub) -> Option<String> {
     Some(event.display_message.trim().to_owned())
 }
 
+/// Returns what the events of one task say about why it does not run; `None` if there is none since its last start.
+#[doc(hidden)]
+#[must_use]
+pub fn of_task(events: &[TaskEvent]) -> Option<String> {
+    let last_start = events
+        .iter()
+        .rposition(|event| event.event_type == "Started");
+    let task = TaskState {
+        events: events[last_start.map_or(0, |index| index + 1)..].to_vec(),
+        ..TaskState::default()
+    };
+    let alloc = AllocStub {
+        task_states: [(String::new(), task)].into(),
+        ..AllocStub::default()
+    };
+
+    let (_, event) =
+        newest_cause(&alloc, |_| true).or_else(|| newest_event(&alloc, |_, _| true))?;
+    Some(event.display_message.trim().to_owned())
+}
+
 /// Returns the event that names an allocation's problem, with its task.
 fn telling_event(alloc: &AllocStub) -> Option<(&str, &TaskEvent)> {
     let health = alloc.deployment_status.as_ref().and_then(|s| s.healthy);

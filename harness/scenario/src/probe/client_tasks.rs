@@ -15,6 +15,7 @@ use crate::causes::with_causes;
 use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::need::ClusterNeed;
+use crate::nomad::cause;
 use crate::pick::Pick;
 use crate::plural::counted;
 use crate::poll::Look;
@@ -79,6 +80,8 @@ struct Tally {
     running: usize,
     /// It is only counted if the step asks for it.
     starts: usize,
+    /// Why the newest of them does not run, unless it does.
+    reason: Option<String>,
 }
 
 /// By their description in messages.
@@ -128,13 +131,15 @@ impl ClientTasks {
             let tally = tallies.entry(name).or_default();
             tally.running += usize::from(is_running);
             tally.starts += starts;
+            tally.reason = why_not_running(task);
         }
         Ok(tallies)
     }
 
-    /// Leaves out what has ended with a purged job of the same ID, e.g. in an earlier run.
+    /// Returns the oldest first. Leaves out what has ended with a purged job of the same ID, e.g. in an earlier run.
     fn select<'t>(&self, tasks: &'t [ClientTask], namespace: &str) -> Vec<&'t ClientTask> {
         let mut selected = Vec::from_iter(tasks);
+        selected.sort_by_key(|task| task.alloc_create_time);
         selected.retain(|task| {
             task.namespace == namespace && [&task.job_id, &task.parent_job_id].contains(&&self.job)
         });
@@ -172,16 +177,28 @@ impl ClientTasks {
                 0 => "does not run",
                 _ => "runs",
             };
-            parts.push(match self.starts {
+            let mut part = match self.starts {
                 Some(_) => format!("{name} {state} after {}", counted(tally.starts, "start")),
                 None => format!("{name} {state}"),
-            });
+            };
+            if let (0, Some(reason)) = (tally.running, &tally.reason) {
+                part.push_str(&format!(" ({reason})"));
+            }
+            parts.push(part);
         }
         if tallies.len() > DESCRIBED_MAX {
             parts.push(format!("and {} more", tallies.len() - DESCRIBED_MAX));
         }
         done_if(is_true, format!("{running} running: {}", parts.join(", ")))
     }
+}
+
+fn why_not_running(task: &ClientTask) -> Option<String> {
+    if task.is_running == Some(true) || task.events.is_empty() {
+        return None;
+    }
+    let unnoticed = || "the client has no event of its end, as after a reboot".to_owned();
+    Some(cause::of_task(&task.events).unwrap_or_else(unnoticed))
 }
 
 /// Nomad's own counter of restarts misses the start after a reboot, and includes attempts that have failed.
@@ -261,6 +278,8 @@ impl Probe for ClientTasks {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     fn probe(running: usize, starts: Option<usize>, task: Option<&str>) -> ClientTasks {
@@ -304,6 +323,24 @@ mod tests {
         assert!(is_true(probe(0, None, None)));
         assert!(!is_true(probe(0, Some(1), None)));
         assert!(!is_true(probe(0, None, Some("misspelt"))));
+    }
+
+    #[test]
+    fn only_an_event_since_the_last_start_explains_a_task_that_does_not_run() {
+        let reason = |types: &[&str]| {
+            let mut task = ClientTask::default();
+            for (time, kind) in types.iter().enumerate() {
+                let event = json!({ "Type": kind, "DisplayMessage": kind, "Time": time });
+                task.events.push(serde_json::from_value(event).unwrap());
+            }
+            why_not_running(&task).unwrap()
+        };
+        assert_eq!(
+            reason(&["Started", "Terminated", "Restarting"]),
+            "Terminated"
+        );
+        assert_eq!(reason(&["Driver Failure", "Started", "Killed"]), "Killed");
+        assert!(reason(&["Terminated", "Started"]).ends_with("after a reboot"));
     }
 
     #[test]
