@@ -116,7 +116,9 @@ pub enum FaultInterrupted {
     )]
     NotHeld,
     /// The packet filter of a live machine does not survive a stop.
-    #[error("the fault has ended with the stop of its machine: use `kill` or `restart`, which leave the machine running")]
+    #[error(
+        "the fault has ended with the stop of its machine: use `kill` or `restart`, which leave the machine running"
+    )]
     MachineStopped,
 }
 

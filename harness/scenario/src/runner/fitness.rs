@@ -1,5 +1,6 @@
 //! Checks whether a cluster can be used, before the first step and for the next scenario.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -10,6 +11,7 @@ use crate::lists::joined_if_any;
 use crate::poll::{self, PollError};
 use crate::probe::Condition;
 use crate::spec::AgentName;
+use crate::spec::Role;
 use crate::step::Scene;
 use crate::target::{AgentState, Capability, Target};
 
@@ -58,9 +60,21 @@ pub(super) async fn wait(scene: &Scene<'_>) -> Result<(), PollError> {
     Ok(())
 }
 
-/// Waits until every region has a leader.
+/// Waits until every region has a leader. Servers that the user has stopped are not asked.
 pub(super) async fn wait_for_leaders(scene: &Scene<'_>) -> Result<(), PollError> {
-    for agents in scene.everywhere().by_region() {
+    let everywhere = scene.everywhere();
+    let mut stopped = BTreeSet::new();
+    for server in scene.target.agents() {
+        if server.role != Role::Server {
+            continue;
+        }
+        if let Ok(AgentState::Exited { .. }) = scene.target.state(&server.name).await {
+            stopped.insert(server.name.clone());
+        }
+    }
+
+    for agents in everywhere.by_region() {
+        let agents = agents.without(&stopped);
         wait_until(scene, &agents, &Condition::Leader).await?;
     }
     Ok(())

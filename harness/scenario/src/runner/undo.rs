@@ -319,6 +319,18 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn undoing_does_not_wait_for_a_server_that_the_user_has_stopped() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut target = FakeTarget::start(Duration::from_millis(50), Defects::default()).await;
+        target.journal = Some(folder.path().join("heal.journal"));
+        killed_run(&target, vec![inject(Fault::Isolate, 2)]).await;
+        target.stop(&server(2)).await.unwrap();
+
+        let outcome = undo_leftovers(&target, UndoScope::All).await.unwrap();
+        assert_eq!((outcome.undone.len(), outcome.notes), (1, Vec::new()));
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn a_run_that_ends_by_itself_leaves_an_empty_journal() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("heal.journal");
