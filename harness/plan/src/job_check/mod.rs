@@ -261,6 +261,7 @@ impl<'a> FindingLog<'a> {
             self.from = first.clone();
         }
         if let Some(version) = self.version.filter(|version| **version < *first) {
+            let version = without_edition(version);
             let message = format!("{what} needs Nomad {first} or later, but this is {version}");
             self.error(offset, About::Version, message);
         }
@@ -274,10 +275,19 @@ impl<'a> FindingLog<'a> {
         if let Some(version) = self.version
             && version.cmp_precedence(last).is_gt()
         {
+            let version = without_edition(version);
             let message =
                 format!("{what} is not supported after Nomad {last}, but this is {version}");
             self.error(offset, About::Version, message);
         }
+    }
+}
+
+/// Callers add `+ent` to accept what only Nomad Enterprise has, although the user may run another edition.
+fn without_edition(version: &Version) -> Version {
+    Version {
+        build: semver::BuildMetadata::EMPTY,
+        ..version.clone()
     }
 }
 
