@@ -12,6 +12,7 @@ use super::team::{FAULTS, until};
 crate::tests! {
     faults_last_while_the_run_does_and_then_end_by_themselves_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
     a_late_command_and_a_failed_start_leave_nothing_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
+    a_stop_that_ends_an_isolation_is_inconclusive_on_nomad_itself: [Nomad, Docker, Namespaces, Machines, Nightly],
 }
 
 /// Afterwards, no server works.
@@ -204,6 +205,23 @@ async fn a_late_command_and_a_failed_start_leave_nothing_on_nomad_itself() {
     machines
         .expect_of(machines.colleague(&heal), 0, &["start the machine"])
         .await;
+    machines.returns_to(&before).await;
+    machines.remove().await;
+}
+
+async fn a_stop_that_ends_an_isolation_is_inconclusive_on_nomad_itself() {
+    const STEPS: &str = r#"
+inject "isolate" { on = "client-1" }
+inject "stop" { on = "client-1" }
+heal "stop" {}
+"#;
+    let mut machines = Machines::of_our_terraform().await;
+    let before = machines.state().await;
+
+    let run = machines.scenario(STEPS, &format!("{AWS} --stop-machines"));
+    let cause = "the fault has ended with the stop of its machine";
+    machines.expect(&run, 31, &[cause]).await;
+
     machines.returns_to(&before).await;
     machines.remove().await;
 }
