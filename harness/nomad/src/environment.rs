@@ -42,6 +42,17 @@ pub fn is_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| ["", "0", "false"].iter().all(|no| value != *no))
 }
 
+/// The variable with the path of the Docker daemon's socket on the daemon's own host.
+#[doc(hidden)]
+pub const DOCKER_SOCKET: &str = "REHEARSE_DOCKER_SOCKET";
+
+/// Returns `$DOCKER_CERT_PATH`, for which [`Environment`] cannot get a field either.
+#[doc(hidden)]
+#[must_use]
+pub fn docker_cert_path() -> Option<PathBuf> {
+    path_variable("DOCKER_CERT_PATH")
+}
+
 /// The environment variables that AWS's own tools use.
 #[derive(Clone, Default)]
 pub struct AwsEnvironment {

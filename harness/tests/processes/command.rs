@@ -11,6 +11,7 @@ crate::tests! {
     a_killed_leader_is_replaced_and_tasks_end_with_their_client: [Agents],
     scenarios_that_need_more_than_processes_are_skipped_with_a_reason: [Agents],
     processes_do_not_replace_a_docker_engine_that_the_user_named: [Agents],
+    processes_replace_the_usual_daemon_only_if_nothing_listens: [Agents, Namespaces],
     a_scenario_with_an_error_is_refused_and_not_shrunk: [Agents],
     a_terminal_keeps_only_the_faults_of_a_run_unless_it_is_verbose: [Agents],
     a_terminal_shows_the_limits_and_three_other_measurements: [Agents],
@@ -30,7 +31,7 @@ async fn commands_find_the_cluster_by_its_name() {
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("3 servers on"), "{out}");
     assert!(
-        err.contains("jobs run as processes of your user"),
+        err.contains("jobs run as processes of this machine"),
         "the note must be printed by `up`: {err}"
     );
     let (code, _, err) = sandbox.run(&["up", "demo"]).await;
@@ -135,6 +136,44 @@ async fn processes_do_not_replace_a_docker_engine_that_the_user_named() {
     let err = String::from_utf8_lossy(&output.stderr).into_owned();
     assert_eq!(output.status.code(), Some(10), "{err}");
     assert!(err.contains("cannot reach a Docker daemon"), "{err}");
+    sandbox.assert_nothing_left().await;
+}
+
+async fn processes_replace_the_usual_daemon_only_if_nothing_listens() {
+    let sandbox = Sandbox::new();
+    let folder = sandbox.folder.path();
+    let up_without_docker = async || {
+        let hide_docker = r#"mount -t tmpfs none /run && exec "$@""#;
+        let mut command = tokio::process::Command::new("unshare");
+        command.args(["--mount", "sh", "-c", hide_docker, "sh"]);
+        command.arg(env!("CARGO_BIN_EXE_rehearse"));
+        command.args([
+            "up",
+            "demo",
+            "--engine=simulator",
+            "--servers=1",
+            "--clients=0",
+        ]);
+        command.env_clear().current_dir(folder);
+        command.envs(["HOME", "XDG_STATE_HOME", "XDG_RUNTIME_DIR"].map(|name| (name, folder)));
+        sandbox.output(command).await
+    };
+    let listener = tokio::net::UnixListener::bind(folder.join("docker.sock")).unwrap();
+    let hang_up = async move {
+        loop {
+            listener.accept().await.unwrap();
+        }
+    };
+    let output = tokio::select! {
+        output = up_without_docker() => output,
+        output = hang_up => output,
+    };
+    assert_eq!(output.status.code(), Some(10), "{output:?}");
+
+    let output = up_without_docker().await;
+    assert!(output.status.success(), "{output:?}");
+    let (code, _, err) = sandbox.run(&["down", "demo"]).await;
+    assert_eq!(code, 0, "{err}");
     sandbox.assert_nothing_left().await;
 }
 

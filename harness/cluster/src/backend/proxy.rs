@@ -15,6 +15,7 @@ use super::plan::{Common, runs_tasks};
 use super::tool::last_lines;
 use crate::docker::{ContainerPlan, ContainerState, DockerEngine, DockerError, VolumePlan, labels};
 use crate::engine::{BUILT_IN, Program};
+use crate::environment::DOCKER_SOCKET;
 use crate::spec::{AgentPlan, Arch, Pull, Subnet};
 use crate::target::Target as _;
 
@@ -25,7 +26,15 @@ const ROOT_ONLY: std::ops::RangeInclusive<Version> = Version::new(1, 7, 0)..=Ver
 const TASK_PREFIX_MAX: u8 = 28;
 
 /// Begins [`Record::no_containers`] if the cause is a failure, and not the kind of cluster.
-pub(super) const REFUSED: &str = "the engine has rejected the Docker proxy: ";
+const REFUSED: &str = "the engine has rejected the Docker proxy: ";
+
+/// Returns the value of [`Record::no_containers`] for a proxy that could not be started.
+pub(super) fn refusal(error: &DockerError) -> String {
+    format!(
+        "{REFUSED}{} (if the daemon's socket has another path on its own host, set {DOCKER_SOCKET})",
+        error.source
+    )
+}
 
 /// Returns the path of a client's socket.
 pub(super) fn client_socket() -> String {

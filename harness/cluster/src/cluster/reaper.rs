@@ -17,11 +17,11 @@ use waitpid_any::WaitHandle;
 use super::{Error, block_on, logs};
 use crate::backend::lifecycle::remove_run;
 use crate::backend::{ClusterRequest, DockerCluster, Phase, StateRoot};
-use crate::docker::DockerEngine;
+use crate::docker::{DaemonAddress, DockerEngine, daemon_address};
 use crate::environment::Environment;
 use crate::owner::Owner;
 use crate::poll;
-use crate::process::{self, Runtime};
+use crate::process::Processes;
 use crate::progress::Progress;
 
 /// Holds a [`Reaper`] as JSON.
@@ -51,9 +51,9 @@ struct Reaper {
     /// A later cluster may have the same name.
     run: String,
     owner: String,
-    runtime: Runtime,
+    /// `None` for agents that run as processes. The user may choose another Docker context while the test runs.
+    daemon: Option<DaemonAddress>,
     state_root: PathBuf,
-    docker_host: Option<String>,
     log_folder: Option<PathBuf>,
 }
 
@@ -75,7 +75,6 @@ pub(crate) fn watch(
     }
     let reaper = Reaper {
         cluster: Some(request.spec.name.clone()),
-        runtime: Runtime::of(docker),
         // Servers log why they reject a job, which may quote a secret of the snapshot.
         log_folder: request
             .log_folder
@@ -88,7 +87,7 @@ pub(crate) fn watch(
         Some(processes) => processes
             .lifeline_of(run)
             .and_then(|lifeline| reaper.spawn(lifeline.into())),
-        None => reaper.spawn(Stdio::null()),
+        None => reaper.spawn_for_docker(environment),
     };
     spawned
         .inspect_err(|error| progress.note(no_reaper(error)))
@@ -98,7 +97,8 @@ pub(crate) fn watch(
 /// Starts the reaper of the containers that have this run in their labels.
 #[cfg(feature = "testcontainers")]
 pub(crate) fn watch_containers(run: &str, environment: &Environment) {
-    if let Err(error) = Reaper::new(run, &Owner::this(), environment).spawn(Stdio::null()) {
+    let reaper = Reaper::new(run, &Owner::this(), environment);
+    if let Err(error) = reaper.spawn_for_docker(environment) {
         super::disclose(&no_reaper(&error));
     }
 }
@@ -124,11 +124,15 @@ impl Reaper {
             cluster: None,
             run: run.to_owned(),
             owner: owner.to_string(),
-            runtime: Runtime::Docker,
+            daemon: None,
             state_root: environment.state_root.clone(),
-            docker_host: environment.docker_host.clone(),
             log_folder: None,
         }
+    }
+
+    fn spawn_for_docker(mut self, environment: &Environment) -> io::Result<ChildStdin> {
+        self.daemon = Some(daemon_address(environment).map_err(io::Error::other)?);
+        self.spawn(Stdio::null())
     }
 
     /// It keeps `held` open until it ends.
@@ -212,12 +216,14 @@ impl Reaper {
     }
 
     async fn connect(&self) -> Result<Arc<dyn DockerEngine>, Error> {
+        if let Some(daemon) = &self.daemon {
+            return Ok(Arc::new(daemon.connect(None).await?));
+        }
         let environment = Environment {
             state_root: self.state_root.clone(),
-            docker_host: self.docker_host.clone(),
             ..Environment::of_process()
         };
-        Ok(process::connect(Some(self.runtime), &environment, None, &drop).await?)
+        Ok(Arc::new(Processes::new(&environment)))
     }
 
     async fn remove_objects(
@@ -227,7 +233,7 @@ impl Reaper {
     ) -> Result<(), Error> {
         let removed = remove_run(docker, &self.run).await;
         // Of processes, the guard removes what comes late.
-        if self.runtime == Runtime::Docker && (was_starting || removed.is_err()) {
+        if self.daemon.is_some() && (was_starting || removed.is_err()) {
             poll::rest(LATE_OBJECTS_WITHIN).await;
             return Ok(remove_run(docker, &self.run).await?);
         }

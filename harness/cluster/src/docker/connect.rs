@@ -1,25 +1,30 @@
 //! Finds the engine: `DOCKER_HOST`, then the context that the docker command uses, then the usual
-//! sockets. Not supported, because they were never tested: `ssh://` and TCP with TLS.
+//! sockets. `ssh://` is not supported.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use bollard::API_DEFAULT_VERSION;
+use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use tokio::net::UnixStream;
 
 use super::live::Docker;
-use super::{DockerError, DockerErrorKind};
-use crate::environment::Environment;
+use super::{DockerErrorKind, host_socket, tcp};
+use crate::environment::{Environment, docker_cert_path};
 
+pub(super) const USUAL_SOCKET: &str = "/var/run/docker.sock";
 /// The oldest supported API: earlier engines ignore the platform of a container (Docker Engine 20.10).
 const API_MIN: (usize, usize) = (1, 41);
-/// How long an engine may take to answer its first request.
-const FIRST_ANSWER_MAX: Duration = Duration::from_secs(10);
+/// How long an engine may take to answer its first request, for which systemd may have to start it.
+const FIRST_ANSWER_MAX: Duration = Duration::from_secs(30);
 /// How long any other request may take, in seconds. Requests that change containers take seconds on a
 /// busy machine. If an engine hangs, the user should learn it before they lose patience.
 const ANSWER_MAX_SECS: u64 = 120;
 
 /// Where an engine's address comes from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Origin {
     /// `DOCKER_HOST`.
     Variable,
@@ -30,12 +35,12 @@ pub enum Origin {
 }
 
 /// The address of an engine.
-#[derive(Debug, PartialEq, Eq)]
-struct Address {
-    url: String,
-    /// Whether it needs certificates.
-    tls: bool,
-    origin: Origin,
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct DaemonAddress {
+    pub(super) url: String,
+    /// The folder with the files for TLS. As with the docker command, a socket ignores it.
+    pub(super) certificates: Option<PathBuf>,
+    pub(super) origin: Origin,
 }
 
 /// Why there is no engine.
@@ -54,10 +59,7 @@ pub enum ConnectError {
     #[error("no permission to talk to the Docker daemon at `{address}`")]
     Permission { address: String },
     /// This kind of address is not supported.
-    #[error(
-        "Docker address `{address}` is not supported: expected unix://, or tcp:// without TLS \
-             (`DOCKER_TLS_VERIFY`, or a context's certificates, request it)"
-    )]
+    #[error("Docker address `{address}` is not supported: expected unix://PATH or tcp://HOST:PORT")]
     Scheme { address: String },
     /// The engine is too old.
     #[error(
@@ -69,8 +71,8 @@ pub enum ConnectError {
         /// The engine's API version.
         found: String,
     },
-    /// The configuration of the docker command cannot be read.
-    #[error("the docker command's configuration {} cannot be read: {reason}", path.display())]
+    /// The configuration of the docker command, or one of its files for TLS, is wrong.
+    #[error("the docker command's configuration {} cannot be used: {reason}", path.display())]
     Config {
         /// The file.
         path: PathBuf,
@@ -105,6 +107,10 @@ impl ConnectError {
             }
             Self::Scheme { .. } => "export DOCKER_HOST=unix:///var/run/docker.sock",
             Self::TooOld { .. } => "docker version    # then upgrade the engine",
+            Self::Config { path, .. } if path.extension().is_some_and(|ending| ending == "pem") => {
+                "export DOCKER_CERT_PATH=DIRECTORY    # with this daemon's ca.pem, cert.pem and key.pem; \
+                 or update the context"
+            }
             Self::Config { .. } => {
                 "export DOCKER_HOST=unix:///var/run/docker.sock    # or fix the file"
             }
@@ -118,7 +124,20 @@ impl ConnectError {
 /// This is also true if the configuration cannot be read.
 #[must_use]
 pub fn is_named(environment: &Environment) -> bool {
-    !address(environment).is_ok_and(|address| address.origin == Origin::Usual)
+    !daemon_address(environment).is_ok_and(|address| address.origin == Origin::Usual)
+}
+
+/// Returns whether the user has named no daemon, and the usual socket accepts no connection.
+pub(crate) async fn is_absent(environment: &Environment) -> bool {
+    let Ok(address) = daemon_address(environment) else {
+        return false;
+    };
+    let (Origin::Usual, Some(path)) = (address.origin, address.socket()) else {
+        return false;
+    };
+    // `WouldBlock` means that a daemon listens, and its queue is full.
+    let connected = UnixStream::connect(path).await;
+    connected.is_err_and(|error| error.kind() != ErrorKind::WouldBlock)
 }
 
 /// The name of Podman among the components of its version.
@@ -129,48 +148,76 @@ const PODMAN: &str = "Podman Engine";
 /// # Errors
 /// [`ConnectError`].
 pub async fn connect(environment: &Environment) -> Result<Docker, ConnectError> {
-    let Address { url, tls, origin } = address(environment)?;
-    let local = url.starts_with("unix://");
-    let tcp = ["tcp://", "http://"].iter().any(|s| url.starts_with(s));
-    // Certificates are only for TCP. The docker command ignores them for sockets, too.
-    if !local && (!tcp || tls || environment.docker_tls) {
-        return Err(ConnectError::Scheme { address: url });
+    let address = daemon_address(environment)?;
+    address.connect(environment.docker_config.clone()).await
+}
+
+impl DaemonAddress {
+    /// `config` is the folder of the docker command, with the user's logins.
+    pub(crate) async fn connect(&self, config: Option<PathBuf>) -> Result<Docker, ConnectError> {
+        let negotiation = self.client()?.negotiate_version();
+        let client = tokio::time::timeout(FIRST_ANSWER_MAX, negotiation)
+            .await
+            .map_err(|_| self.unreachable(format!("no response within {FIRST_ANSWER_MAX:?}")))?
+            .map_err(|error| self.explain(error))?;
+        let agreed = client.client_version();
+        if (agreed.major_version, agreed.minor_version) < API_MIN {
+            return Err(ConnectError::TooOld {
+                address: self.url.clone(),
+                found: agreed.to_string(),
+            });
+        }
+
+        let (podman, host_socket) = tokio::join!(
+            is_podman(&client),
+            host_socket::find(&client, self.socket())
+        );
+        let uses_tcp = self.socket().is_none();
+        Ok(Docker::new(client, host_socket, uses_tcp, podman, config))
     }
-    let address = url;
-    let failed = |error: bollard::errors::Error| {
+
+    fn socket(&self) -> Option<&str> {
+        self.url.strip_prefix("unix://")
+    }
+
+    fn client(&self) -> Result<bollard::Docker, ConnectError> {
+        let client = if let Some(path) = self.socket() {
+            bollard::Docker::connect_with_unix(path, ANSWER_MAX_SECS, API_DEFAULT_VERSION)
+        } else if let Some(url) = tcp::api_url(self) {
+            bollard::Docker::connect_with_custom_transport(
+                tcp::transport(tcp::tls_config(self)?),
+                Some(url),
+                ANSWER_MAX_SECS,
+                API_DEFAULT_VERSION,
+            )
+        } else {
+            let address = self.url.clone();
+            return Err(ConnectError::Scheme { address });
+        };
+        client.map_err(|error| self.explain(error))
+    }
+
+    fn explain(&self, error: bollard::errors::Error) -> ConnectError {
+        if self.socket().is_none()
+            && let Some(failure) = tcp::tls_failure(self, &error)
+        {
+            return failure;
+        }
         let error = super::live::wrap("reach", "engine", error);
-        unreachable(&address, origin, &error)
-    };
-    let client = if let Some(path) = address.strip_prefix("unix://") {
-        bollard::Docker::connect_with_unix(path, ANSWER_MAX_SECS, bollard::API_DEFAULT_VERSION)
-    } else {
-        bollard::Docker::connect_with_http(&address, ANSWER_MAX_SECS, bollard::API_DEFAULT_VERSION)
+        if error.trouble == DockerErrorKind::Permission {
+            let address = self.url.clone();
+            return ConnectError::Permission { address };
+        }
+        self.unreachable(first_line(&error.source.to_string()))
     }
-    .map_err(failed)?;
-    let client = tokio::time::timeout(FIRST_ANSWER_MAX, client.negotiate_version())
-        .await
-        .map_err(|_| ConnectError::Unreachable {
-            address: address.clone(),
-            reason: format!("no response within {FIRST_ANSWER_MAX:?}"),
-            origin,
-        })?
-        .map_err(failed)?;
-    let agreed = client.client_version();
-    let found = (agreed.major_version, agreed.minor_version);
-    if found < API_MIN {
-        return Err(ConnectError::TooOld {
-            address,
-            found: format!("{}.{}", found.0, found.1),
-        });
+
+    pub(super) fn unreachable(&self, reason: String) -> ConnectError {
+        ConnectError::Unreachable {
+            address: self.url.clone(),
+            reason,
+            origin: self.origin,
+        }
     }
-    let podman = is_podman(&client).await;
-    let socket = address.strip_prefix("unix://").map(str::to_owned);
-    Ok(Docker::new(
-        client,
-        socket,
-        podman,
-        environment.docker_config.clone(),
-    ))
 }
 
 /// Returns whether the engine is Podman, according to its version.
@@ -178,19 +225,6 @@ async fn is_podman(client: &bollard::Docker) -> bool {
     let version = client.version().await.unwrap_or_default();
     let parts = version.components.unwrap_or_default();
     parts.iter().any(|part| part.name == PODMAN)
-}
-
-fn unreachable(address: &str, origin: Origin, error: &DockerError) -> ConnectError {
-    match error.trouble {
-        DockerErrorKind::Permission => ConnectError::Permission {
-            address: address.to_owned(),
-        },
-        _ => ConnectError::Unreachable {
-            address: address.to_owned(),
-            reason: first_line(&error.source.to_string()),
-            origin,
-        },
-    }
 }
 
 /// Returns the first line of a reply. A server that is not Docker may send nothing or a whole page.
@@ -206,11 +240,12 @@ fn first_line(reply: &str) -> String {
 }
 
 /// Returns the engine's address.
-fn address(environment: &Environment) -> Result<Address, ConnectError> {
+pub(crate) fn daemon_address(environment: &Environment) -> Result<DaemonAddress, ConnectError> {
     if let Some(host) = &environment.docker_host {
-        return Ok(Address {
+        let folder = docker_cert_path().or_else(|| environment.docker_config.clone());
+        return Ok(DaemonAddress {
             url: host.clone(),
-            tls: false,
+            certificates: environment.docker_tls.then(|| folder.unwrap_or_default()),
             origin: Origin::Variable,
         });
     }
@@ -220,7 +255,7 @@ fn address(environment: &Environment) -> Result<Address, ConnectError> {
     let home = environment.home.as_deref();
     let runtime_dir = environment.runtime_dir.as_deref();
     let candidates = [
-        Some(PathBuf::from("/var/run/docker.sock")),
+        Some(PathBuf::from(USUAL_SOCKET)),
         // Rootless engines, then Docker Desktop's.
         runtime_dir.map(|dir| dir.join("docker.sock")),
         home.map(|home| home.join(".docker/run/docker.sock")),
@@ -229,16 +264,16 @@ fn address(environment: &Environment) -> Result<Address, ConnectError> {
         Some(PathBuf::from("/run/podman/podman.sock")),
     ];
     let found = candidates.into_iter().flatten().find(|path| path.exists());
-    let path = found.unwrap_or_else(|| PathBuf::from("/var/run/docker.sock"));
-    Ok(Address {
+    let path = found.unwrap_or_else(|| PathBuf::from(USUAL_SOCKET));
+    Ok(DaemonAddress {
         url: format!("unix://{}", path.display()),
-        tls: false,
+        certificates: None,
         origin: Origin::Usual,
     })
 }
 
 /// Returns the address of the docker CLI's current context, `None` for the default one.
-fn context(environment: &Environment) -> Result<Option<Address>, ConnectError> {
+fn context(environment: &Environment) -> Result<Option<DaemonAddress>, ConnectError> {
     let Some(folder) = &environment.docker_config else {
         return Ok(None);
     };
@@ -262,7 +297,7 @@ fn current_context(path: &Path) -> Result<Option<String>, ConnectError> {
     };
     let text = match std::fs::read_to_string(path) {
         Ok(text) => text,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(failed(error.to_string())),
     };
     let config: serde_json::Value =
@@ -277,7 +312,7 @@ fn digest_of(name: &str) -> String {
     hex::encode(digest)
 }
 
-fn context_address(folder: &Path, name: &str) -> Result<Address, ConnectError> {
+fn context_address(folder: &Path, name: &str) -> Result<DaemonAddress, ConnectError> {
     let failed = |reason: String| ConnectError::Context {
         name: name.to_owned(),
         reason,
@@ -292,10 +327,10 @@ fn context_address(folder: &Path, name: &str) -> Result<Address, ConnectError> {
     let host = meta.pointer("/Endpoints/docker/Host");
     let host = host.and_then(serde_json::Value::as_str);
     let host = host.ok_or_else(|| failed("it has no `Endpoints.docker.Host`".to_owned()))?;
-    Ok(Address {
+    let certificates = contexts.join("tls").join(&digest).join("docker");
+    Ok(DaemonAddress {
         url: host.to_owned(),
-        // The folder with the certificates.
-        tls: contexts.join("tls").join(&digest).join("docker").exists(),
+        certificates: certificates.exists().then_some(certificates),
         origin: Origin::Context,
     })
 }
@@ -318,9 +353,12 @@ mod tests {
             docker_host: Some("unix:///tmp/x.sock".to_owned()),
             ..Environment::default()
         };
-        assert_eq!(address(&environment).unwrap().url, "unix:///tmp/x.sock");
+        assert_eq!(
+            daemon_address(&environment).unwrap().url,
+            "unix:///tmp/x.sock"
+        );
         environment.docker_host = None;
-        let error = address(&environment).unwrap_err();
+        let error = daemon_address(&environment).unwrap_err();
         assert!(
             error
                 .to_string()
@@ -335,15 +373,16 @@ mod tests {
             r#"{"Name":"colima","Endpoints":{"docker":{"Host":"unix:///c.sock"}}}"#,
         )
         .unwrap();
-        let found = address(&environment).unwrap();
-        assert_eq!((found.url.as_str(), found.tls), ("unix:///c.sock", false));
+        let found = daemon_address(&environment).unwrap();
+        assert_eq!(found.url, "unix:///c.sock");
+        assert_eq!(found.certificates, None);
         environment.docker_context = None;
         std::fs::write(
             folder.path().join("config.json"),
             r#"{"currentContext":"colima"}"#,
         )
         .unwrap();
-        let found = address(&environment).unwrap();
+        let found = daemon_address(&environment).unwrap();
         assert_eq!(
             (found.url.as_str(), found.origin),
             ("unix:///c.sock", Origin::Context)
@@ -351,28 +390,8 @@ mod tests {
         // Certificates for this context.
         let tls = folder.path().join("contexts/tls").join(digest);
         std::fs::create_dir_all(tls.join("docker")).unwrap();
-        assert!(address(&environment).unwrap().tls);
-    }
-
-    #[tokio::test]
-    async fn an_address_with_certificates_is_refused_and_never_contacted_without_tls() {
-        let folder = tempfile::tempdir().unwrap();
-        let digest = digest_of("far");
-        let contexts = folder.path().join("contexts");
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("tcp://{}", listener.local_addr().unwrap());
-        let meta = json!({ "Name": "far", "Endpoints": { "docker": { "Host": url } } });
-        std::fs::create_dir_all(contexts.join("meta").join(&digest)).unwrap();
-        std::fs::create_dir_all(contexts.join("tls").join(&digest).join("docker")).unwrap();
-        let file = contexts.join("meta").join(&digest).join("meta.json");
-        std::fs::write(file, meta.to_string()).unwrap();
-        let environment = Environment {
-            docker_config: Some(folder.path().to_owned()),
-            docker_context: Some("far".to_owned()),
-            ..Environment::default()
-        };
-        let error = connect(&environment).await.err().unwrap();
-        assert!(matches!(error, ConnectError::Scheme { .. }), "{error}");
+        let found = daemon_address(&environment).unwrap();
+        assert_eq!(found.certificates, Some(tls.join("docker")));
     }
 
     #[test]
@@ -382,9 +401,9 @@ mod tests {
             docker_config: Some(folder.path().to_owned()),
             ..Environment::default()
         };
-        assert_eq!(address(&environment).unwrap().origin, Origin::Usual);
+        assert_eq!(daemon_address(&environment).unwrap().origin, Origin::Usual);
         std::fs::write(folder.path().join("config.json"), "{bad").unwrap();
-        let error = address(&environment).unwrap_err();
+        let error = daemon_address(&environment).unwrap_err();
         assert!(matches!(error, ConnectError::Config { .. }), "{error}");
         assert!(error.to_string().contains("config.json"), "{error}");
     }

@@ -1,7 +1,7 @@
 //! The Docker engine, with the functions that the harness needs. Inputs and outputs are plain data.
 //!
 //! Everything else uses the trait [`DockerEngine`]. Tests implement it in memory (`fake.rs`), and
-//! `crate::process` implements it for plain processes. Only `live/` and `connect.rs` use the client
+//! `crate::process` implements it for plain processes. Nothing outside this module uses the client
 //! library.
 
 pub mod archive;
@@ -9,6 +9,7 @@ mod connect;
 mod error;
 #[cfg(test)]
 pub(crate) mod fake;
+mod host_socket;
 pub mod labels;
 mod live;
 mod login;
@@ -16,6 +17,7 @@ pub mod probe;
 pub(crate) mod processes;
 mod request;
 mod subnets;
+mod tcp;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -29,7 +31,10 @@ use crate::target::ExecOutput;
 
 pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
+pub(crate) use connect::is_absent;
 pub use connect::{ConnectError, Origin, connect, is_named};
+#[cfg(feature = "simulator")]
+pub(crate) use connect::{DaemonAddress, daemon_address};
 pub use live::Docker;
 pub use login::Login;
 pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};

@@ -37,7 +37,7 @@ pub const DIFFERENCE: &str = "the agents run as processes of this machine, witho
     memory and disk faults need root or Docker";
 
 /// Reported before jobs can run.
-pub const TASKS: &str = "jobs run as processes of your user. They get their own environment, home directory and temporary \
+pub const TASKS: &str = "jobs run as processes of this machine. They get their own environment, home directory and temporary \
     directory, but can read and change your files: run only jobs that you trust";
 
 impl Processes {
@@ -68,7 +68,8 @@ impl Processes {
 /// processes, and reports that.
 ///
 /// # Errors
-/// If a configured engine does not answer, or this operating system cannot run agents without Docker.
+/// If an engine is configured or accepts connections, but does not answer; or if this operating system cannot run
+/// agents without Docker.
 pub async fn docker_or_processes(
     environment: &Environment,
     report: &(dyn Fn(String) + Sync),
@@ -104,18 +105,15 @@ pub async fn connect(
     if runtime == Some(Runtime::Processes) {
         return Ok(Arc::new(Processes::new(environment)));
     }
-    match docker::connect(environment).await {
-        Ok(docker) => Ok(Arc::new(docker.waiting_at_least(timeout))),
-        Err(error)
-            if runtime.is_some() || docker::is_named(environment) || !Processes::is_supported() =>
-        {
-            Err(error)
-        }
-        Err(error) => {
-            report(format!("{error}, so {DIFFERENCE}"));
-            Ok(Arc::new(Processes::new(environment)))
-        }
+    let error = match docker::connect(environment).await {
+        Ok(docker) => return Ok(Arc::new(docker.waiting_at_least(timeout))),
+        Err(error) => error,
+    };
+    if runtime.is_some() || !Processes::is_supported() || !docker::is_absent(environment).await {
+        return Err(error);
     }
+    report(format!("{error}, so {DIFFERENCE}"));
+    Ok(Arc::new(Processes::new(environment)))
 }
 
 /// Returns the first part of the cluster that needs containers.

@@ -119,7 +119,7 @@ impl Attempt<'_> {
             self.docker.start_container(&id).await
         };
         let refusal = offered.await.err();
-        refusal.map(|error| format!("{}{}", proxy::REFUSED, error.source))
+        refusal.as_ref().map(proxy::refusal)
     }
 
     /// Starts the container that answers in place of AWS, if the agents use AWS.

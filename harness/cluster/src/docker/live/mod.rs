@@ -42,8 +42,9 @@ pub struct Docker {
     pub(super) client: bollard::Docker,
     /// The same connection with a longer timeout, for images and for waiting until a container ends.
     patient: bollard::Docker,
-    /// The socket of this machine that it uses.
-    socket: Option<String>,
+    /// The path of the daemon's socket on the daemon's host.
+    host_socket: String,
+    uses_tcp: bool,
     /// Whether the engine is Podman.
     podman: bool,
     /// The folder of the docker command, with the user's logins.
@@ -62,7 +63,8 @@ impl Docker {
 
     pub(super) fn new(
         client: bollard::Docker,
-        socket: Option<String>,
+        host_socket: String,
+        uses_tcp: bool,
         podman: bool,
         config: Option<PathBuf>,
     ) -> Self {
@@ -74,7 +76,8 @@ impl Docker {
         Self {
             patient: client.clone().with_timeout(LONG_ANSWER_MAX),
             client,
-            socket,
+            host_socket,
+            uses_tcp,
             podman,
             config,
         }
@@ -150,12 +153,7 @@ impl DockerEngine for Docker {
 
     fn socket(&self) -> Option<String> {
         // This was never tested with Podman.
-        let path = self.socket.as_ref().filter(|_| !self.podman)?;
-        // A virtual machine has its socket at the usual path, although the path on this machine
-        // differs.
-        let usual = "/var/run/docker.sock".to_owned();
-        let in_machine = !cfg!(target_os = "linux") || path.contains("/.docker/desktop/");
-        Some(if in_machine { usual } else { path.clone() })
+        (!self.podman).then(|| self.host_socket.clone())
     }
 
     async fn report(&self) -> Result<super::probe::EngineReport, DockerError> {
@@ -182,7 +180,7 @@ impl DockerEngine for Docker {
             version,
             api_version: format!("{}.{}", agreed.major_version, agreed.minor_version),
             arch: info.architecture.unwrap_or_default(),
-            local: self.socket.is_some() && cfg!(target_os = "linux") && system != "Docker Desktop",
+            local: !self.uses_tcp && cfg!(target_os = "linux") && system != "Docker Desktop",
         })
     }
 

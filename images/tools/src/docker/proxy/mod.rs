@@ -34,6 +34,9 @@ use crate::task;
 use crate::workload::{asked_to_end, say};
 use helper::Helper;
 
+const OTHER_DAEMON: &str = "the mounted socket belongs to another Docker daemon than the cluster: \
+    set REHEARSE_DOCKER_SOCKET to the right path";
+
 /// The arguments.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Options {
@@ -70,8 +73,12 @@ pub(super) fn run(args: &[String]) -> Result<(), String> {
         let mut term = signal(SignalKind::terminate()).map_err(failed)?;
         let mut int = signal(SignalKind::interrupt()).map_err(failed)?;
         let engine = Engine::at(places.0);
-        let answer = engine.ask(axum::http::Method::GET, "/version", None).await;
-        answer.map_err(|error| format!("cannot use the engine's socket: {error}"))?;
+        let network = format!("/networks/{}", options.network);
+        match engine.ask(axum::http::Method::GET, &network, None).await {
+            Ok(_) => {}
+            Err(error) if error.is_missing() => return Err(OTHER_DAEMON.to_owned()),
+            Err(error) => return Err(format!("cannot use the engine's socket: {error}")),
+        }
         let serving =
             start(options, places).map_err(|error| format!("cannot serve clients: {error}"))?;
         say("serving");

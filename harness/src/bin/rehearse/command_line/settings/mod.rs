@@ -132,6 +132,7 @@ const OTHERS: &[&str] = &[
     agent::version::ANNOUNCED,
     agent::version::FOLLOWED,
     nomad_harness::cluster::KEEP_CLUSTER,
+    nomad_harness::environment::DOCKER_SOCKET,
     "REHEARSE_NO_FALLBACK",
     "REHEARSE_PLANT",
     "REHEARSE_RELEASE_KEY_ADDRESS",
