@@ -30,6 +30,7 @@
 #   library              a copy of examples/cargo-test outside the workspace: on simulated agents, on real Nomad, and
 #                        its shared tests 20 times under each runner
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
+#   bollard              the rollout of examples/cargo-test, with the lowest and the highest `bollard` and `testcontainers`
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
 #   terraform            changes of terraform/, and roll.sh, on a simulated AWS API
 #   macos                compiles the command for macOS
@@ -60,7 +61,7 @@ parts=(
   conformance-{1.7.7,1.9.7,1.11.3}
   scheduler-{1.6.3,1.7.7,1.9.7,1.11.2}
   upgrade-1.7.7-1.9.7 upgrade-1.9.7-1.11.3
-  vault-2.0.1 packages recipes versions live library testcontainers shop terraform macos vm vm-live units
+  vault-2.0.1 packages recipes versions live library testcontainers bollard shop terraform macos vm vm-live units
 )
 upgrades=(server-upgrade client-upgrade upgrade-keeps-everything cluster-upgrade upgrade-and-back)
 of_consul=(consul-{leader-lost,quorum-lost,agent-restarts})
@@ -227,6 +228,12 @@ run_part() {
       ci/checks/outside.sh "$scratch"
       ci/checks/outside.sh "$scratch" --nomad
       ci/checks/outside.sh "$scratch" --repeat
+      ;;
+    bollard)
+      scratch=$(mktemp -d)
+      trap 'rm -rf "$scratch"' EXIT
+      ci/checks/outside.sh "$scratch" --lowest
+      ci/checks/outside.sh "$scratch" --highest
       ;;
     scheduler) run_scheduler_soaks "$old" ;;
     shop) run_shop ;;

@@ -25,6 +25,7 @@ jobs:
           REHEARSE_REQUIRE: all
         run: ci/check.sh
       - run: ci/checks/deny.sh
+      - run: ci/checks/resolve.sh
   oldest:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

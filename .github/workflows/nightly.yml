@@ -36,6 +36,7 @@ jobs:
           - live
           - library
           - testcontainers
+          - bollard
           - shop
           - terraform
           - macos

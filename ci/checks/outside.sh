@@ -7,6 +7,8 @@
 #   ci/checks/outside.sh FOLDER --nomad   runs it on Nomad 1.11.3
 #   ci/checks/outside.sh FOLDER --repeat  runs the tests that share a cluster 20 times under each runner
 #   ci/checks/outside.sh FOLDER --bench   times a start of Nomad 1.11.3 after a one-line change to a test, and without
+#   ci/checks/outside.sh FOLDER --lowest  runs its rollout and its database with the lowest `bollard` and `testcontainers`
+#   ci/checks/outside.sh FOLDER --highest the same with the highest
 #
 # With `--in-workspace` in place of FOLDER, it uses the build of ci/example, as the gate does. That has the library's
 # default features, and no tests with a database. It also leaves out tests of a kind that another one has.
@@ -46,6 +48,23 @@ copy_example() {
   cd "$scratch/user"
   # This released module must not need the feature `cli`, which the example leaves out.
   echo 'const _: &str = nomad_harness::settings::PREFIX;' >>tests/shop/main.rs
+}
+
+# Locks both Docker crates at one end of their ranges. $1: `--lowest` or `--highest`.
+choose_docker_crates() {
+  local crate lowest above expected
+  cargo update --quiet --workspace
+  [ "$1" = --lowest ] || cargo update --quiet testcontainers bollard
+  for crate in testcontainers bollard; do
+    read -r lowest above < <(sed -n "s/^$crate = \">=0\.\([0-9]*\), <0\.\([0-9]*\)\"/\1 \2/p" "$project/Cargo.toml")
+    if [ "$1" = --lowest ]; then
+      cargo update --quiet "$crate" --precise "0.$lowest.0"
+      expected=0.$lowest.0
+    else
+      expected=0.$((above - 1)).
+    fi
+    cargo pkgid "$crate" | grep -F "@$expected" || fail "Cargo has not chosen $crate $expected"
+  done
 }
 
 build() {
@@ -136,6 +155,7 @@ else
   export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 fi
 copy_example
+[[ ! ${2:-} =~ ^--(lowest|highest)$ ]] || choose_docker_crates "$2"
 build
 [ "${2:-}" != --no-run ] || exit 0
 
@@ -163,6 +183,11 @@ case ${2:-} in
       unchanged=$(time_start "$edit")
       echo "after a change: $changed ms, unchanged: $unchanged ms"
     done
+    ;;
+  --lowest | --highest)
+    export REHEARSE_ENGINE=simulator
+    passes ./shop-test service::a_rollout_loses_no_request
+    passes ./shop-test database::
     ;;
   --repeat)
     export REHEARSE_ENGINE=simulator

@@ -1,4 +1,6 @@
 //! Converts a container's plan to the body of the request that creates it.
+//!
+//! The types of mounts are parsed, because the name of their enum differs between versions of bollard.
 
 use std::collections::HashMap;
 
@@ -45,7 +47,7 @@ fn host(plan: &ContainerPlan) -> models::HostConfig {
     let socket = plan.engine_socket.iter().map(|path| models::Mount {
         target: Some(rehearse_tools::docker::ENGINE_SOCKET.to_owned()),
         source: Some(path.clone()),
-        typ: Some(models::MountType::BIND),
+        typ: "bind".parse().ok(),
         ..models::Mount::default()
     });
     let extra_hosts = plan
@@ -88,7 +90,7 @@ fn mount(volume: &VolumePlan) -> models::Mount {
     models::Mount {
         target: Some(volume.path.clone()),
         source: Some(volume.name.clone()),
-        typ: Some(models::MountType::VOLUME),
+        typ: "volume".parse().ok(),
         volume_options: Some(models::MountVolumeOptions {
             labels: Some(volume.labels.clone().into_iter().collect()),
             driver_config: volume

@@ -4,6 +4,7 @@
 mod convert;
 mod error;
 mod guests;
+mod inspect_image;
 mod late_answers;
 
 use std::collections::HashMap;
@@ -23,6 +24,7 @@ use self::convert::{
     state, summary, volume_facts,
 };
 use self::error::{ignore_not_found, wrap_pull};
+use self::inspect_image::InspectImage as _;
 use self::late_answers::{retry_unknown_state, with_silence_limit};
 use super::login::{self, Login};
 use super::{
@@ -185,7 +187,7 @@ impl DockerEngine for Docker {
     }
 
     async fn image(&self, reference: &str) -> Result<Option<ImageFacts>, DockerError> {
-        let request = self.client.inspect_image(reference);
+        let request = bollard::Docker::inspect_image.call_without_options(&self.client, reference);
         match ask("inspect image", reference, request).await {
             Ok(image) => {
                 let config = image.config.unwrap_or_default();
@@ -488,7 +490,8 @@ impl DockerEngine for Docker {
     }
 
     async fn start_container(&self, id: &str) -> Result<(), DockerError> {
-        ask("start container", id, self.client.start_container(id, None)).await
+        ask("start container", id, self.client.start_container(id, None)).await?;
+        Ok(())
     }
 
     async fn stop_container(&self, id: &str, grace_secs: u32) -> Result<(), DockerError> {
@@ -499,7 +502,8 @@ impl DockerEngine for Docker {
         let within = self.client.timeout() + Duration::from_secs(grace_secs.into());
         let client = self.client.clone().with_timeout(within);
         let request = client.stop_container(id, Some(options));
-        ask("stop container", id, request).await
+        ask("stop container", id, request).await?;
+        Ok(())
     }
 
     async fn signal_container(&self, id: &str, signal: &str) -> Result<(), DockerError> {
@@ -625,7 +629,9 @@ impl DockerEngine for Docker {
             ..models::ExecConfig::default()
         };
         let made = ask(ACTION, id, self.client.create_exec(id, config)).await?;
-        let started = ask(ACTION, id, self.client.start_exec(&made.id, None)).await?;
+        // Without options, bollard 0.22 sends one more request.
+        let options = Some(bollard::exec::StartExecOptions::default());
+        let started = ask(ACTION, id, self.client.start_exec(&made.id, options)).await?;
         let bollard::exec::StartExecResults::Attached { output: stream, .. } = started else {
             unreachable!("the command was not started detached");
         };

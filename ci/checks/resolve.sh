@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# Checks that Cargo accepts the library in a new crate, beside each supported version of the other Docker crates. It
+# compiles nothing, and needs the index of crates.io.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+library=$PWD/harness
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$scratch"
+mkdir src
+touch src/lib.rs
+
+for other in testcontainers@0.{27..29} testcontainers-modules@0.{15,16}; do
+  cat >Cargo.toml <<TOML
+[package]
+name = "team"
+edition = "2024"
+
+[workspace]
+
+[dev-dependencies]
+${other%@*} = "${other#*@}"
+nomad-harness = { path = '$library', default-features = false, features = ["testcontainers"] }
+TOML
+  cargo generate-lockfile --quiet
+  # With two versions, `DevAgent` would not be an image for the user's.
+  if [ "$(grep -cxF 'name = "testcontainers"' Cargo.lock)" != 1 ]; then
+    echo "error: beside $other, the library uses another version of testcontainers" >&2
+    exit 1
+  fi
+  echo "$other: resolves, with bollard $(cargo pkgid bollard | sed 's/.*@//')"
+done
