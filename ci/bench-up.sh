@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Measures how fast 3 servers and 3 clients start in Docker, beside the floor: the same agents as processes, plus six
-# containers that do nothing, started through Docker's API. Each round measures all three, and it prints the medians.
+# containers that do nothing, started through Docker's API. Each round measures all three, and the start from a container
+# that has the daemon's socket and its own network. It prints the medians.
 # It also prints the memory that `rehearse` and an agent use, and the progress of the median `up`. Needs Linux and curl.
 #
 #   ci/bench-up.sh [--nomad-binary PATH] [--rounds N]      by default, simulated agents and 10 rounds
@@ -8,12 +9,17 @@
 # To measure a program that is already built, set PROGRAM to its path.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+. ci/lib/container.sh
 export CHECKPOINT_DISABLE=1
 
-options=(--engine simulator) rounds=10
+options=(--engine simulator) mounts=() rounds=10
 while [ $# -gt 0 ]; do
   case $1 in
-    --nomad-binary) options=(--engine binary --nomad-binary "$2") ;;
+    --nomad-binary)
+      nomad=$(realpath "$2")
+      options=(--engine binary --nomad-binary "$nomad")
+      mounts=("$(realpath "${nomad%/*}/..")") # with its libraries
+      ;;
     --rounds) rounds=$2 ;;
     *) echo "usage: $0 [--nomad-binary PATH] [--rounds N]" >&2; exit 2 ;;
   esac
@@ -24,6 +30,7 @@ if [ -z "${PROGRAM:-}" ]; then
   cargo build --release --locked -q
   PROGRAM=$PWD/target/release/rehearse
 fi
+PROGRAM=$(realpath "$PROGRAM")
 scratch=$(mktemp -d)
 export XDG_STATE_HOME=$scratch/state
 name=bench-$$
@@ -36,6 +43,8 @@ remove_empty_containers() {
 clean_up() {
   "$PROGRAM" down "$name" >/dev/null 2>&1 || true
   remove_empty_containers
+  docker rm --force "$name-job" >/dev/null 2>&1 || true
+  docker image rm "localhost/$name" >/dev/null 2>&1 || true
   docker network rm "$name" >/dev/null 2>&1 || true
   rm -rf "$scratch"
 }
@@ -54,6 +63,11 @@ median() {
 
 up() {
   "$PROGRAM" up "$name" --pull never "${options[@]}" --target "$1"
+}
+
+# The time includes that of `docker exec`.
+up_in_container() {
+  docker exec "$name-job" "$PROGRAM" up "$name" --pull never "${options[@]}" --target docker
 }
 
 post() {
@@ -84,6 +98,12 @@ measure first up docker
 image=$(docker inspect --format '{{.Image}}' "rehearse-$name-server-1")
 memory_of_agents >"$scratch/memory"
 measure first "$PROGRAM" down "$name"
+make_empty_image "localhost/$name"
+mapfile -t job < <(container_options /var/run/docker.sock "$PROGRAM" "$scratch" "${mounts[@]}")
+docker run --detach --name "$name-job" "${job[@]}" --user "$(id -u)" --group-add "$(stat -c %g "${socket#unix://}")" \
+  --env XDG_STATE_HOME --env CHECKPOINT_DISABLE --env "HOME=$scratch" "localhost/$name" sleep infinity >/dev/null
+measure first up_in_container
+measure first "$PROGRAM" down "$name"
 docker network create "$name" >/dev/null
 empty=$(printf '{"Image": "%s", "Entrypoint": %s, "Labels": {"%s": ""}, "HostConfig": {"NetworkMode": "%s"}}' \
   "$image" '["/usr/local/bin/rehearse-agent", "workload", "-port", "8080"]' "$name" "$name")
@@ -92,6 +112,8 @@ for _ in $(seq "$rounds"); do
   measure up up docker
   cp "$scratch/log" "$scratch/log-$(tail -n 1 "$scratch/up")"
   measure down "$PROGRAM" down "$name"
+  measure container up_in_container
+  measure down-container "$PROGRAM" down "$name"
   measure processes up process
   measure down-processes "$PROGRAM" down "$name"
   measure empty start_empty_containers
@@ -103,7 +125,9 @@ print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)' "$PROGRAM" up "$n
 
 floor=$(($(median processes) + $(median empty)))
 awk -v up="$(median up)" -v floor="$floor" 'BEGIN { printf "up takes %.2f times the floor\n", up / floor }'
-printf '%-22s %6s ms\n' up "$(median up)" floor "$floor" '  as processes' "$(median processes)" \
-  '  empty containers' "$(median empty)" down "$(median down)" 'down, as processes' "$(median down-processes)"
+awk -v up="$(median up)" -v inside="$(median container)" 'BEGIN { printf "from a container, it takes %.2f times as long\n", inside / up }'
+printf '%-22s %6s ms\n' up "$(median up)" 'up, from a container' "$(median container)" floor "$floor" \
+  '  as processes' "$(median processes)" '  empty containers' "$(median empty)" \
+  down "$(median down)" 'down, as processes' "$(median down-processes)"
 printf 'memory: rehearse %s KiB, an agent %s KiB\n\n' "$peak" "$(median memory)"
 cat "$scratch/log-$(median up)"

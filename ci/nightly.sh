@@ -27,8 +27,8 @@
 #   packages             `cargo package`; installs the command from the packages and from git, and runs it
 #   recipes              builds a release archive, and runs the recipes of docs/in-ci.md in a clean Debian; needs root
 #   live                 on the test machines: every scenario that can run there, and the loss of the run; needs root
-#   library              a copy of examples/cargo-test outside the workspace: on simulated agents, on real Nomad, and
-#                        its shared tests 20 times under each runner
+#   library              a copy of examples/cargo-test outside the workspace: on simulated agents, on real Nomad, also
+#                        from a container, and its shared tests 20 times under each runner
 #   testcontainers       the test of this optional feature, for which many crates are compiled again
 #   bollard              the rollout of examples/cargo-test, with the lowest and the highest `bollard` and `testcontainers`
 #   shop                 the application in jobs/shop on real Nomad, with requests through its proxy
@@ -227,6 +227,7 @@ run_part() {
       trap 'rm -rf "$scratch"' EXIT
       ci/checks/outside.sh "$scratch"
       ci/checks/outside.sh "$scratch" --nomad
+      ci/checks/outside.sh "$scratch" --inside
       ci/checks/outside.sh "$scratch" --repeat
       ;;
     bollard)

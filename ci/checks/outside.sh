@@ -5,6 +5,7 @@
 #   ci/checks/outside.sh FOLDER           the same in this folder, which is kept
 #   ci/checks/outside.sh FOLDER --no-run  only builds it there
 #   ci/checks/outside.sh FOLDER --nomad   runs it on Nomad 1.11.3
+#   ci/checks/outside.sh FOLDER --inside  runs its rollout on Nomad from a container, with the socket and with TLS
 #   ci/checks/outside.sh FOLDER --repeat  runs the tests that share a cluster 20 times under each runner
 #   ci/checks/outside.sh FOLDER --bench   times a start of Nomad 1.11.3 after a one-line change to a test, and without
 #   ci/checks/outside.sh FOLDER --lowest  runs its rollout and its database with the lowest `bollard` and `testcontainers`
@@ -16,6 +17,8 @@
 # Needs root, to make the image and to hide Docker from a test.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
+. ci/lib/container.sh
+. ci/lib/debian.sh
 . ci/lib/tests.sh
 
 project=$PWD
@@ -127,6 +130,36 @@ RUST
   sed -n 's/.*edit [0-9]* took //p' output
 }
 
+# Makes a CA and a certificate for both sides in the folder `certs`.
+make_certificates() (
+  umask 077
+  mkdir -p certs && cd certs
+  new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 1)
+  "${new[@]}" -subj /CN=ca -keyout ca.key -out ca.pem 2>/dev/null
+  "${new[@]}" -subj /CN=docker -CA ca.pem -CAkey ca.key -keyout key.pem -out cert.pem \
+    -addext subjectAltName=DNS:docker -addext basicConstraints=CA:FALSE 2>/dev/null
+)
+
+# Runs a command as the first process of a container, so that the reaper ends with it. $1: the path of the socket.
+in_container() {
+  local options
+  mapfile -t options < <(container_options "$1" "$PWD" "$target" "${REHEARSE_NOMAD_BINARY%/bin/*}")
+  docker run "${options[@]}" --workdir "$PWD" --add-host docker:127.0.0.1 \
+    --env={XDG_STATE_HOME,REHEARSE_PULL,REHEARSE_TEST_LOAD,REHEARSE_NOMAD_BINARY} "$empty_image" "${@:2}"
+}
+
+with_socket() {
+  in_container /var/run/docker.sock "$@"
+}
+
+# As with Docker-in-Docker, the test has only a TCP port with TLS. A forwarder beside it imitates that daemon.
+with_remote_daemon() {
+  local listen=OPENSSL-LISTEN:2376,bind=127.0.0.1,fork,nodelay,backlog=128,cert=certs/cert.pem,key=certs/key.pem,cafile=certs/ca.pem
+  in_container /run/forwarded.sock env DOCKER_HOST=tcp://docker:2376 DOCKER_TLS_VERIFY=1 "DOCKER_CERT_PATH=$PWD/certs" \
+    sh -c "socat $listen UNIX-CONNECT:/run/forwarded.sock 2>/dev/null &
+      socat -u /dev/null TCP:127.0.0.1:2376,retry=100,interval=0.1 && exec \"\$@\"" sh "$@"
+}
+
 # A shared cluster is removed after its runner has ended.
 check_nothing_is_left() {
   local limit=$((SECONDS + 60)) left
@@ -173,6 +206,21 @@ case ${2:-} in
     passes ./shop-test --test-threads 1 --ignored rehearsals::
     PATH=$(dirname "$("$project/ci/consul.sh")"):$PATH passes ./shop-test --ignored consul::
     passes ./scenarios-test
+    ;;
+  --inside)
+    REHEARSE_NOMAD_BINARY=$("$project/ci/nomad.sh")
+    export REHEARSE_NOMAD_BINARY
+    install_if_missing socat socat
+    empty_image=localhost/rehearse-test/empty
+    make_empty_image "$empty_image"
+    make_certificates
+    for place in with_socket with_remote_daemon; do
+      passes "$place" ./shop-test service::a_rollout_loses_no_request
+      has '^(test .*)?rehearse: Nomad 1.11.3'
+      passes "$place" ./shop-test shared::small_1
+      check_nothing_is_left
+    done
+    docker image rm "$empty_image" >/dev/null
     ;;
   --bench)
     REHEARSE_NOMAD_BINARY=$("$project/ci/nomad.sh")

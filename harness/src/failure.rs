@@ -20,7 +20,9 @@ use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError}
 use crate::target::docker::as_written::FilesError;
 use crate::target::docker::companions::CompanionError;
 use crate::target::docker::snapshot::SnapshotError;
-use crate::target::docker::{FolderError, LifecycleError, OpenError, SweepError, UpError};
+use crate::target::docker::{
+    FolderError, LifecycleError, OpenError, ReachError, SweepError, UpError,
+};
 use crate::{causes, escape};
 
 /// An error that ends a command or a test. `Display` and `Debug` both show its causes and its hint.
@@ -251,6 +253,12 @@ impl From<OpenError> for Failure {
             _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)
+    }
+}
+
+impl From<ReachError> for Failure {
+    fn from(error: ReachError) -> Self {
+        Self::new(Exit::MachineProblem, Some(error.hint()), error)
     }
 }
 

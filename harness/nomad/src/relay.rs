@@ -81,19 +81,22 @@ impl Relay {
     pub async fn forward(&self, to: SocketAddr, tasks: &mut JoinSet<()>) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let (address, relay) = (listener.local_addr()?, self.clone());
-        tasks.spawn(async move {
-            let mut connections = JoinSet::new();
-            while let Ok((mut near, _)) = listener.accept().await {
-                let relay = relay.clone();
-                connections.spawn(async move {
-                    near.set_nodelay(true)?;
-                    let mut far = relay.connect(to).await?;
-                    tokio::io::copy_bidirectional(&mut near, &mut far).await
-                });
-                while connections.try_join_next().is_some() {}
-            }
-        });
+        tasks.spawn(async move { relay.serve(listener, to).await });
         Ok(address)
+    }
+
+    /// Connects each caller to an address in the cluster. The connections end with this future.
+    pub async fn serve(&self, listener: TcpListener, to: SocketAddr) {
+        let mut connections = JoinSet::new();
+        while let Ok((mut near, _)) = listener.accept().await {
+            let relay = self.clone();
+            connections.spawn(async move {
+                near.set_nodelay(true)?;
+                let mut far = relay.connect(to).await?;
+                tokio::io::copy_bidirectional(&mut near, &mut far).await
+            });
+            while connections.try_join_next().is_some() {}
+        }
     }
 
     /// Checks that the relay answers, and accepts the secret.

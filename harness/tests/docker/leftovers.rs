@@ -120,7 +120,7 @@ async fn a_killed_run_leaves_only_its_logs() {
 }
 
 /// Waits until a run prints `text`, and returns what follows, up to a backtick.
-async fn word_after(text: &str, lines: &mut Lines<BufReader<ChildStderr>>) -> String {
+pub async fn word_after(text: &str, lines: &mut Lines<BufReader<ChildStderr>>) -> String {
     loop {
         let line = lines.next_line().await.unwrap().expect("the run goes on");
         if let Some((_, rest)) = line.split_once(text) {

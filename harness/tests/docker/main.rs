@@ -22,6 +22,7 @@ mod faults;
 mod first_boot;
 mod healthy;
 mod images;
+mod in_container;
 mod judge;
 mod laptop;
 mod lasting_faults;
@@ -102,6 +103,7 @@ fn main() {
         first_boot::tests(),
         healthy::tests(),
         images::tests(),
+        in_container::tests(),
         judge::tests(),
         laptop::tests(),
         lasting_faults::tests(),

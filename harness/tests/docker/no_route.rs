@@ -1,5 +1,5 @@
 //! A machine without a route to containers, as with Docker Desktop. The command runs in a network that has only a
-//! loopback interface, to which the test forwards the published ports.
+//! loopback interface, to which the test forwards the published ports. `in_container.rs` forwards none.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -22,11 +22,10 @@ crate::tests! {
 
 /// A thread in a network of its own. Its sockets and its child processes are in that network.
 #[derive(Clone)]
-struct Laptop(mpsc::Sender<Box<dyn FnOnce() + Send>>);
+pub struct Laptop(mpsc::Sender<Box<dyn FnOnce() + Send>>);
 
 impl Laptop {
-    /// Also forwards the ports of the sandbox's clusters, as long as the test runs.
-    fn new(sandbox: &Sandbox) -> Self {
+    pub fn without_ports() -> Self {
         let (sender, work) = mpsc::channel::<Box<dyn FnOnce() + Send>>();
         let runtime = tokio::runtime::Handle::current();
         std::thread::spawn(move || {
@@ -39,7 +38,12 @@ impl Laptop {
             assert!(up.expect("`ip` is installed").success());
             work.into_iter().for_each(|work| work());
         });
-        let laptop = Self(sender);
+        Self(sender)
+    }
+
+    /// Also forwards the ports of the sandbox's clusters, as long as the test runs.
+    fn new(sandbox: &Sandbox) -> Self {
+        let laptop = Self::without_ports();
         tokio::spawn(
             laptop
                 .clone()
@@ -48,10 +52,21 @@ impl Laptop {
         laptop
     }
 
-    async fn inside<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+    pub async fn inside<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let (sender, result) = tokio::sync::oneshot::channel();
         self.0.send(Box::new(|| drop(sender.send(work())))).unwrap();
         result.await.unwrap()
+    }
+
+    /// Runs a test of the library in a runtime of its own. New threads are in the same network.
+    pub async fn test<T: Send + 'static>(
+        &self,
+        test: impl AsyncFnOnce() -> TestResult<T> + Send + 'static,
+    ) -> T {
+        let start = || std::thread::spawn(|| tokio::runtime::Runtime::new()?.block_on(test()));
+        let thread = self.inside(start).await;
+        let outcome = tokio::task::spawn_blocking(|| thread.join().unwrap()).await;
+        outcome.unwrap().unwrap()
     }
 
     async fn forward_ports(self, state: PathBuf) {
@@ -156,6 +171,8 @@ async fn a_relay_that_is_gone_is_not_blamed_on_the_job() {
     let laptop = Laptop::new(&sandbox);
     let (code, printed) = laptop.run(&sandbox, "up no-route").await;
     assert_eq!(code, Some(0), "{printed}");
+    let (code, printed) = laptop.run(&sandbox, "env no-route").await;
+    assert_eq!(code, Some(0), "published ports are used: {printed}");
     sandbox
         .docker
         .remove_container("rehearse-no-route.relay")
@@ -178,12 +195,6 @@ async fn a_test_reaches_its_job_through_the_relay() {
         let client = reqwest::Client::builder().no_proxy().build()?;
         Ok(client.get(url).send().await?.text().await?)
     };
-    // New threads are in the same network.
-    let start = || std::thread::spawn(|| tokio::runtime::Runtime::new()?.block_on(test()));
-    let thread = Laptop::new(&sandbox).inside(start).await;
-    let answer = tokio::task::spawn_blocking(|| thread.join().unwrap())
-        .await
-        .unwrap()
-        .unwrap();
+    let answer = Laptop::new(&sandbox).test(test).await;
     assert!(answer.contains("client-1"), "{answer}");
 }

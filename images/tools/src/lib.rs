@@ -22,6 +22,7 @@ pub mod task;
 #[cfg(test)]
 mod test_ports;
 pub mod tools;
+pub mod tunnel;
 mod upstreams;
 pub mod workload;
 

@@ -1,10 +1,13 @@
-//! `relay NETWORK`: connects a machine that has no route to containers with the tasks of one cluster.
+//! `relay NETWORK`: connects a machine that has no route to containers with those of one cluster.
 //!
 //! A caller sends one line: the cluster's secret and an address. If the secret is right, the relay answers [`HELLO`].
 //! Then it answers [`CONNECTED`] and passes all bytes on, or [`FAILED`] or [`REFUSED`] with the reason.
+//!
+//! `relay --stdio`, in the same container, brings it callers through a tunnel on its standard input and output.
 
 use std::io;
-use std::net::{Ipv4Addr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::os::fd::AsFd as _;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,22 +16,26 @@ use ipnet::Ipv4Net;
 use rehearse_jobspec::relay::{CONNECTED, FAILED, HELLO, REFUSED};
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::unix::pipe;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use crate::{clock, task};
+use crate::{clock, task, tunnel};
 
 /// The port in its container.
 pub const PORT: u16 = 1080;
 /// The folder of [`SECRET_FILE`].
 pub const FOLDER: &str = "/etc/rehearse";
 pub const SECRET_FILE: &str = "/etc/rehearse/relay.secret";
+/// The argument that makes it the far end of a tunnel.
+pub const STDIO: &str = "--stdio";
 
 const LINE_MAX: u64 = 256;
 /// How long a caller may take to send its line, and a task to accept. Callers have shorter limits of their own.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 /// The pause after a connection could not be accepted, e.g. because too many are open.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(50);
+const CONNECT_AGAIN: Duration = Duration::from_millis(5);
 
 struct Relay {
     network: Ipv4Net,
@@ -38,13 +45,17 @@ struct Relay {
 
 #[must_use]
 pub fn run(args: &[String]) -> ExitCode {
+    crate::allow_all_open_files();
+    if args == [STDIO] {
+        let served = task::runtime().and_then(|runtime| runtime.block_on(serve_tunnel()));
+        return crate::tools::report(served.map(|()| String::new()));
+    }
     let Some(Ok(network)) = args.first().map(|text| text.parse()) else {
         return crate::usage(
             "wrong arguments",
             "expected `relay NETWORK`, e.g. `relay 10.84.3.0/24`\n",
         );
     };
-    crate::allow_all_open_files();
     let serve = || -> io::Result<String> {
         let secret = Sha256::digest(std::fs::read(SECRET_FILE)?).into();
         crate::task::runtime()?.block_on(async {
@@ -54,6 +65,21 @@ pub fn run(args: &[String]) -> ExitCode {
         })
     };
     crate::tools::report(serve())
+}
+
+async fn serve_tunnel() -> io::Result<()> {
+    let relay = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
+    // Its container may have started only a moment ago.
+    let listening = async {
+        while TcpStream::connect(relay).await.is_err() {
+            clock::sleep(CONNECT_AGAIN).await;
+        }
+    };
+    timeout(WAIT_MAX, listening).await?;
+    let input = pipe::Receiver::from_owned_fd(io::stdin().as_fd().try_clone_to_owned()?)?;
+    let output = pipe::Sender::from_owned_fd(io::stdout().as_fd().try_clone_to_owned()?)?;
+    let served = tunnel::serve(tokio::io::join(input, output), relay).await;
+    served.map_err(io::Error::other)
 }
 
 impl Relay {

@@ -2,7 +2,7 @@
 //! harness adapts to their TLS and ACLs.
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -120,21 +120,18 @@ fn is_domain(name: &str) -> bool {
 }
 
 impl Access {
-    /// Returns the client for an agent at a port of 127.0.0.1.
+    /// Returns the client for an agent at this address.
     pub(super) fn api(
         &self,
         agent: &AgentName,
-        port: u16,
+        address: SocketAddr,
         config: ApiConfig,
     ) -> Result<Api, ApiError> {
         let Some(name) = self.tls_names.get(agent) else {
             return Api::new(config);
         };
-        let addr = format!("https://{name}:{port}");
-        Api::at(
-            ApiConfig { addr, ..config },
-            SharedAddress::new((Ipv4Addr::LOCALHOST, port).into()),
-        )
+        let addr = format!("https://{name}:{}", address.port());
+        Api::at(ApiConfig { addr, ..config }, SharedAddress::new(address))
     }
 }
 

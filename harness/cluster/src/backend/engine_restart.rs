@@ -88,7 +88,7 @@ impl DockerCluster {
             let ended = tokio::time::timeout(ENDS_WITHIN, stream_end).await;
             ended.map_err(|_| RestartError::WentOn { command })?.ok();
             self.wait_for_engine().await?;
-            self.start_relay().await;
+            self.restart_relay().await;
             Ok(())
         };
         let outcome = outcome.await;

@@ -14,6 +14,8 @@ pub mod companions;
 mod conditions;
 mod configuration;
 mod control;
+#[cfg(feature = "simulator")]
+pub(crate) mod deputy;
 mod engine_restart;
 mod folder;
 mod grow;
@@ -28,6 +30,7 @@ mod order;
 mod own_setting;
 mod plan;
 mod proxy;
+mod reach;
 mod relay;
 mod request;
 mod responder;
@@ -40,6 +43,7 @@ mod task_program;
 #[cfg(test)]
 mod tests;
 mod tool;
+mod tunnel;
 mod upgrade;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,6 +56,8 @@ use crate::spec::AgentName;
 use crate::target::{AgentInfo, Capability, EngineInfo, Target as _};
 
 use addresses::Moved;
+use reach::Reach;
+use relay::RelayContainer;
 
 pub use bring_up::{Options, UpError, bring_up};
 pub use certificates::PaperError;
@@ -61,6 +67,8 @@ pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record
 #[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
 pub use lifecycle::{LifecycleError, anew, check, recreate_hint, tear_down};
+#[doc(hidden)]
+pub use reach::ReachError;
 pub use request::ClusterRequest;
 pub use sweep::{ClusterSummary, Health, Sweep, SweepError, Swept, list, sweep};
 pub use upgrade::UpgradeError;
@@ -70,6 +78,7 @@ pub struct DockerCluster {
     docker: Arc<dyn DockerEngine>,
     record: Record,
     folder: Folder,
+    reach: Reach,
     agents: Vec<AgentInfo>,
     apis: BTreeMap<AgentName, Api>,
     capabilities: BTreeSet<Capability>,
@@ -166,12 +175,18 @@ impl DockerCluster {
             Phase::Kept if !folder.has_token() => None,
             _ => Some(folder.read_token()?),
         };
-        let mut cluster = Self::assemble(docker, record, folder, token, |source| OpenError::Api {
+        let relay = RelayContainer {
+            docker: &docker,
+            record: &record,
+            folder: &folder,
+            labels: None,
+        };
+        let reach = Box::pin(Reach::find(&relay)).await;
+        let api_error = |source| OpenError::Api {
             name: name.to_owned(),
             source,
-        })?;
-        cluster.open_relay().await;
-        Ok(cluster)
+        };
+        Self::assemble(docker, record, folder, reach, token, api_error)
     }
 
     /// Creates the value from the content of the folder.
@@ -179,20 +194,22 @@ impl DockerCluster {
         docker: Arc<dyn DockerEngine>,
         record: Record,
         folder: Folder,
+        reach: Reach,
         token: Option<Token>,
         api_error: impl Fn(ApiError) -> E,
     ) -> Result<Self, E> {
         let (ca_pem, cli) = folder.read_cli(&record.spec.region)?;
         let as_written = folder.read_access()?;
-        let mut agents: Vec<AgentInfo> = record.agents.iter().map(AgentRecord::info).collect();
-        let mut apis = BTreeMap::new();
-        for (agent, AgentRecord { api_port, .. }) in agents.iter_mut().zip(&record.agents) {
-            if as_written
-                .iter()
-                .any(|access| !access.tls_names.contains_key(&agent.name))
-            {
-                agent.api_addr = format!("http://127.0.0.1:{api_port}");
-            }
+        let (mut agents, mut apis, relay) = (Vec::new(), BTreeMap::new(), reach.relay());
+        for recorded in &record.agents {
+            let address = reach.agent_address(recorded, recorded.api_port);
+            let (address, mut agent) = (address.map_err(&api_error)?, recorded.info());
+            agent.api_addr = match &as_written {
+                Some(access) if !access.tls_names.contains_key(&agent.name) => {
+                    format!("http://{address}")
+                }
+                _ => format!("https://{address}"),
+            };
             let config = ApiConfig {
                 addr: agent.api_addr.clone(),
                 ca_pem: ca_pem.clone(),
@@ -201,7 +218,7 @@ impl DockerCluster {
                 token: token.clone(),
             };
             let api = match &as_written {
-                Some(access) => access.api(&agent.name, *api_port, config),
+                Some(access) => access.api(&agent.name, address, config),
                 None => Api::new(config),
             };
             let mut api = api.map_err(&api_error)?;
@@ -212,31 +229,27 @@ impl DockerCluster {
                 let program = processes.program_of(&record.run);
                 api = api.with_program(&program.display().to_string());
             }
+            if let Some(relay) = &relay {
+                api.use_relay(relay.clone());
+            }
             apis.insert(agent.name.clone(), api);
+            agents.push(agent);
         }
-        let mut capabilities = capabilities(docker.as_ref(), &record);
         let stored = folder.read_companions()?;
-        if stored.consul.is_some() && as_written.is_none() {
-            capabilities.insert(Capability::Consul);
-        }
+        let mut capabilities = capabilities(docker.as_ref(), &record);
         if stored.vault.is_some() {
             capabilities.insert(Capability::Vault);
         }
-        let programs = folder.read_programs()?;
-        if as_written.is_none() && !programs.is_empty() {
-            if can_grow(&record, &folder) {
-                capabilities.insert(Capability::AddClient);
-            }
-            if programs.values().all(|program| program.tools) {
-                capabilities.insert(Capability::KeepTasks);
-            }
+        if as_written.is_none() {
+            capabilities.extend(capabilities_with_our_files(&record, &folder, &stored)?);
         }
         Ok(Self {
-            members: stored.members(&record).map_err(&api_error)?,
+            members: stored.members(&record, &reach).map_err(&api_error)?,
             stored,
             docker,
             record,
             folder,
+            reach,
             agents,
             apis,
             capabilities,
@@ -373,6 +386,28 @@ fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capabili
         capabilities.extend([Capability::Delay, Capability::Loss, Capability::Rate]);
     }
     capabilities
+}
+
+/// Returns what agents with the user's own files cannot do.
+fn capabilities_with_our_files(
+    record: &Record,
+    folder: &Folder,
+    stored: &companions::Stored,
+) -> Result<Vec<Capability>, FolderError> {
+    let mut capabilities = Vec::new();
+    if stored.consul.is_some() {
+        capabilities.push(Capability::Consul);
+    }
+    let programs = folder.read_programs()?;
+    if !programs.is_empty() {
+        if can_grow(record, folder) {
+            capabilities.push(Capability::AddClient);
+        }
+        if programs.values().all(|program| program.tools) {
+            capabilities.push(Capability::KeepTasks);
+        }
+    }
+    Ok(capabilities)
 }
 
 fn can_grow(record: &Record, folder: &Folder) -> bool {

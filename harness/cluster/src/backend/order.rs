@@ -1,5 +1,6 @@
 //! Starts the agents of a cluster in the right order.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use futures::future::{BoxFuture, Shared, ready, try_join_all};
@@ -68,7 +69,7 @@ where
     let starts = clients.into_iter().map(|client| async {
         let port = start(client, turn.clone()).await?;
         if are_many {
-            wait_for_port(client, port).await;
+            wait_for_port(cluster.reach.agent_address(client, port)?).await;
         }
         Ok::<_, UpError>(port)
     });
@@ -107,8 +108,7 @@ async fn wait_for_root_key(cluster: &DockerCluster, server: &AgentRecord) {
     drop(waited.await);
 }
 
-async fn wait_for_port(client: &AgentRecord, port: u16) {
-    let address = client.api_at(port);
+async fn wait_for_port(address: SocketAddr) {
     let waited = eventually(WITHIN, LOOK_AGAIN, "a client that listens", || async {
         match tokio::net::TcpStream::connect(address).await {
             Ok(_) => Look::Done(()),

@@ -335,6 +335,10 @@ pub enum FilesError {
     /// A network that keeps its tasks inside the cluster.
     #[error(transparent)]
     Close(super::CloseError),
+    /// A way from this process to its API.
+    #[doc(hidden)]
+    #[error(transparent)]
+    Reach(super::ReachError),
     /// The state of another cluster.
     #[error(transparent)]
     Snapshot(super::snapshot::SnapshotError),

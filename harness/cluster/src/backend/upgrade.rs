@@ -13,7 +13,7 @@ use super::hold;
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
 use crate::agent_config::{CONFIG_DIR, Secrets};
-use crate::docker::{DockerError, DockerErrorKind, archive, labels};
+use crate::docker::{DockerEngine, DockerError, DockerErrorKind, archive, labels};
 use crate::engine::{NOMAD, Next, Program};
 use crate::nomad::Token;
 use crate::spec::{AgentName, Arch};
@@ -240,12 +240,20 @@ impl DockerCluster {
 
     /// Returns the ID of the cluster's network. Names may not be unique.
     pub(super) async fn network(&self) -> Result<String, DockerError> {
-        for network in self.docker.networks().await? {
-            if network.labels.get(labels::RUN) == Some(&self.record.run) {
-                return Ok(network.id);
-            }
-        }
-        let why = "no network has the label of the cluster";
-        Err(DockerErrorKind::NotFound.error("find the network of", &self.record.spec.name, why))
+        network_of(self.docker.as_ref(), &self.record).await
     }
+}
+
+/// Returns the ID of a cluster's network.
+pub(super) async fn network_of(
+    docker: &dyn DockerEngine,
+    record: &Record,
+) -> Result<String, DockerError> {
+    for network in docker.networks().await? {
+        if network.labels.get(labels::RUN) == Some(&record.run) {
+            return Ok(network.id);
+        }
+    }
+    let why = "no network has the label of the cluster";
+    Err(DockerErrorKind::NotFound.error("find the network of", &record.spec.name, why))
 }

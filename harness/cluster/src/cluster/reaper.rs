@@ -1,6 +1,6 @@
 //! Removes a cluster when the process that it belongs to has ended, in whatever way, and saves its logs first. The
-//! program starts itself again, and does this before `main`. If that process is killed, too, the next sweep removes the
-//! cluster.
+//! program starts itself again, and does this before `main`. If that process is killed, too, its deputy or the next sweep
+//! removes the cluster.
 
 use std::fs::{self, File};
 use std::io;
@@ -16,8 +16,8 @@ use waitpid_any::WaitHandle;
 
 use super::{Error, block_on, logs};
 use crate::backend::lifecycle::remove_run;
-use crate::backend::{ClusterRequest, DockerCluster, Phase, StateRoot};
-use crate::docker::{DaemonAddress, DockerEngine, daemon_address};
+use crate::backend::{ClusterRequest, DockerCluster, Phase, Record, StateRoot, deputy};
+use crate::docker::{DaemonAddress, DockerEngine, ExecStream, daemon_address};
 use crate::environment::Environment;
 use crate::owner::Owner;
 use crate::poll;
@@ -169,6 +169,11 @@ impl Reaper {
         };
         let folder = StateRoot::new(&self.state_root).cluster(cluster);
         let turn = turn_file(&self.state_root, cluster);
+        let wants_deputy = io::stdin().read_line(&mut String::new())? > 0;
+        let _deputy = match folder.read() {
+            Ok(record) if wants_deputy => self.start_deputy(&record).await,
+            _ => None,
+        };
         // Until the start is over, a missing folder means nothing.
         io::copy(&mut io::stdin(), &mut io::sink())?;
         if let Some(mut owner) = owner {
@@ -180,6 +185,15 @@ impl Reaper {
             }
         }
         self.reap(cluster).await
+    }
+
+    async fn start_deputy(&self, record: &Record) -> Option<ExecStream> {
+        // A later cluster may have the same name.
+        if record.run != self.run {
+            return None;
+        }
+        let docker = self.connect().await.ok()?;
+        deputy::start(docker.as_ref(), record).await.ok()
     }
 
     async fn reap(&self, cluster: &str) -> Result<(), Error> {

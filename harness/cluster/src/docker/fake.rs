@@ -247,6 +247,10 @@ fn facts(id: &str, container: &FakeContainer) -> ContainerFacts {
 
 #[async_trait]
 impl DockerEngine for FakeDocker {
+    fn has_route_to(&self, _: crate::spec::Subnet) -> bool {
+        true
+    }
+
     async fn facts(&self) -> Result<EngineFacts, DockerError> {
         let refuses = self.with(|state| {
             let left = state.facts_refused;

@@ -8,7 +8,7 @@ use crate::owner::Owner;
 pub const CLUSTER: &str = "rehearse.cluster";
 /// The run that made the object: one `rehearse up`. It is unique.
 pub const RUN: &str = "rehearse.run";
-/// `server`, `client`, [`TOOL`], [`RESPONDER`], [`PROXY`], [`KEEPER`], [`RELAY`], or `task`.
+/// `server`, `client`, [`TOOL`], [`RESPONDER`], [`PROXY`], [`KEEPER`], [`RELAY`], `deputy`, or `task`.
 pub const ROLE: &str = "rehearse.role";
 /// Role of short-lived helper containers.
 pub const TOOL: &str = "tool";
@@ -20,6 +20,8 @@ pub const PROXY: &str = "proxy";
 pub const KEEPER: &str = "keeper";
 /// Role of the container through which a machine without a route to containers reaches tasks.
 pub const RELAY: &str = "relay";
+/// Role of the container that removes its cluster if the reaper is killed.
+pub(crate) const DEPUTY: &str = "deputy";
 /// The agent's name.
 pub const AGENT: &str = "rehearse.agent";
 /// The process that made it: machine, boot, process ID and start time, as written by

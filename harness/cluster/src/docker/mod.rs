@@ -21,10 +21,12 @@ mod tcp;
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::pin::Pin;
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt as _};
+use tokio::io::{AsyncRead, AsyncWrite, Join};
 
 use crate::spec::Subnet;
 use crate::target::ExecOutput;
@@ -301,6 +303,10 @@ pub struct Running {
     pub id: String,
 }
 
+/// The standard output and input of a command in a container. Whatever it prints on standard error is a read error.
+#[doc(hidden)]
+pub type ExecStream = Join<Pin<Box<dyn AsyncRead + Send>>, Pin<Box<dyn AsyncWrite + Send>>>;
+
 /// Selects the objects that have all of these labels. `None` accepts any value.
 pub type LabelFilter<'a> = &'a [(&'a str, Option<&'a str>)];
 
@@ -316,6 +322,16 @@ pub trait DockerEngine: Send + Sync {
     /// `None` if this was never tested with the engine.
     fn socket(&self) -> Option<String> {
         None
+    }
+
+    /// Returns whether this process reaches the addresses of a network. It does only if it is the network's gateway. No
+    /// connection is tried, because an address may be that of another machine, e.g. in a VPN.
+    #[doc(hidden)]
+    fn has_route_to(&self, subnet: Subnet) -> bool {
+        let interfaces = nix::ifaddrs::getifaddrs().into_iter().flatten();
+        let mut own =
+            interfaces.filter_map(|interface| Some(interface.address?.as_sockaddr_in()?.ip()));
+        self.processes().is_some() || own.any(|address| address == subnet.gateway())
     }
 
     /// Returns facts about the engine's machine; zeros if they are unknown.
@@ -444,6 +460,12 @@ pub trait DockerEngine: Send + Sync {
     ) -> BoxStream<'static, Result<Output, DockerError>>;
     /// Starts a command in a container.
     async fn exec(&self, id: &str, command: &[String]) -> Result<Running, DockerError>;
+    /// Starts a command whose input ends when the stream is dropped. The stream belongs to the caller's runtime.
+    #[doc(hidden)]
+    async fn exec_stream(&self, id: &str, _command: &[String]) -> Result<ExecStream, DockerError> {
+        let why = "this engine cannot give it input";
+        Err(DockerErrorKind::Other.error("run a command in container", id, why))
+    }
     /// Returns the exit code of a command that has ended.
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError>;
     /// Reports each container with these labels whose process ends from now on.

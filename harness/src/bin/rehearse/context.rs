@@ -180,6 +180,7 @@ impl Context {
         self.check_exists(name).await?;
         let docker = self.engine_of(name).await?;
         let mut cluster = DockerCluster::open(name, &self.root(), docker).await?;
+        cluster.check_reach().await?;
         cluster.keep_journal();
         Ok(cluster)
     }

@@ -51,7 +51,7 @@ const TLS: &str = r#"@tls {
 "#;
 const SIMULATED: &str = "--engine=simulator";
 
-fn configuration(edits: &[Edit<'_>]) -> tempfile::TempDir {
+pub fn configuration(edits: &[Edit<'_>]) -> tempfile::TempDir {
     let dir = tempfile::tempdir().unwrap();
     for (file, text) in [
         (MAIN, include_str!("main.tf")),

@@ -25,7 +25,7 @@ pub fn consul() -> String {
     format!("--consul-binary={}", find::consul().unwrap().display())
 }
 
-fn with_both(sandbox: &Sandbox, words: &str) -> tokio::process::Command {
+pub fn with_both(sandbox: &Sandbox, words: &str) -> tokio::process::Command {
     let mut command = sandbox.rehearse();
     command
         .args(words.split_whitespace())

@@ -1,6 +1,6 @@
 //! `docker`: gives the tasks of rehearsed clients containers on this machine's Docker engine.
 //!
-//! `docker proxy` runs once for each cluster. Only this program can use the engine's socket. It listens
+//! `docker proxy` runs once for each cluster. Agents and tasks cannot use the engine's socket. It listens
 //! on a separate socket for each client, which the Docker driver of the client uses as if it were
 //! Docker's. The proxy forwards the requests that a driver needs and rewrites them (`proxy/`), so that
 //! a client can only use its own containers and volumes. It can use all images, but not change them.
@@ -12,6 +12,7 @@ mod engine;
 mod frames;
 mod inside;
 mod proxy;
+mod reap;
 
 use std::process::ExitCode;
 
@@ -66,7 +67,8 @@ pub const SOCKET: &str = "docker.sock";
 
 const USAGE: &str = "usage: docker proxy -run RUN -network NAME -image IMAGE [-no-pull]
        docker inside
-       docker dns";
+       docker dns
+       docker reap RUN CONTAINER";
 
 /// The label of a client with the name server for itself and its containers.
 pub const DNS: &str = "rehearse.dns";
@@ -78,6 +80,7 @@ pub fn run(args: &[String]) -> ExitCode {
         Some((word, rest)) if word == "proxy" => proxy::run(rest),
         Some((word, [])) if word == "inside" => inside::run(inside::serve()),
         Some((word, [])) if word == "dns" => inside::run(inside::forward_dns()),
+        Some((word, [run, own])) if word == "reap" => inside::run(reap::run(run, own)),
         _ => Err(USAGE.to_owned()),
     };
     match outcome {

@@ -174,6 +174,7 @@ impl UpError {
             Self::Engine(error) => error.hint(),
             Self::Files(FilesError::Companion(error)) => error.hint(),
             Self::Files(FilesError::Close(error)) => error.hint(),
+            Self::Files(FilesError::Reach(error)) => Some(error.hint()),
             Self::Files(FilesError::Refused(error)) => Some(error.hint()),
             Self::Files(FilesError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),

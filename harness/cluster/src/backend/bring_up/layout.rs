@@ -114,12 +114,14 @@ impl Attempt<'_> {
 
     /// Returns the networks to try, in this order.
     async fn free_networks(&self, facts: &EngineFacts) -> Result<Vec<Subnet>, UpError> {
-        let routes = facts
-            .local
-            .then(|| std::fs::read_to_string("/proc/net/route").ok());
+        let routes = std::fs::read_to_string("/proc/net/route").ok();
         let networks = self.docker.networks().await?;
-        let around = Surroundings::new(&networks, routes.flatten().as_deref());
+        let mut around = Surroundings::new(&networks, routes.as_deref());
         let seed = format!("{} {}", self.spec.name, self.common.run);
+        // An engine elsewhere may answer us over one of our networks, but most of our routes do not concern it.
+        if !facts.local && free_subnets(&around, &seed).is_err() {
+            around = Surroundings::new(&networks, None);
+        }
         if self.docker.processes().is_some() && !self.spec.all_faults {
             return Ok(free_loopback(&around, &seed)?);
         }

@@ -10,7 +10,9 @@ mod start;
 mod undo;
 mod wait;
 
+use std::io::Write as _;
 use std::panic::AssertUnwindSafe;
+use std::process::ChildStdin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -22,10 +24,10 @@ use tokio::sync::{Notify, OnceCell};
 
 use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
-use super::folder::{Folder, StateRoot};
-use super::plan::Common;
+use super::folder::{Folder, Record, StateRoot};
+use super::plan::{Common, FilesError};
 use super::snapshot::{Snapshot, SnapshotError};
-use super::{CloseError, ClusterRequest, DockerCluster};
+use super::{CloseError, ClusterRequest, DockerCluster, Reach, RelayContainer};
 #[cfg(feature = "simulator")]
 use crate::cluster::reaper;
 use crate::docker::{DockerEngine, labels};
@@ -113,7 +115,9 @@ impl ClusterRequest {
         labels::set(&mut common.labels, labels::OWNER, &self.owner);
         self.job_network.add_label(&mut common.labels).await?;
         #[cfg(feature = "simulator")]
-        let _starting = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
+        let reaper = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
+        #[cfg(not(feature = "simulator"))]
+        let reaper = None;
         let attempt = Attempt {
             spec,
             machines: self.machines.as_deref(),
@@ -129,6 +133,7 @@ impl ClusterRequest {
             progress,
             folder: &folder,
             common: &common,
+            reaper,
             began: AtomicBool::new(false),
             has_optional: AtomicBool::new(false),
             all_run: Notify::new(),
@@ -166,6 +171,8 @@ struct Attempt<'a> {
     progress: &'a Progress,
     folder: &'a Folder,
     common: &'a Common,
+    /// The input of the reaper. A line asks it to start its deputy.
+    reaper: Option<ChildStdin>,
     /// Whether something exists that must be removed after an error.
     began: AtomicBool,
     /// Whether it has Consul or Vault without the user's asking.
@@ -202,6 +209,22 @@ impl Attempt<'_> {
         }
         outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
+
+    async fn find_reach(&self, record: &Record) -> Reach {
+        let relay = RelayContainer {
+            docker: &self.docker,
+            record,
+            folder: self.folder,
+            labels: Some(&self.common.labels),
+        };
+        let reach = Reach::find(&relay).await;
+        if let (Reach::Tunnel(_), Some(mut reaper)) = (&reach, self.reaper.as_ref()) {
+            // Without a reaper, a sweep removes what is left.
+            drop(reaper.write_all(b"\n"));
+        }
+        reach
+    }
+
     async fn run(&self) -> Result<DockerCluster, UpError> {
         let (facts, programs, extras) = Box::pin(self.prepare()).await?;
         if self
@@ -230,6 +253,7 @@ impl Attempt<'_> {
         self.snapshot
             .map_or(Ok(()), |_| self.folder.mark_snapshot())?;
         self.add_own_files(&mut planned)?;
+        let reach = Box::pin(self.find_reach(&planned.record)).await;
         let deaths = self.docker.deaths(&[(labels::RUN, Some(&self.common.run))]);
         let mut ends = deaths.filter(|death| {
             // Tools that run beside an agent also have its name in their labels. They are expected to end.
@@ -239,12 +263,19 @@ impl Attempt<'_> {
         });
         let outcome = tokio::select! {
             biased;
-            outcome = Box::pin(self.make_and_wait(&planned)) => outcome,
+            error = Box::pin(reach.failure(self.docker.as_ref(), &planned.record)) => {
+                return Err(FilesError::Reach(error).into());
+            }
+            outcome = Box::pin(self.make_and_wait(&planned, &reach)) => outcome,
             Some(death) = ends.next() => Err(self.died(&planned.record, &death).await),
         };
         if let (Err(_), Some(machines)) = (&outcome, self.machines) {
             let mut logs = as_written::logs(self.docker.as_ref(), &planned.record).await;
-            for consul in self.folder.read_companions()?.members(&planned.record)? {
+            for consul in self
+                .folder
+                .read_companions()?
+                .members(&planned.record, &reach)?
+            {
                 logs.insert(
                     consul.name.clone(),
                     super::tool::log_end(self.docker.as_ref(), &consul.container).await,

@@ -10,7 +10,7 @@ use super::{Attempt, UpError};
 use crate::agent_config::Secrets;
 use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record};
-use crate::backend::{DockerCluster, hold, order, plan, proxy, responder};
+use crate::backend::{DockerCluster, Reach, hold, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::nomad::Token;
@@ -19,12 +19,16 @@ use crate::progress::Event;
 impl Attempt<'_> {
     /// Starts all agents, waits until the cluster is ready, and records that. Regions start one after the other,
     /// because additional regions copy the access control from the first one, with a token that is created there.
-    pub(super) async fn make_and_wait(&self, planned: &Planned) -> Result<DockerCluster, UpError> {
-        let mut cluster = self.assemble(planned.record.clone())?;
+    pub(super) async fn make_and_wait(
+        &self,
+        planned: &Planned,
+        reach: &Reach,
+    ) -> Result<DockerCluster, UpError> {
+        let mut cluster = self.assemble(planned.record.clone(), reach)?;
         cluster.create_vault(self.common, &planned.network).await?;
         self.answer_for_aws(&cluster, planned).await?;
         self.keep_data(planned).await?;
-        Box::pin(self.start_consul_servers(planned)).await?;
+        Box::pin(self.start_consul_servers(planned, reach)).await?;
         let regions = async {
             let started = self.start_regions(&mut cluster, planned).await;
             self.all_run.notify_one();
@@ -43,7 +47,6 @@ impl Attempt<'_> {
         {
             self.progress.note(note);
         }
-        cluster.create_relay(self.common, &planned.network).await;
         cluster.as_written = self.folder.read_access()?;
         cluster.record.phase = Phase::Ready;
         self.folder.write(&cluster.record)?;
@@ -99,7 +102,7 @@ impl Attempt<'_> {
                     agent.api_port = port;
                 }
                 self.folder.write(&cluster.record)?;
-                *cluster = self.assemble(cluster.record.clone())?;
+                *cluster = self.assemble(cluster.record.clone(), &cluster.reach)?;
                 self.wait(cluster, region).await
             }
         }
@@ -140,11 +143,11 @@ impl Attempt<'_> {
     }
 
     /// Starts the machines that only run Consul. An idle container has the network of each.
-    async fn start_consul_servers(&self, planned: &Planned) -> Result<(), UpError> {
+    async fn start_consul_servers(&self, planned: &Planned, reach: &Reach) -> Result<(), UpError> {
         let Some(record) = &planned.all_machines else {
             return Ok(());
         };
-        let all = self.assemble(record.clone())?;
+        let all = self.assemble(record.clone(), reach)?;
         for machine in &record.agents[planned.record.agents.len()..] {
             let (name, program) = (&machine.plan.name, &planned.programs[&machine.plan.arch]);
             let own = &planned.own[name];
@@ -289,8 +292,8 @@ impl Attempt<'_> {
         }
     }
 
-    fn assemble(&self, record: Record) -> Result<DockerCluster, UpError> {
+    fn assemble(&self, record: Record, reach: &Reach) -> Result<DockerCluster, UpError> {
         let (docker, folder) = (self.docker.clone(), self.folder.clone());
-        DockerCluster::assemble(docker, record, folder, None, UpError::Api)
+        DockerCluster::assemble(docker, record, folder, reach.clone(), None, UpError::Api)
     }
 }

@@ -15,7 +15,7 @@ use crate::engine::BUILT_IN;
 use crate::nomad::Token;
 use crate::spec::AgentName;
 
-const HTTPS_PORT: u16 = 8501;
+pub(super) const HTTPS_PORT: u16 = 8501;
 /// Nomad waits for this file. If it does not find Consul at its start, it only looks again after 15 s.
 const READY_FILE: &str = "/etc/rehearse/consul-is-ready";
 const ANONYMOUS: &str = "acl/token/00000000-0000-0000-0000-000000000002";

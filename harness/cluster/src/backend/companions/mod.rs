@@ -18,7 +18,7 @@ use time::OffsetDateTime;
 
 pub use self::error::CompanionError;
 use super::plan::{Common, free_ports};
-use super::{DockerCluster, FolderError, Record};
+use super::{DockerCluster, FolderError, Reach, Record};
 use crate::agent_config::companions as settings;
 use crate::companion::{Companion, Product};
 use crate::docker::{ContainerPlan, DockerError, archive, labels};
@@ -136,14 +136,14 @@ impl Stored {
     }
 
     /// Returns Vault first, then Consul's servers.
-    pub fn members(&self, record: &Record) -> Result<Vec<Member>, ApiError> {
+    pub fn members(&self, record: &Record, reach: &Reach) -> Result<Vec<Member>, ApiError> {
         let mut members = Vec::new();
         if let Some(program) = &self.vault {
-            members.push(self.member(record, program, None)?);
+            members.push(self.member(record, reach, program, None)?);
         }
         if let Some(program) = &self.consul {
             for agent in &record.agents {
-                members.push(self.member(record, program, Some(&agent.plan))?);
+                members.push(self.member(record, reach, program, Some(&agent.plan))?);
             }
         }
         Ok(members)
@@ -153,6 +153,7 @@ impl Stored {
     fn member(
         &self,
         record: &Record,
+        reach: &Reach,
         program: &Installed,
         machine: Option<&AgentPlan>,
     ) -> Result<Member, ApiError> {
@@ -165,8 +166,13 @@ impl Stored {
             ),
         };
         let name = product.on(machine.map(|machine| &machine.name));
-        let port = self.ports.get(&name).copied().unwrap_or(0);
-        let place = SharedAddress::new((Ipv4Addr::LOCALHOST, port).into());
+        let container = container_of(record, &name);
+        let published = self.ports.get(&name).copied().unwrap_or(0);
+        let port = match product {
+            Product::Consul => consul::HTTPS_PORT,
+            Product::Vault => vault::PORT,
+        };
+        let place = SharedAddress::new(reach.address(&container, (address, port), published)?);
         let config = ApiConfig {
             addr: "https://localhost".to_owned(),
             ca_pem: self.authority.clone(),
@@ -178,7 +184,7 @@ impl Stored {
         let version = program.version.clone();
         Ok(Member {
             companion: Companion::new(product, version, address, machine, api, token),
-            container: container_of(record, &name),
+            container,
             program: program.clone(),
             place,
         })
@@ -300,7 +306,9 @@ impl DockerCluster {
         let mut stored = self.folder.read_companions()?;
         stored.ports.insert(member.name.clone(), port);
         self.folder.write_companions(&stored)?;
-        member.place.move_to((Ipv4Addr::LOCALHOST, port).into());
+        if !self.is_tunnelled() {
+            member.place.move_to((Ipv4Addr::LOCALHOST, port).into());
+        }
         Ok(port)
     }
 

@@ -66,7 +66,7 @@ impl DockerCluster {
         self.stored.vault_token = keys["root_token"].as_str().unwrap_or_default().to_owned();
         self.stored.unseal_key = keys["keys"][0].as_str().unwrap_or_default().to_owned();
         self.folder.write_companions(&self.stored)?;
-        self.members = self.stored.members(&self.record)?;
+        self.members = self.stored.members(&self.record, &self.reach)?;
         Ok(self.unseal().await?)
     }
 

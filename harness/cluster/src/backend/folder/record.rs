@@ -44,18 +44,13 @@ pub struct AgentRecord {
 }
 
 impl AgentRecord {
-    /// Returns where this machine reaches its API, if that is published at this port.
-    pub(in crate::backend) fn api_at(&self, port: u16) -> (Ipv4Addr, u16) {
-        match port {
-            0 => (self.plan.address, HTTP_PORT),
-            port => (Ipv4Addr::LOCALHOST, port),
-        }
-    }
-
-    /// Returns the public information about it.
+    /// Returns the public information about it, with the address of its API on the engine's machine.
     #[must_use]
     pub fn info(&self) -> AgentInfo {
-        let (address, port) = self.api_at(self.api_port);
+        let (address, port) = match self.api_port {
+            0 => (self.plan.address, HTTP_PORT),
+            port => (Ipv4Addr::LOCALHOST, port),
+        };
         AgentInfo {
             name: self.plan.name.clone(),
             role: self.plan.role,

@@ -93,10 +93,16 @@ pub(in crate::backend) async fn remove_objects(
 
 /// Tries to remove every object once, even if some cannot be removed.
 async fn remove_once(docker: &dyn DockerEngine, run: &Run) -> Result<(), DockerError> {
-    let gone = remove_containers(docker, &run.containers).await;
+    // The deputy goes last, because it takes over if this process is killed.
+    let (deputies, others): (Vec<_>, Vec<_>) =
+        run.containers.iter().cloned().partition(|container| {
+            labels::get(&container.labels, labels::ROLE) == Some(labels::DEPUTY)
+        });
+    let gone = remove_containers(docker, &others).await;
     let networks = run.networks.iter().map(|n| docker.remove_network(&n.id));
     let volumes = run.volumes.iter().map(|v| docker.remove_volume(&v.name));
     let (networks, volumes) = futures::join!(join_all(networks), join_all(volumes));
+    let gone = gone.and(remove_containers(docker, &deputies).await);
     gone.and(first_error(networks)).and(first_error(volumes))
 }
 

@@ -6,6 +6,7 @@ mod error;
 mod guests;
 mod inspect_image;
 mod late_answers;
+mod stream;
 
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -29,8 +30,8 @@ use self::late_answers::{retry_unknown_state, with_silence_limit};
 use super::login::{self, Login};
 use super::{
     ContainerFacts, ContainerPlan, Death, DockerEngine, DockerError, DockerErrorKind, EngineFacts,
-    ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output, Running,
-    VolumeFacts,
+    ExecStream, ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output,
+    Running, VolumeFacts,
 };
 
 pub(super) use self::error::{ask, wrap};
@@ -643,6 +644,10 @@ impl DockerEngine for Docker {
                 .boxed(),
             id: made.id,
         })
+    }
+
+    async fn exec_stream(&self, id: &str, command: &[String]) -> Result<ExecStream, DockerError> {
+        self.start_with_input(id, command).await
     }
 
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError> {

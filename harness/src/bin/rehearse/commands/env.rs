@@ -11,6 +11,9 @@ use crate::context::Context;
 use crate::options::names;
 use crate::print::output::{self, Format};
 
+pub const NO_LASTING_ADDRESS: &str = "the addresses of the APIs end with this command, because Docker publishes \
+     its ports on another 127.0.0.1, as in a container or with a remote daemon";
+
 /// Print the environment variables with which `nomad`, `curl`, Terraform and `rehearse` itself use
 /// the cluster.
 ///
@@ -44,6 +47,11 @@ enum Shell {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
+    cluster.check_reach().await?;
+    if cluster.is_tunnelled() {
+        let hint = format!("rehearse proxy {} -- COMMAND", cluster.name());
+        return Err(Failure::environment(NO_LASTING_ADDRESS).hint(hint));
+    }
     let agent = match selected.agents.as_slice() {
         [] => working_server(&cluster).await,
         [wanted] => {

@@ -32,6 +32,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let cluster = context
         .open_any(context.cluster_name(&args.cluster)?)
         .await?;
+    cluster.check_reach().await?;
     let proxy = ApiProxy::start(&cluster)?;
     let variables = ApiProxy::variables(&cluster, proxy.address);
     output::progress(&format!(

@@ -160,8 +160,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         Format::Json => output::json(&status),
         Format::Text => output::text(&status.text()),
     }
+    if cluster.is_tunnelled() {
+        output::message(super::env::NO_LASTING_ADDRESS);
+    }
     if let Some(broken) = broken {
         output::failure(&broken);
+    } else if let Err(error) = cluster.check_reach().await {
+        output::failure(&error.into());
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -185,7 +190,8 @@ async fn query_region(
 
 async fn query(name: &str, api: &Api) -> Result<Nomad, ApiError> {
     let query = Query::default();
-    let jobs = api.get::<Vec<JobStub>>("jobs", &query);
+    let everywhere = api.in_namespace("*");
+    let jobs = everywhere.get::<Vec<JobStub>>("jobs", &query);
     let (leader, members, raft, autopilot, nodes, jobs) = futures::join!(
         api.leader(),
         api.members(),

@@ -139,6 +139,9 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
     let (cluster, coverage) = (&started.cluster, started.coverage.as_ref());
     let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
     if format == Format::Json {
+        if cluster.is_tunnelled() {
+            output::message(super::env::NO_LASTING_ADDRESS);
+        }
         output::json(&Up {
             name: cluster.name(),
             engine: cluster.engine(),
@@ -171,9 +174,14 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
         Some(why) => format!("started {after}, but {why}"),
         None => format!("is ready {after}"),
     };
+    let access = if cluster.is_tunnelled() {
+        format!("rehearse proxy{argument} -- COMMAND    # for nomad and Terraform")
+    } else {
+        format!("eval \"$(rehearse env{argument})\"    # then nomad and Terraform use it")
+    };
     output::text(&format!(
         "cluster `{name}` {state}: {}, {}, {}{}\n  \
-         eval \"$(rehearse env{argument})\"    # then nomad and Terraform use it\n  \
+         {access}\n  \
          rehearse status{argument}\n  \
          rehearse down{argument}",
         counted(cluster, Role::Server),

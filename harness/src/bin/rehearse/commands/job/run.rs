@@ -46,6 +46,7 @@ pub struct Args {
 /// Opens a cluster, and returns the agents of its first region.
 pub async fn servers(name: &str, context: &Context) -> Result<Directory, Failure> {
     let cluster = context.open_any(name.to_owned()).await?;
+    cluster.check_reach().await?;
     Ok(Directory::of(&cluster).of_region(None))
 }
 
