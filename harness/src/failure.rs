@@ -26,10 +26,63 @@ use crate::target::docker::{
 use crate::{causes, escape};
 
 /// An error that ends a command or a test. `Display` and `Debug` both show its causes and its hint.
+///
+/// [`Failure::kind`] says what has gone wrong. [`Error::source`] returns the error without its hint, e.g. an
+/// [`ApiError`] with Nomad's status:
+///
+/// ```
+/// use std::error::Error;
+/// use nomad_harness::{Failure, FailureKind, nomad::ApiError};
+///
+/// fn status_of_rejection(failure: &Failure) -> Option<u16> {
+///     if failure.kind() != FailureKind::WrongInput {
+///         return None;
+///     }
+///     failure.source()?.downcast_ref::<ApiError>()?.status()
+/// }
+/// ```
 pub struct Failure {
     code: Exit,
     error: Box<dyn Error + Send + Sync>,
     hint: Option<String>,
+    /// What is shown in place of the error and its causes.
+    wording: Option<String>,
+}
+
+/// What has gone wrong in a [`Failure`]. Each kind is one exit code of the command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FailureKind {
+    /// A file or an argument is invalid, or names something that does not exist.
+    WrongInput,
+    /// Docker, the disk or the network has a problem, or a request to Nomad has failed.
+    MachineProblem,
+    /// The cluster did not come up.
+    NotUp,
+    /// Something that must hold did not, e.g. a task has failed.
+    Failed,
+    /// Nothing was proved, e.g. because a deployment had no result in time.
+    Inconclusive,
+    /// A comparison has found differences.
+    Findings,
+    /// A signal has ended the work.
+    Interrupted,
+}
+
+impl Failure {
+    /// Returns what has gone wrong.
+    #[must_use]
+    pub fn kind(&self) -> FailureKind {
+        match self.code {
+            Exit::WrongInput => FailureKind::WrongInput,
+            Exit::MachineProblem => FailureKind::MachineProblem,
+            Exit::NotUp => FailureKind::NotUp,
+            Exit::Inconclusive => FailureKind::Inconclusive,
+            Exit::Findings => FailureKind::Findings,
+            Exit::Interrupted => FailureKind::Interrupted,
+            _ => FailureKind::Failed,
+        }
+    }
 }
 
 /// Problems in a user's files, each with an excerpt of the file, if it has one.
@@ -96,9 +149,21 @@ impl Failure {
         self
     }
 
+    /// Replaces the whole text, including the hint. The kind and the source stay.
+    pub(crate) fn reworded(self, text: String) -> Self {
+        Self {
+            hint: None,
+            wording: Some(text),
+            ..self
+        }
+    }
+
     /// Returns the error and its causes in one line.
     pub fn one_line(&self) -> String {
-        let text = causes::with_causes(self.error.as_ref());
+        let text = self
+            .wording
+            .clone()
+            .unwrap_or_else(|| causes::with_causes(self.error.as_ref()));
         text.replace('\n', "; ")
     }
 
@@ -133,21 +198,25 @@ impl Failure {
             code,
             error: error.into(),
             hint,
+            wording: None,
         }
     }
 }
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(InFiles(problems)) = self.error.downcast_ref() else {
-            return f.write_str(&causes::in_lines(self.error.as_ref(), self.hint.as_deref()));
-        };
-        for (index, (message, excerpt)) in problems.iter().enumerate() {
-            let start = if index == 0 { "" } else { "\nerror: " };
-            write!(f, "{start}{message}")?;
-            if let Some(excerpt) = excerpt {
-                write!(f, "\n{excerpt}")?;
+        if let Some(wording) = &self.wording {
+            f.write_str(wording)?;
+        } else if let Some(InFiles(problems)) = self.error.downcast_ref() {
+            for (index, (message, excerpt)) in problems.iter().enumerate() {
+                let start = if index == 0 { "" } else { "\nerror: " };
+                write!(f, "{start}{message}")?;
+                if let Some(excerpt) = excerpt {
+                    write!(f, "\n{excerpt}")?;
+                }
             }
+        } else {
+            f.write_str(&causes::in_lines(self.error.as_ref(), None))?;
         }
         self.hint
             .iter()
@@ -161,7 +230,11 @@ impl fmt::Debug for Failure {
     }
 }
 
-impl Error for Failure {}
+impl Error for Failure {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        Some(self.error.as_ref())
+    }
+}
 
 /// For a live cluster, convert it to an `AttachError` first, which adds hints.
 #[doc(hidden)]
@@ -400,5 +473,14 @@ mod tests {
             failure.text(),
             "error: cannot kill `server-1`\n  cause: no such container\n  hint: rehearse doctor\n"
         );
+    }
+
+    #[test]
+    fn another_wording_keeps_the_kind_and_the_source() {
+        let failure = Failure::environment(Outer(Inner)).hint("rehearse doctor");
+        let failure = failure.reworded("no Docker".to_owned());
+        assert_eq!(failure.to_string(), "no Docker");
+        assert_eq!(failure.kind(), FailureKind::MachineProblem);
+        assert!(failure.source().is_some_and(<dyn Error>::is::<Outer>));
     }
 }

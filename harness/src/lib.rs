@@ -59,8 +59,8 @@ pub mod prelude {
         ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner,
     };
     pub use crate::{
-        Cluster, ClusterExt, Deployment, EngineKind, Gate, Job, Rehearsal, Source, Terraform,
-        TestResult, compare,
+        Cluster, ClusterBuilder, ClusterExt, Deployment, EngineKind, Gate, Job, Rehearsal, Source,
+        Terraform, TestResult, compare,
     };
 }
 
@@ -72,13 +72,13 @@ pub type TestResult<T = ()> = Result<T, Box<dyn std::error::Error + Send + Sync>
 pub use self::api::scenario_tests::run_scenario_tests;
 pub use self::api::{
     ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
-    Traffic, TrafficReport, compare,
+    TaskOutput, Traffic, TrafficReport, compare,
 };
 #[doc(inline)]
 pub use self::{
     cluster::StartError,
     engine::{EngineKind, EngineRequest},
-    failure::Failure,
+    failure::{Failure, FailureKind},
     from::Terraform,
     parity::Gate,
 };

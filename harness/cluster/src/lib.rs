@@ -17,8 +17,9 @@
 //! # }
 //! ```
 //!
-//! A cluster is removed when it is dropped, also after a panic. If the process is killed, the next
-//! `start`, `rehearse ls` or `rehearse sweep` removes it. The crate `nomad-harness` adds jobs, scenarios and Terraform.
+//! A cluster is removed when it is dropped, also after a panic. If the process is killed, a background process
+//! removes it; without the feature `simulator`, or if that process is killed too, `rehearse sweep` does.
+//! The crate `nomad-harness` adds jobs, scenarios and Terraform.
 
 #[doc(hidden)]
 pub mod backend;

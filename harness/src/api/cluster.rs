@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use super::deployment::{failed, working_agents};
+use super::deployment::{failed, servers, working_agents};
 use super::launch::deploy;
 use super::test_host::{for_test, noting_load};
 use crate::fault::Fault;
+use crate::jobs::launch::{namespaces, provide_given};
 use crate::pick::Pick;
 use crate::poll::eventually;
 use crate::probe::drained;
@@ -34,11 +35,22 @@ pub trait ClusterExt: Sealed {
     /// Runs a [`Job`], or the file at a path, and waits until it is healthy. A batch job must have finished. Of an update
     /// that must be promoted, only the canaries are healthy then.
     ///
+    /// The job stays in its namespace if the cluster has that namespace. Otherwise it runs in `default`.
+    ///
     /// # Errors
     /// The same as those of `rehearse job run`: the line of a mistake, or what a failed task has written last.
     async fn deploy(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure>;
 
+    /// Returns any job of the cluster, e.g. one that your own tool has registered. `job` is `ID@NAMESPACE`, or an ID that
+    /// only one namespace has. This does not wait for the job to run; [`Deployment::settled`] does.
+    ///
+    /// # Errors
+    /// If there is no such job, or the ID is in several namespaces.
+    async fn job(&self, job: &str) -> Result<Deployment<'static>, Failure>;
+
     /// Sets one key of a Nomad variable, and keeps its other keys. Templates that read it follow a moment later.
+    ///
+    /// `PATH@NAMESPACE` sets it in one namespace, and a path alone in all that the cluster has.
     ///
     /// # Errors
     /// If there is no leader, or Nomad refuses the path.
@@ -82,12 +94,28 @@ impl ClusterExt for Cluster {
         deploy(self, job.into(), None).await
     }
 
+    async fn job(&self, job: &str) -> Result<Deployment<'static>, Failure> {
+        Box::pin(Deployment::find(self, job)).await
+    }
+
     async fn set_nomad_var(&self, path: &str, key: &str, value: &str) -> Result<(), Failure> {
         let mut secrets = rehearse_nomad::secrets::RunSecrets::default();
         secrets.add(value);
         self.add_secrets(&secrets).map_err(Failure::environment)?;
+
+        let servers = servers(self).await?;
+        let (path, namespaces) = match path.split_once('@') {
+            Some((path, namespace)) => (path, [namespace.to_owned()].into()),
+            None => (path, namespaces(&servers).await?),
+        };
         let variables = [(path.into(), [(key.into(), value.into())].into())].into();
-        Ok(crate::adapt::create_given_variables(&self.api().await?, &variables).await?)
+        Box::pin(provide_given(
+            self.inner(),
+            &servers,
+            &namespaces,
+            &variables,
+        ))
+        .await
     }
 
     async fn inject(&self, fault: Fault, agent: Agent<'_>) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! A job that a test has deployed.
+//! A job on a test's cluster.
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
@@ -6,15 +6,17 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::TryFutureExt as _;
 use rehearse_nomad::exit::Exit;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
+use super::job::DEFAULT_TIMEOUT;
 use super::test_host::noting_load;
-use crate::adapt::FittedJob;
 use crate::adapt::json::{list, ports};
 use crate::directory::Directory;
 use crate::grammar::suggest;
+use crate::jobs::{JobName, all_jobs, find_job};
 use crate::nomad::{Api, ApiError};
 use crate::poll::{Look, eventually};
 use crate::probe::own_services::open_port;
@@ -24,15 +26,29 @@ use crate::{Cluster, Failure, escape};
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 
-/// A job that was deployed. Dropping this does not stop the job.
+/// A job on a cluster, from [`deploy`](crate::ClusterExt::deploy) or [`job`](crate::ClusterExt::job).
+///
+/// ```no_run
+/// # use nomad_harness::prelude::*;
+/// # async fn example(cluster: Cluster) -> TestResult {
+/// let web = cluster.job("web@team-a").await?;
+/// web.settled().await?;
+/// let traffic = web.traffic("http", "/health").await?;
+/// cluster.leader().await?.kill().await?;
+/// assert_eq!(traffic.stop().await?.lost(), 0);
+/// assert_eq!(web.exec_output("server", &["test", "-e", "local/env"]).await?.code(), 0);
+/// # Ok(())
+/// # }
+/// ```
+///
+/// Each method asks Nomad, so the value follows all versions of the job. Dropping it does not stop the job.
 ///
 /// It borrows nothing, so write `Deployment<'static>`. It works until its [`Cluster`] is dropped.
 #[derive(Clone, Debug)]
 pub struct Deployment<'c> {
     pub(super) cluster: Arc<Cluster>,
-    id: String,
-    ports: BTreeSet<String>,
-    changes: Vec<String>,
+    pub(super) name: JobName,
+    pub(super) changes: Vec<String>,
     pub(super) timeout: Duration,
     /// The parameter is released.
     lifetime: PhantomData<&'c ()>,
@@ -51,23 +67,25 @@ fn port_labels(job: &Value) -> BTreeSet<String> {
 }
 
 impl Deployment<'_> {
-    pub(super) fn new(cluster: &Cluster, job: &FittedJob, timeout: Duration) -> Self {
-        let differences = job.changes.differences();
-        Self {
+    pub(super) async fn find(cluster: &Cluster, written: &str) -> Result<Self, Failure> {
+        let jobs = all_jobs(&servers(cluster).await?).await?;
+        Ok(Self {
             cluster: Arc::new(cluster.handle()),
-            id: job.id().to_owned(),
-            ports: port_labels(&job.job),
-            changes: differences.iter().map(ToString::to_string).collect(),
-            timeout,
+            name: find_job(written, &jobs)?,
+            changes: Vec::new(),
+            timeout: DEFAULT_TIMEOUT,
             lifetime: PhantomData,
-        }
+        })
     }
 
-    /// Returns a value through which the allocations of a job can be read.
-    pub(super) fn of_job(&self, id: &str) -> Deployment<'static> {
+    /// Returns a copy whose type names no lifetime.
+    pub(super) fn to_static(&self) -> Deployment<'static> {
         Deployment {
-            id: id.to_owned(),
-            ..Deployment::new(&self.cluster, &FittedJob::default(), self.timeout)
+            cluster: self.cluster.clone(),
+            name: self.name.clone(),
+            changes: self.changes.clone(),
+            timeout: self.timeout,
+            lifetime: PhantomData,
         }
     }
 
@@ -75,32 +93,60 @@ impl Deployment<'_> {
         if self.cluster.changes().has_ended {
             return Err(Failure::input(format!(
                 "the cluster of job `{}` was dropped: keep it in a variable",
-                self.id
+                self.name.label()
             )));
         }
         Ok(&self.cluster)
     }
 
     pub(super) async fn api(&self) -> Result<Api, Failure> {
-        Ok(self.cluster()?.api().await?)
+        Ok(self.cluster()?.api().await?.in_namespace(self.namespace()))
     }
 
-    /// Returns an error that quotes a task.
-    pub(super) fn failure(&self, mut text: String) -> Failure {
+    /// Hides the secrets in a text that quotes a task.
+    pub(super) fn redacted(&self, mut text: String) -> String {
         self.cluster.changes().secrets.hide(&mut text);
-        failed(text)
+        text
+    }
+
+    /// Repeats a look until it is done, or the timeout has passed.
+    pub(super) async fn wait_for<T, Looking>(
+        &self,
+        what: &str,
+        look: impl Fn() -> Looking,
+    ) -> Result<T, Failure>
+    where
+        Looking: Future<Output = Result<Look<T>, ApiError>>,
+    {
+        let done = eventually(self.timeout, INTERVAL, what, || {
+            look().unwrap_or_else(|error| Look::failed(&error))
+        });
+        noting_load(done.map_err(failed)).await
     }
 
     /// Returns the job's ID.
     #[must_use]
     pub fn id(&self) -> &str {
-        &self.id
+        &self.name.id
     }
 
-    /// Returns a line for each way in which the job differs from its file.
+    /// Returns the namespace in which the job runs.
+    #[must_use]
+    pub fn namespace(&self) -> &str {
+        &self.name.namespace
+    }
+
+    /// Returns a line for each way in which the job differs from its file. Only `deploy` and `roll_out` know a file.
     #[must_use]
     pub fn changes(&self) -> &[String] {
         &self.changes
+    }
+
+    /// Sets how long the methods of this value wait. Default: [`Job::timeout`](crate::Job::timeout), or 120 s.
+    #[must_use]
+    pub fn with_timeout(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
+        self
     }
 
     /// Returns `http://ADDRESS` for [`Deployment::address`]. Like that, it cannot show an outage.
@@ -118,30 +164,39 @@ impl Deployment<'_> {
     /// with its instance. Use [`Deployment::traffic`] or [`Deployment::load_balancer`] during faults and rollouts.
     ///
     /// # Errors
-    /// If the job has no such port, or no instance accepts connections within [`Job::timeout`](crate::Job::timeout).
+    /// If the job has no such port, or no instance accepts connections within the [timeout](Deployment::with_timeout).
     pub async fn address(&self, port: &str) -> Result<SocketAddr, Failure> {
-        if !self.ports.contains(port) {
-            let hint = suggest(port, self.ports.iter().map(String::as_str));
+        let cluster = self.cluster()?;
+        let label = self.name.label();
+        let what = format!("port `{port}` of job `{label}` is open");
+
+        let read_job = || async {
+            let api = cluster.api().await?.in_namespace(self.namespace());
+            Ok(Look::Done(api.job_whole(self.id()).await?))
+        };
+        let ports = port_labels(&self.wait_for(&what, read_job).await?);
+        if !ports.contains(port) {
+            let hint = suggest(port, ports.iter().map(String::as_str));
             return Err(Failure::input(format!(
-                "job `{}` has no port `{port}`{hint}",
-                self.id
+                "job `{label}` has no port `{port}`{hint}"
             )));
         }
-        let cluster = self.cluster()?;
-        let what = format!("port `{port}` of job `{}` is open", self.id);
-        let found = eventually(self.timeout, INTERVAL, &what, || async {
-            let look = async { open_port(&working_agents(cluster).await?, &self.id, port).await };
-            look.await.unwrap_or_else(|error| Look::failed(&error))
-        });
-        let found = noting_load(async { found.await.map_err(failed) }).await?;
+
+        let find_open_port = || async {
+            let agents = working_agents(cluster)
+                .await?
+                .in_namespace(self.namespace());
+            open_port(&agents, self.id(), port).await
+        };
+        let found = self.wait_for(&what, find_open_port).await?;
         self.way_to(found).await
     }
 
-    /// Waits until the job is whole again after a fault: each of its allocations runs its main tasks and passes its checks,
+    /// Waits until the job is whole, e.g. after a fault: each of its allocations runs its main tasks and passes its checks,
     /// and the rules of `expect "settled"` hold. An allocation on a client that is down, paused or isolated does not count.
     ///
     /// # Errors
-    /// With the rule that is still broken after [`Job::timeout`](crate::Job::timeout).
+    /// With the rule that is still broken after the [timeout](Deployment::with_timeout).
     pub async fn settled(&self) -> Result<(), Failure> {
         let cluster = self.cluster()?;
         let mut faulty = cluster.changes().isolated.clone();
@@ -149,11 +204,11 @@ impl Deployment<'_> {
         faulty.retain(|name| cluster.servers().all(|server| server.name() != name));
         let stopped = working_agents(cluster).await?.left_out();
         faulty.extend(stopped.all().iter().map(|agent| agent.info.name.clone()));
-        let settled = wait_until_whole(cluster.inner(), &self.id, &faulty, self.timeout);
+        let settled = wait_until_whole(cluster.inner(), &self.name, &faulty, self.timeout);
         noting_load(async {
             settled
                 .await
-                .map_err(|error| self.failure(error.to_string()))
+                .map_err(|error| failed(self.redacted(error.to_string())))
         })
         .await
     }
@@ -169,16 +224,20 @@ impl Deployment<'_> {
     }
 }
 
+/// Waits for a leader, and returns the agents of its region.
+pub(super) async fn servers(cluster: &Cluster) -> Result<Directory, ApiError> {
+    cluster.leader().await?;
+    Ok(Directory::of(cluster.inner()).of_region(None))
+}
+
 /// Waits for a leader, and returns the agents that run. The kernel of a frozen client would still accept connections.
 pub(super) async fn working_agents(cluster: &Cluster) -> Result<Directory, ApiError> {
-    cluster.leader().await?;
+    let all = servers(cluster).await?;
     let mut others = BTreeSet::new();
     for agent in cluster.agents() {
         if !matches!(agent.state().await, Ok(AgentState::Running)) {
             others.insert(agent.name().clone());
         }
     }
-    Ok(Directory::of(cluster.inner())
-        .of_region(None)
-        .without(&others))
+    Ok(all.without(&others))
 }

@@ -3,10 +3,11 @@
 use std::net::SocketAddr;
 
 use super::deployment::failed;
+use crate::docker::Output;
 use crate::grammar::suggest;
 use crate::nomad::Stream;
 use crate::nomad::types::AllocStub;
-use crate::{Agent, Deployment, Failure};
+use crate::{Agent, Deployment, Failure, TaskOutput};
 
 /// An allocation of a [`Deployment`].
 #[derive(Clone, Debug)]
@@ -45,19 +46,31 @@ impl Deployment<'_> {
     /// # Errors
     /// If there is none, or the command fails.
     pub async fn exec(&self, task: &str, command: &[&str]) -> Result<String, Failure> {
-        self.with_task(task, AllocStub::is_running).await?[0]
-            .exec(task, command)
-            .await
+        self.exec_output(task, command).await?.into_text()
     }
 
-    pub(super) async fn all_logs(&self) -> Result<String, Failure> {
-        let mut text = String::new();
+    /// Like [`Deployment::exec`], but returns the [exit code and both streams](Instance::exec_output).
+    ///
+    /// # Errors
+    /// If no running instance has this task, or the command does not end in time.
+    pub async fn exec_output(&self, task: &str, command: &[&str]) -> Result<TaskOutput, Failure> {
+        let instances = self.with_task(task, AllocStub::is_running).await?;
+        instances[0].exec_output(task, command).await
+    }
+
+    /// Returns what all tasks of all allocations have written.
+    pub(super) async fn all_logs(&self) -> Result<TaskOutput, Failure> {
+        let mut all = TaskOutput::default();
         for instance in self.allocations(|_| true).await? {
             for task in instance.alloc.task_states.keys() {
-                text += &instance.logs(task).await?;
+                let [stdout, stderr] = instance.streams(task).await?;
+                all.merged += &stdout;
+                all.merged += &stderr;
+                all.stdout += &stdout;
+                all.stderr += &stderr;
             }
         }
-        Ok(text)
+        Ok(all)
     }
 
     async fn with_task(
@@ -74,7 +87,7 @@ impl Deployment<'_> {
         if all.is_empty() {
             return Err(failed(format!(
                 "no instance of `{}` has a task `{task}`{hint}",
-                self.id()
+                self.name.label()
             )));
         }
         Ok(all)
@@ -89,7 +102,7 @@ impl Deployment<'_> {
         all.retain(|alloc| is_wanted(alloc) && cluster.agent(&alloc.node_name).is_some());
         all.sort_by(|first, second| first.name.cmp(&second.name));
         let instances = all.into_iter().map(|alloc| Instance {
-            of: self.of_job(self.id()),
+            of: self.to_static(),
             alloc,
         });
         Ok(instances.collect())
@@ -130,19 +143,29 @@ impl Instance {
     /// # Errors
     /// If it has no such task, or its client does not answer.
     pub async fn logs(&self, task: &str) -> Result<String, Failure> {
-        let (api, mut text) = (self.client().api(), String::new());
-        for stream in [Stream::Stdout, Stream::Stderr] {
-            let output = api.task_output(self.id(), task, stream).await;
-            text += &String::from_utf8_lossy(&output?);
-        }
-        Ok(text)
+        Ok(self.streams(task).await?.concat())
+    }
+
+    async fn streams(&self, task: &str) -> Result<[String; 2], Failure> {
+        let api = self.client().api();
+        let stdout = api.task_output(self.id(), task, Stream::Stdout).await?;
+        let stderr = api.task_output(self.id(), task, Stream::Stderr).await?;
+        Ok([stdout, stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
     }
 
     /// Runs a program with the files and the variables of a task, and returns its output, including standard error.
     ///
     /// # Errors
-    /// Unless it exits with 0 within [`Job::timeout`](crate::Job::timeout). The error has its output.
+    /// Unless it exits with 0 within the [timeout](Deployment::with_timeout). The error has its output.
     pub async fn exec(&self, task: &str, command: &[&str]) -> Result<String, Failure> {
+        self.exec_output(task, command).await?.into_text()
+    }
+
+    /// Like [`Instance::exec`], but returns the exit code and both streams. A code other than 0 is no error.
+    ///
+    /// # Errors
+    /// If the program does not end within the [timeout](Deployment::with_timeout).
+    pub async fn exec_output(&self, task: &str, command: &[&str]) -> Result<TaskOutput, Failure> {
         let program = command
             .first()
             .ok_or_else(|| Failure::input("the command is empty"))?;
@@ -150,14 +173,28 @@ impl Instance {
         let running = cluster
             .inner()
             .exec_in_task(client.name(), [self.id(), task], command);
-        let ending = match tokio::time::timeout(self.of.timeout, running).await {
-            Ok(Err(error)) => return Err(error.into()),
-            Ok(Ok(output)) if output.code == 0 => return Ok(output.text),
-            Ok(Ok(output)) => format!("exited with {}: {}", output.code, output.text),
-            Err(_) => format!("did not end within {:?}", self.of.timeout),
+        let describe = |ending| {
+            self.of
+                .redacted(format!("`{program}` in task `{task}` {ending}"))
         };
-        Err(self
-            .of
-            .failure(format!("`{program}` in task `{task}` {ending}")))
+        let Ok(ended) = tokio::time::timeout(self.of.timeout, running).await else {
+            return Err(failed(describe(format!(
+                "did not end within {:?}",
+                self.of.timeout
+            ))));
+        };
+
+        let (code, pieces) = ended?;
+        let merged = Output::text_of(&pieces);
+        let (stdout, stderr): (Vec<_>, Vec<_>) = pieces
+            .iter()
+            .partition(|piece| matches!(piece, Output::Out(_)));
+        Ok(TaskOutput {
+            code,
+            stdout: Output::text_of(stdout),
+            stderr: Output::text_of(stderr),
+            problem: (code != 0).then(|| describe(format!("exited with {code}: {merged}"))),
+            merged,
+        })
     }
 }

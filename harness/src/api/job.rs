@@ -11,7 +11,22 @@ use crate::grammar::suggest;
 use crate::jobs::launch::JobInputs;
 use crate::jobs::{Files, UserJob, ValuesFor, read_values};
 
+pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
+
 /// A job file, with the values of its variables.
+///
+/// ```no_run
+/// # use nomad_harness::prelude::*;
+/// # async fn example(cluster: Cluster) -> TestResult {
+/// let job = Job::file("jobs/shop.nomad.hcl")
+///     .var("count", 2)
+///     .nomad_var("nomad/jobs/shop", "currency", "EUR")
+///     // In a file of `tests/`, the path is `env!("CARGO_BIN_EXE_shop")`.
+///     .program("shop", "target/debug/shop");
+/// cluster.deploy(job).await?;
+/// # Ok(())
+/// # }
+/// ```
 ///
 /// As with `rehearse job run`, the job is adapted to what the cluster offers, e.g. to its datacenter, and each
 /// assumption is printed. Unlike there, a task that cannot run its own program is an error.
@@ -39,7 +54,7 @@ impl Job {
             path: path.into(),
             vars: BTreeMap::new(),
             var_files: Vec::new(),
-            timeout: Duration::from_secs(120),
+            timeout: DEFAULT_TIMEOUT,
             nomad_vars: Variables::new(),
             allows_stand_ins: false,
             is_strict: false,

@@ -4,26 +4,28 @@ use std::time::Instant;
 
 use futures::future::BoxFuture;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::secrets::RunSecrets;
 
-use super::deployment::{INTERVAL, failed};
+use super::deployment::{INTERVAL, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
+use crate::adapt::FittedJob;
 use crate::adapt::json::text_or;
 use crate::cluster::disclose;
 use crate::directory::Directory;
 use crate::jobs::launch::JobCluster;
-use crate::jobs::{Jobs, allocations, exit_code, has_canaries};
-use crate::nomad::types::AllocStub;
+use crate::jobs::{Files, JobName, Jobs, allocations, exit_code, has_canaries};
+use crate::nomad::types::{AllocStub, TaskState};
 use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, cause};
-use crate::poll::{self, Look, eventually};
+use crate::poll::{self, Look, PollError, eventually};
 use crate::runs::secrets;
-use crate::{Cluster, Deployment, Failure};
+use crate::{Cluster, ClusterExt as _, Deployment, Failure, TaskOutput};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
 pub(super) fn deploy<'c>(
     cluster: &'c Cluster,
     job: Job,
-    replaces: Option<&'c str>,
+    replaces: Option<&'c JobName>,
 ) -> BoxFuture<'c, Result<Deployment<'static>, Failure>> {
     Box::pin(async move {
         noting_load(run(cluster, job, replaces))
@@ -35,15 +37,13 @@ pub(super) fn deploy<'c>(
 async fn run(
     cluster: &Cluster,
     job: Job,
-    replaces: Option<&str>,
+    replaces: Option<&JobName>,
 ) -> Result<Deployment<'static>, Failure> {
     let mut jobs = Jobs {
         files: read_all(std::slice::from_ref(&job))?,
         within: job.timeout,
     };
-    jobs.files
-        .given
-        .set_deployed(cluster.changes().jobs.clone());
+    jobs.files.given.production.deployed = cluster.changes().jobs.clone();
     Box::pin(jobs.files.check_for(&cluster.setup().request, &[])).await?;
     let [file] = &jobs.files.jobs[..] else {
         return Err(Failure::input(format!(
@@ -51,11 +51,7 @@ async fn run(
             job.path.display()
         )));
     };
-    let mut secrets = secrets::of_cluster(&cluster.setup().request);
-    secrets.add_all(&secrets::of_jobs(&jobs.files));
-    cluster
-        .add_secrets(&secrets)
-        .map_err(Failure::environment)?;
+    let secrets = add_secrets(cluster, &jobs.files)?;
     let hidden = |mut text: String| {
         secrets.hide(&mut text);
         text
@@ -67,28 +63,29 @@ async fn run(
     cluster.leader().await?;
     let site = JobCluster::look(cluster.inner(), job.timeout, &progress).await?;
     let adapted = Box::pin(jobs.files.fitted(&site, &[])).await?.remove(0)?;
-    let deployment = Deployment::new(cluster, &adapted.fitted, job.timeout);
-    let id = adapted.fitted.id();
-    if let Some(old) = replaces.filter(|old| *old != id) {
+    let name = JobName::new(adapted.fitted.namespace(), adapted.fitted.id());
+    let id = name.label();
+    if let Some(old) = replaces.filter(|old| **old != name) {
         return Err(Failure::input(format!(
-            "job `{id}` is not a new version of `{old}`"
+            "job `{id}` is not a new version of `{}`",
+            old.label()
         )));
     }
-    let written = &adapted.fitted.written;
-    let namespace = text_or(written, "Namespace", DEFAULT_NAMESPACE);
-    let origin = [file.name(), namespace, text_or(written, "ID", id)].map(str::to_owned);
-    cluster.changes().jobs.insert(id.to_owned(), origin);
-    let earlier = allocations_of(&site.servers, id).await?;
+    record_origin(cluster, &adapted.fitted, file.name());
+    let servers = site.servers.in_namespace(&name.namespace);
+    let earlier = allocations_of(&servers, &name.id).await?;
     let start = Instant::now();
     let outcome = tokio::select! {
         outcome = Box::pin(jobs.run_file(&site, file, Ok(adapted.clone()))) => outcome,
-        why = first_failure(&site.servers, id, &earlier), if !file.programs.is_empty() => {
+        why = first_failure(&servers, &name.id, &earlier), if !file.programs.is_empty() => {
             let explained = adapted.explain(&site, &jobs.files.given, start.elapsed()).await;
             let (why, details) = match explained {
                 Some((cause, details)) => (cause, [details, vec![format!("  observed: {why}")]].concat()),
                 None => (why, Vec::new()),
             };
-            return Err(deployment.failure(format!("job `{id}`: failed: {why}\n{}", details.join("\n"))));
+            let mut text = format!("job `{id}`: failed: {why}\n{}", details.join("\n"));
+            cluster.changes().secrets.hide(&mut text);
+            return Err(failed(text));
         }
     };
     let text = hidden(outcome.text(false));
@@ -99,7 +96,28 @@ async fn run(
     for assumption in outcome.assumptions {
         disclose(&hidden(format!("assumed: job `{id}`: {assumption}")));
     }
-    Ok(deployment)
+    let mut deployment = cluster.job(&name.qualified()).await?;
+    let differences = adapted.fitted.changes.differences();
+    deployment.changes = differences.iter().map(ToString::to_string).collect();
+    Ok(deployment.with_timeout(job.timeout))
+}
+
+/// Hides the secrets of the cluster and of the jobs in errors and logs, and returns them.
+fn add_secrets(cluster: &Cluster, files: &Files) -> Result<RunSecrets, Failure> {
+    let mut secrets = secrets::of_cluster(&cluster.setup().request);
+    secrets.add_all(&secrets::of_jobs(files));
+    cluster
+        .add_secrets(&secrets)
+        .map_err(Failure::environment)?;
+    Ok(secrets)
+}
+
+/// Keeps a later job of another namespace from replacing this one, if both must run in `default`.
+fn record_origin(cluster: &Cluster, job: &FittedJob, file: &str) {
+    let here = [job.namespace(), job.id()].map(str::to_owned);
+    let namespace = text_or(&job.written, "Namespace", DEFAULT_NAMESPACE);
+    let origin = [file, namespace, text_or(&job.written, "ID", job.id())].map(str::to_owned);
+    cluster.changes().jobs.insert(here, origin);
 }
 
 async fn allocations_of(servers: &Directory, job: &str) -> Result<Vec<AllocStub>, ApiError> {
@@ -163,6 +181,29 @@ async fn look_at_dispatched(servers: &Directory, id: &str) -> Result<Look<()>, A
     allocations::look(servers, &job, &allocs, false).await
 }
 
+/// Returns the code with which a task has failed. Nomad kills the other tasks then, so their codes do not count.
+fn failing_exit_code(allocs: &[AllocStub]) -> Option<i64> {
+    let mut tasks: Vec<&TaskState> = allocs
+        .iter()
+        .flat_map(|alloc| alloc.task_states.values())
+        .collect();
+    if tasks.iter().any(|task| task.failed) {
+        tasks.retain(|task| task.failed);
+    }
+    tasks
+        .into_iter()
+        .filter_map(last_exit_code)
+        .find(|code| *code != 0)
+}
+
+fn last_exit_code(task: &TaskState) -> Option<i64> {
+    let end = task
+        .events
+        .iter()
+        .rfind(|event| event.event_type == "Terminated")?;
+    end.details.get("exit_code")?.parse().ok()
+}
+
 impl Deployment<'_> {
     /// Deploys the next version of the job, promotes its healthy canaries, and waits until the old instances have
     /// ended. This value keeps working; the returned one has the [changes](Deployment::changes) of the new version.
@@ -172,7 +213,7 @@ impl Deployment<'_> {
     pub async fn roll_out(&self, job: impl Into<Job>) -> Result<Deployment<'static>, Failure> {
         let id = self.id();
         let old = self.api().await?.job(id).await?.version;
-        let next = deploy(self.cluster()?, job.into(), Some(id)).await?;
+        let next = deploy(self.cluster()?, job.into(), Some(&self.name)).await?;
         let new = self.api().await?.job(id).await?.version;
         if new == old {
             return Err(Failure::input(format!(
@@ -180,17 +221,12 @@ impl Deployment<'_> {
             )));
         }
         let what = format!("the rollout of `{id}`");
-        let ended = eventually(next.timeout, INTERVAL, &what, || async {
-            self.finish_rollout(new)
-                .await
-                .unwrap_or_else(|error| Look::failed(&error))
-        });
-        noting_load(async { ended.await.map_err(failed) }).await?;
+        next.wait_for(&what, || self.finish_rollout(new)).await?;
         Ok(next)
     }
 
     async fn finish_rollout(&self, version: u64) -> Result<Look<()>, ApiError> {
-        let api = self.cluster.api().await?;
+        let api = self.cluster.api().await?.in_namespace(self.namespace());
         let all = api.job_deployments(self.id()).await?;
         if let Some(rollout) = all.iter().find(|rollout| rollout.job_version == version) {
             match rollout.status.as_str() {
@@ -223,20 +259,34 @@ impl Deployment<'_> {
     /// Starts this parameterized job, waits until it has finished, and returns the [logs](Deployment::logs) of its tasks.
     ///
     /// # Errors
-    /// If Nomad refuses the values, or it does not succeed within [`Job::timeout`]. A task that Nomad has killed has not
-    /// succeeded. The error has the reason and the output.
+    /// If Nomad refuses the values, or it does not succeed within the [timeout](Deployment::with_timeout). A task that
+    /// Nomad has killed has not succeeded. The error has the reason and the output.
     pub async fn dispatch(
         &self,
         meta: &[(&str, &str)],
         payload: Option<&str>,
     ) -> Result<String, Failure> {
+        self.dispatch_output(meta, payload).await?.into_text()
+    }
+
+    /// Like [`Deployment::dispatch`], but returns both streams of all tasks and attempts, and the exit code: 0, or that
+    /// of the task that has failed. Nomad first repeats such a task as its `restart` block says.
+    ///
+    /// # Errors
+    /// If Nomad refuses the values, the job does not end within the [timeout](Deployment::with_timeout), or it fails
+    /// without such a code, e.g. because a task cannot start.
+    pub async fn dispatch_output(
+        &self,
+        meta: &[(&str, &str)],
+        payload: Option<&str>,
+    ) -> Result<TaskOutput, Failure> {
         let meta = &meta
             .iter()
             .map(|(key, value)| (key.to_string(), value.to_string()))
             .collect();
-        let cluster = self.cluster()?;
-        cluster.leader().await?;
-        let servers = Directory::of(cluster.inner()).of_region(None);
+        let servers = servers(self.cluster()?)
+            .await?
+            .in_namespace(self.namespace());
 
         // With the same token, a repeated call starts no second job.
         let token = &uuid::Uuid::new_v4().to_string();
@@ -249,7 +299,9 @@ impl Deployment<'_> {
         })
         .await;
 
-        let output = self.of_job(&id).all_logs().await;
+        let mut child = self.to_static();
+        child.name.id.clone_from(&id);
+        let output = child.all_logs().await;
         let Err(error) = ended else {
             return output;
         };
@@ -257,6 +309,20 @@ impl Deployment<'_> {
         if let Some(reasons) = allocations::reasons(&servers, &id).await {
             message.push_str(&format!("; {reasons}"));
         }
-        Err(self.failure(format!("{message}\n{}", output.unwrap_or_default())))
+        let logs = output.as_ref().map_or("", |output| &output.merged);
+        let problem = self.redacted(format!("{message}\n{logs}"));
+
+        let allocs = match error {
+            PollError::Hopeless { .. } => allocations_of(&servers, &id).await.unwrap_or_default(),
+            _ => Vec::new(),
+        };
+        match (output, failing_exit_code(&allocs)) {
+            (Ok(output), Some(code)) => Ok(TaskOutput {
+                code,
+                problem: Some(problem),
+                ..output
+            }),
+            _ => Err(failed(problem)),
+        }
     }
 }

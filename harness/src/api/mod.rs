@@ -12,6 +12,7 @@ mod outcome;
 mod rehearsal;
 #[cfg(feature = "scenario-tests")]
 pub mod scenario_tests;
+mod task_output;
 mod test_host;
 mod traffic;
 
@@ -22,4 +23,5 @@ pub use self::instance::Instance;
 pub use self::job::Job;
 pub use self::outcome::{Finding, FindingKind, Outcome};
 pub use self::rehearsal::Rehearsal;
+pub use self::task_output::TaskOutput;
 pub use self::traffic::{Traffic, TrafficReport};

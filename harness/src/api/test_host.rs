@@ -42,7 +42,8 @@ pub(super) fn print(text: &str) {
 
 /// Lets the hints of an error name methods.
 pub(super) fn for_test(failure: Failure) -> Failure {
-    Failure::not_passed(failure.code(), with_methods(&failure.to_string()))
+    let text = with_methods(&failure.to_string());
+    failure.reworded(text)
 }
 
 /// Runs work that has a time limit. If it does not pass on a busy machine, the error says that, too.
@@ -52,7 +53,10 @@ pub(super) async fn noting_load<T>(
     let watch = BusyWatch::start(&test_inputs());
     match work.await {
         Err(failure) if failure.code() == Exit::Failed => Err(match watch.stop().await {
-            Some(busy) => Failure::not_passed(failure.code(), format!("{failure}\n  note: {busy}")),
+            Some(busy) => {
+                let text = format!("{failure}\n  note: {busy}");
+                failure.reworded(text)
+            }
             None => failure,
         }),
         outcome => outcome,

@@ -54,7 +54,7 @@ impl Deployment<'_> {
     /// # Errors
     /// As for [`Deployment::traffic`].
     pub async fn load_balancer(&self, port: &str) -> Result<SocketAddr, Failure> {
-        let key = [self.id(), port].map(str::to_owned);
+        let key = [self.name.qualified(), port.to_owned()];
         if let Some((address, _)) = self.cluster()?.changes().balancers.get(&key) {
             return Ok(*address);
         }
@@ -70,11 +70,9 @@ impl Deployment<'_> {
     }
 
     async fn route(&self, port: &str, requests: Requests) -> Result<Running, Failure> {
-        let (cluster, job, port) = (
-            self.cluster()?.handle(),
-            self.id().to_owned(),
-            port.to_owned(),
-        );
+        let cluster = self.cluster()?.handle();
+        let job = self.name.clone();
+        let port = port.to_owned();
         in_background(async move {
             // The cluster's own connections belong to the test's runtime.
             let root = StateRoot::new(&cluster.setup().environment.state_root);

@@ -236,6 +236,13 @@ impl Candidate {
             may_be_secret,
             ..RunRequest::default()
         };
-        Box::pin(runner::explain_start(site.target, request, since)).await
+        let namespace = self.fitted.namespace();
+        Box::pin(runner::explain_start(
+            site.target,
+            namespace,
+            request,
+            since,
+        ))
+        .await
     }
 }

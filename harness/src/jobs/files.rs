@@ -1,5 +1,6 @@
 //! The user's own job files.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use futures::future::try_join_all;
@@ -13,6 +14,7 @@ use crate::companion::Product;
 use crate::failure::Failure;
 use crate::grammar::suggest;
 use crate::job_check::JobText;
+use crate::nomad::DEFAULT_NAMESPACE;
 use crate::spec::Role;
 use crate::target::docker::ClusterRequest;
 
@@ -127,6 +129,7 @@ impl Files {
         let production = &mut self.given.production;
         production.has_client_count = request.fixed_count(Role::Client).is_some();
         production.has_client_arch = request.names_client_arch();
+        production.agent_keys = request.agent_keys();
         production.secrets = request.companions.secrets.clone();
         production.consul_keys = request.companions.keys.keys().cloned().collect();
         if self.jobs.is_empty() {
@@ -149,7 +152,6 @@ impl Files {
         next_versions: &[UserJob],
     ) -> Result<Vec<Result<Candidate, Failure>>, Failure> {
         let mut offer = self.given.offer(site)?;
-        launch::provide_given(site, &offer.production.variables).await?;
         Box::pin(launch::provide_files(site, self)).await?;
         let files: Vec<&UserJob> = self.jobs.iter().chain(next_versions).collect();
         for job in files.iter().filter_map(|job| job.file.to_json()) {
@@ -169,6 +171,20 @@ impl Files {
             .hint("rehearse doctor"));
         }
         self.fit_to_each_other(&files, &mut results, &offer)?;
+        let mut namespaces = BTreeSet::from([DEFAULT_NAMESPACE.to_owned()]);
+        namespaces.extend(
+            results
+                .iter()
+                .flatten()
+                .map(|job| job.fitted.namespace().to_owned()),
+        );
+        launch::provide_given(
+            site.target,
+            &site.servers,
+            &namespaces,
+            &offer.production.variables,
+        )
+        .await?;
         for result in &mut results {
             if let Ok(candidate) = result
                 && let Err(failure) = Box::pin(self.provide(site, candidate, &offer)).await

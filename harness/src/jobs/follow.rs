@@ -10,7 +10,7 @@ use super::launch::Launched;
 use super::progress::{JobProgress, Stage};
 use crate::directory::Directory;
 use crate::host::lock;
-use crate::nomad::{Api, ApiError, Exchange};
+use crate::nomad::{Api, ApiError, Exchange, segment};
 use crate::poll::{self, Look};
 
 /// The pause before a stream is opened again, and between two reads of the checks, which cause no events.
@@ -51,7 +51,7 @@ pub async fn follow(
     print: &(dyn Fn(&str) + Sync),
 ) -> Ending {
     let follower = Follower {
-        servers,
+        servers: &servers.in_namespace(&launched.name.namespace),
         launched,
         print,
         progress: Mutex::new(JobProgress::of(&launched.job, &launched.reply)),
@@ -139,7 +139,11 @@ impl Follower<'_> {
         let topics =
             ["Evaluation", "Allocation", "Deployment"].map(|topic| format!("topic={topic}:{id}"));
         let index = lock(&self.progress).restart_stream();
-        let path = format!("event/stream?{}&index={index}", topics.join("&"));
+        let namespace = segment(api.namespace());
+        let path = format!(
+            "event/stream?{}&namespace={namespace}&index={index}",
+            topics.join("&")
+        );
         let read = |body: &[u8]| {
             let mut progress = lock(&self.progress);
             self.report(&progress.read(body));

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
-use super::{Candidate, Files, UserJob};
+use super::{Candidate, Files, JobName, UserJob};
 use crate::adapt::{
     self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
 };
@@ -20,7 +20,7 @@ use crate::failure::Failure;
 use crate::grammar::suggest;
 use crate::job_check::unrendered;
 use crate::nomad::types::{Job, JobRegistered};
-use crate::nomad::{Api, ApiError};
+use crate::nomad::{Api, ApiError, Query};
 use crate::runs::secrets::add_texts;
 use crate::spec::Pull;
 use crate::target::Target as _;
@@ -51,6 +51,9 @@ impl<'c> JobCluster<'c> {
             .ask_leader(|api| async move { ClusterFeatures::look(&api).await })
             .await
             .map_err(cluster_failure(cluster))?;
+        offer.namespaces = namespaces(&servers)
+            .await
+            .map_err(cluster_failure(cluster))?;
         offer.is_closed = cluster.job_network().await?.is_closed();
         Ok(Self {
             target: cluster,
@@ -62,8 +65,20 @@ impl<'c> JobCluster<'c> {
     }
 }
 
+/// Returns the names of all namespaces.
+pub(crate) async fn namespaces(servers: &Directory) -> Result<BTreeSet<String>, ApiError> {
+    let list =
+        |api: Api| async move { api.get::<Vec<Value>>("namespaces", &Query::default()).await };
+    let listed = servers.ask_leader(list).await?.value;
+    Ok(listed
+        .iter()
+        .map(|namespace| adapt::json::text(namespace, "Name").to_owned())
+        .collect())
+}
+
 /// A registered job.
 pub struct Launched {
+    pub name: JobName,
     pub job: Job,
     /// The job with all its fields.
     pub(super) whole: Value,
@@ -123,11 +138,6 @@ impl JobInputs {
             }
         }
         Ok(all)
-    }
-
-    /// Names the jobs that a test has deployed before.
-    pub fn set_deployed(&mut self, jobs: std::collections::BTreeMap<String, [String; 3]>) {
-        self.production.deployed = jobs;
     }
 
     /// Reads an ACL policy for a job. Returns a warning if Nomad's own command would refuse the file.
@@ -271,7 +281,7 @@ pub(super) async fn attach_policies(
     let mut policies = offer.production.policies.clone();
     policies.retain(|[job, ..]| job == fitted.id());
     for (number, [_, file, rules]) in (0..).zip(policies) {
-        let rules = &for_default_namespace(&rules, &fitted.written);
+        let rules = &for_namespace_here(&rules, fitted);
         let job = &tokio::sync::Mutex::new(&mut fitted.job);
         let write = |api: Api| async move {
             adapt::write_policy(&api, *job.lock().await, number, rules).await
@@ -342,21 +352,34 @@ pub(super) async fn provide_artifacts(site: &JobCluster<'_>, fitted: &mut Fitted
     }
 }
 
-/// Every job runs in `default` here, so that namespace and the job's own change places in its policy.
-fn for_default_namespace(rules: &str, job: &Value) -> String {
-    let [own, default] = [job["Namespace"].as_str().unwrap_or("default"), "default"]
-        .map(|name| format!("namespace \"{name}\""));
-    Vec::from_iter(rules.split(&own).map(|part| part.replace(&default, &own))).join(&default)
+/// If a job was moved, its own namespace and the one in which it runs change places in its policy.
+fn for_namespace_here(rules: &str, job: &FittedJob) -> String {
+    let written = adapt::json::text_or(&job.written, "Namespace", job.namespace());
+    let [own, here] = [written, job.namespace()].map(|name| format!("namespace \"{name}\""));
+    let parts: Vec<_> = rules
+        .split(&own)
+        .map(|part| part.replace(&here, &own))
+        .collect();
+    parts.join(&here)
 }
 
-/// Creates the variables that the user has set.
-pub(super) async fn provide_given(
-    site: &JobCluster<'_>,
+/// Creates the variables that the user has set in each of these namespaces.
+pub(crate) async fn provide_given(
+    cluster: &DockerCluster,
+    servers: &Directory,
+    namespaces: &BTreeSet<String>,
     variables: &Variables,
 ) -> Result<(), Failure> {
-    let create = |api: Api| async move { adapt::create_given_variables(&api, variables).await };
-    let provided = site.servers.ask_leader(create).await;
-    provided.map_err(cluster_failure(site.target))
+    for namespace in namespaces {
+        let create = |api: Api| async move {
+            adapt::create_given_variables(&api.in_namespace(namespace), variables).await
+        };
+        servers
+            .ask_leader(create)
+            .await
+            .map_err(cluster_failure(cluster))?;
+    }
+    Ok(())
 }
 
 /// Returns what turns an error of a cluster into a failure.
@@ -394,7 +417,9 @@ pub async fn register(
     let body = &serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });
     // A retry is harmless: registering the same job twice creates only one version.
     let register = |api: Api| async move {
+        let api = api.in_namespace(fitted.namespace());
         Ok(Launched {
+            name: JobName::new(fitted.namespace(), id),
             reply: api.register_at(body.clone(), None).await?,
             job: api.job(id).await?,
             whole: api.job_whole(id).await?,

@@ -121,7 +121,7 @@ impl Jobs {
             outcome.state = State::Registered;
             return Ok(());
         }
-        let id = &launched.job.id;
+        let id = launched.name.label();
         let print = |line: &str| (site.progress)(&escape::line(&format!("job `{id}`: {line}")));
         let within = self.within + healthy_time(&adapted.job);
         let ending = follow(&site.servers, &launched, within, &print).await;

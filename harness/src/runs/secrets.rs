@@ -58,6 +58,9 @@ pub(crate) fn add_names(secrets: &mut RunSecrets, part: &Value) {
 pub(crate) fn of_cluster(request: &ClusterRequest) -> RunSecrets {
     let mut secrets = RunSecrets::default();
     add_named(&mut secrets, &request.spec.set);
+    for settings in request.agent_settings.values() {
+        add_named(&mut secrets, settings);
+    }
     add_texts(&mut secrets, &json!(request.companions.keys));
     add_texts(&mut secrets, &json!(request.companions.secrets));
     secrets

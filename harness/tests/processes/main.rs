@@ -6,6 +6,7 @@ mod fleet;
 mod inventory;
 mod job_health;
 mod killed;
+mod namespaces;
 #[path = "../needs/mod.rs"]
 mod needs;
 mod options;
@@ -41,6 +42,7 @@ fn main() {
             inventory::tests(),
             job_health::tests(),
             killed::tests(),
+            namespaces::tests(),
             options::tests(),
             proxy::tests(),
             released::tests(),

@@ -4,6 +4,7 @@ mod choices;
 mod consul;
 #[cfg(feature = "database")]
 mod database;
+mod deployer;
 mod failures;
 mod faults;
 mod rehearsals;

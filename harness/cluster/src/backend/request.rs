@@ -1,5 +1,6 @@
 //! The one description of a new cluster. The command fills it from its options, and a test through the builder.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use super::{JobNetwork, Options, UpError};
 use crate::engine::{DEFAULT_VERSION, EngineRequest, release};
 use crate::owner::Owner;
 use crate::process::Runtime;
-use crate::spec::{Arch, ClusterSpec, Role, Subnet};
+use crate::spec::{AgentName, Arch, ClusterSpec, Role, Subnet};
 
 /// A cluster to start. Unlike the released types in it, it may get more fields.
 #[derive(Clone)]
@@ -22,6 +23,9 @@ pub struct ClusterRequest {
     pub spec: ClusterSpec,
     /// Architectures of whole roles. Those of single agents win.
     pub role_archs: Vec<(Role, Arch)>,
+    /// What the user has set for single agents. Those in `spec` are made up for jobs.
+    #[doc(hidden)]
+    pub agent_settings: BTreeMap<AgentName, BTreeMap<String, String>>,
     /// Whether the architecture in `spec` is the user's choice.
     #[doc(hidden)]
     pub has_arch: bool,
@@ -66,6 +70,7 @@ impl ClusterRequest {
         Self {
             spec,
             role_archs: Vec::new(),
+            agent_settings: BTreeMap::new(),
             has_arch: false,
             engine,
             runtime: None,
@@ -111,6 +116,17 @@ impl ClusterRequest {
                 .any(|(role, _)| *role == Role::Client)
     }
 
+    /// Returns the keys that the user has set for single agents.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn agent_keys(&self) -> BTreeSet<String> {
+        self.agent_settings
+            .values()
+            .flat_map(BTreeMap::keys)
+            .cloned()
+            .collect()
+    }
+
     /// Gives the servers the state of another cluster. They then run alone, so that none of its tasks starts.
     pub fn restore(&mut self, snapshot: Arc<Snapshot>) {
         self.fix_count(Role::Client, 0);
@@ -138,13 +154,24 @@ impl ClusterRequest {
         Some(format!("the snapshot's nodes have {nodes}"))
     }
 
-    /// Returns the specification with the architecture of each agent.
+    /// Returns the specification with the architecture and the settings of each agent.
     pub(super) fn whole_spec(&self) -> ClusterSpec {
         let mut spec = self.spec.clone();
         for (role, arch) in &self.role_archs {
             spec.set_role_arch(*role, *arch);
         }
         spec.agent_archs.extend(self.spec.agent_archs.clone());
+
+        let given = self.agent_keys();
+        for made_up in spec.agent_settings.values_mut() {
+            made_up.retain(|key, _| !given.contains(key));
+        }
+        for (agent, settings) in self.agent_settings.clone() {
+            spec.agent_settings
+                .entry(agent)
+                .or_default()
+                .extend(settings);
+        }
         spec
     }
 }

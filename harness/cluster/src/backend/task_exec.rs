@@ -1,7 +1,9 @@
 //! Runs a command beside a task. It asks Docker, because simulated agents have no `nomad alloc exec`.
 
+use futures::TryStreamExt as _;
+
 use super::DockerCluster;
-use crate::docker::{DockerError, read_log};
+use crate::docker::{DockerError, Output};
 use crate::spec::AgentName;
 use crate::target::ExecOutput;
 
@@ -14,13 +16,14 @@ done
 echo "found no process of the task"; exit 125"#;
 
 impl DockerCluster {
+    /// Returns the exit code, and the pieces of both streams in the order in which they arrived.
     #[doc(hidden)]
     pub async fn exec_in_task(
         &self,
         client: &AgentName,
         [alloc, task]: [&str; 2],
         command: &[&str],
-    ) -> Result<ExecOutput, DockerError> {
+    ) -> Result<(i64, Vec<Output>), DockerError> {
         let own = self
             .task_container(client, &format!("{task}-{alloc}"))
             .await;
@@ -32,7 +35,7 @@ impl DockerCluster {
             ),
         };
         let command = Vec::from_iter(start.iter().chain(command).map(ToString::to_string));
-        self.exec_in_container(container, &command).await
+        self.run_to_end(container, &command).await
     }
 
     pub(super) async fn exec_in_container(
@@ -40,9 +43,18 @@ impl DockerCluster {
         container: &str,
         command: &[String],
     ) -> Result<ExecOutput, DockerError> {
-        let running = self.docker.exec(container, command).await?;
-        let text = read_log(running.output).await?;
-        let code = self.docker.exec_code(&running.id).await?;
+        let (code, pieces) = self.run_to_end(container, command).await?;
+        let text = Output::text_of(&pieces);
         Ok(ExecOutput { code, text })
+    }
+
+    async fn run_to_end(
+        &self,
+        container: &str,
+        command: &[String],
+    ) -> Result<(i64, Vec<Output>), DockerError> {
+        let running = self.docker.exec(container, command).await?;
+        let pieces = running.output.try_collect().await?;
+        Ok((self.docker.exec_code(&running.id).await?, pieces))
     }
 }

@@ -12,7 +12,7 @@ use crate::engine::{EngineKind, EngineRequest};
 use crate::environment::Environment;
 use crate::process::Runtime;
 use crate::progress::Progress;
-use crate::spec::{Arch, ClusterSpec, DataSize, Role, Subnet};
+use crate::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
 use crate::time_scale::TimeScale;
 
 /// Why a cluster did not start.
@@ -47,6 +47,19 @@ impl StartError {
 }
 
 /// The cluster to start. By default: three servers, three clients, the engine `auto`, a unique name.
+///
+/// ```no_run
+/// # use rehearse_cluster::{Cluster, ClusterBuilder};
+/// fn with_one_gpu() -> ClusterBuilder {
+///     let builder = Cluster::builder().nomad_version("1.11.3").servers(1).clients(2);
+///     builder.set_for("client-2", "client.node_class", "gpu")
+/// }
+///
+/// # async fn example() -> Result<(), rehearse_cluster::StartError> {
+/// let cluster = with_one_gpu().start().await?;
+/// # Ok(())
+/// # }
+/// ```
 ///
 /// What the code leaves open comes from the variables that the command reads, too: `REHEARSE_ENGINE`,
 /// `REHEARSE_NOMAD_VERSION`, `REHEARSE_NOMAD_BINARY`, `REHEARSE_IMAGE`, `REHEARSE_ARCH`, `REHEARSE_TARGET`,
@@ -194,6 +207,21 @@ impl ClusterBuilder {
     /// Adds agent configuration, e.g. `("server.raft_multiplier", "2")`.
     pub fn set(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
         self.setup.request.spec.set.insert(key.into(), value.into());
+        self
+    }
+
+    /// Like [`ClusterBuilder::set`], for one agent, e.g. `("client-2", "client.node_class", "gpu")`. It overrides `set`,
+    /// and also takes the key `datacenter`. An unknown agent or key is an error at the start. So is a key that the
+    /// [version](ClusterBuilder::nomad_version) lacks; if no version is named, such a key is left out.
+    pub fn set_for(
+        mut self,
+        agent: impl Into<String>,
+        key: impl Into<String>,
+        value: impl Into<String>,
+    ) -> Self {
+        let agent = AgentName(agent.into());
+        let settings = self.setup.request.agent_settings.entry(agent).or_default();
+        settings.insert(key.into(), value.into());
         self
     }
 

@@ -40,6 +40,19 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// A running cluster that belongs to a test.
 ///
+/// ```no_run
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// # use rehearse_cluster::Cluster;
+/// let cluster = Cluster::builder().nomad_version("1.11.3").start().await?;
+/// let old = cluster.leader().await?;
+/// old.kill().await?;
+/// assert_ne!(cluster.leader().await?.name(), old.name());
+/// # Ok(())
+/// # }
+/// ```
+///
+/// The trait `ClusterExt` of `nomad-harness` adds the methods for jobs and faults, such as `deploy`, `job` and `heal`.
+///
 /// When it is dropped, the logs of its agents and tasks are written to [`Cluster::log_folder`], and it is removed. With
 /// `REHEARSE_KEEP_CLUSTER=1`, it stays until `rehearse down`.
 pub struct Cluster {
@@ -74,8 +87,8 @@ pub struct Changes {
     cut_off: Vec<String>,
     /// The address of each load balancer, and what keeps it running, by job and port.
     pub balancers: BTreeMap<[String; 2], (SocketAddr, Box<dyn Send>)>,
-    /// The file, the namespace and the ID in that file of each deployed job, by its ID here.
-    pub jobs: BTreeMap<String, [String; 3]>,
+    /// The file, the namespace and the ID in that file of each deployed job, by its namespace and ID here.
+    pub jobs: BTreeMap<[String; 2], [String; 3]>,
     /// Whether it has dropped the cluster.
     pub has_ended: bool,
 }

@@ -8,15 +8,16 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 use super::{Cluster, StartError};
+use crate::agent_config::{ConfigError, check_settings};
 use crate::backend::as_written::FilesError;
 use crate::backend::{ClusterRequest, UpError};
 use crate::docker::{ConnectError, DockerEngine};
-use crate::engine::{EngineKind, parse_binary, parse_version};
+use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
 use crate::environment::Environment;
 use crate::escape;
 use crate::process::{self, Runtime};
 use crate::progress::{Event, Progress};
-use crate::spec::Arch;
+use crate::spec::{Arch, Role};
 use crate::target::{AgentInfo, Target};
 
 /// The variable with which a cluster stays after its test.
@@ -78,7 +79,7 @@ impl Choices {
         }
         request.options.keep = read(variables, KEEP_CLUSTER, parse_switch)?.unwrap_or(false);
         request.options.ephemeral = !request.options.keep;
-        Ok(())
+        check_agent_settings(request).map_err(|why| invalid("set_for", why))
     }
 
     fn read_engine(
@@ -108,6 +109,30 @@ impl Choices {
         }
         Ok(())
     }
+}
+
+fn check_agent_settings(request: &ClusterRequest) -> Result<(), String> {
+    let named_version = request.engine.version.as_ref();
+    let mut spec = request.spec.clone();
+    for (agent, settings) in &request.agent_settings {
+        let mut agents = request
+            .spec
+            .names(Role::Server)
+            .chain(request.spec.names(Role::Client));
+        if agents.all(|known| known != *agent) {
+            return Err(format!("the cluster has no agent `{agent}`"));
+        }
+
+        spec.set.clone_from(settings);
+        spec.set.remove("datacenter");
+        let checked = check_settings(&spec, named_version.unwrap_or(&DEFAULT_VERSION));
+        for error in checked.err().unwrap_or_default() {
+            if named_version.is_some() || !matches!(error, ConfigError::NotInVersion { .. }) {
+                return Err(error.to_string());
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Makes the choices that are still open: Docker, and real Nomad.

@@ -293,6 +293,13 @@ impl Output {
             Self::Out(bytes) | Self::Err(bytes) => bytes,
         }
     }
+
+    /// Joins pieces. A character may begin in one and end in the next.
+    #[doc(hidden)]
+    pub fn text_of<'p>(pieces: impl IntoIterator<Item = &'p Self>) -> String {
+        let bytes: Vec<u8> = pieces.into_iter().flat_map(Self::bytes).copied().collect();
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
 }
 
 /// A command that is running in a container.

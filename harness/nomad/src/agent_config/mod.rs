@@ -317,7 +317,18 @@ fn add_settings(
     for (key, value) in own.into_iter().flatten() {
         // Leave out settings that this version does not support: jobs for this version do not need them either.
         if key == "datacenter" || check_setting(key, version).is_ok() {
-            tree.set(key, quote(value));
+            // A name stays a text even if it looks like a number.
+            let is_name = ["datacenter", "client.node_class", "client.node_pool"]
+                .contains(&key.as_str())
+                || key.starts_with("client.meta.");
+            tree.set(
+                key,
+                if is_name {
+                    quote(value)
+                } else {
+                    expression(value)
+                },
+            );
         }
     }
     Ok(())

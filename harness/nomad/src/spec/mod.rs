@@ -145,7 +145,8 @@ impl ClusterSpec {
     }
 
     /// Returns the names of all agents of a role.
-    fn names(&self, role: Role) -> impl Iterator<Item = AgentName> {
+    #[doc(hidden)]
+    pub fn names(&self, role: Role) -> impl Iterator<Item = AgentName> {
         let count = match role {
             Role::Server => self.servers,
             Role::Client => self.clients,

@@ -80,7 +80,7 @@ pub async fn fill_companions(
             );
         }
     }
-    let all = queries::of_job(job);
+    let all = queries::in_namespace(job, queries::namespace(job));
     for query in &all {
         let path = query.path();
         match (query.call.function.as_str(), consul, vault) {

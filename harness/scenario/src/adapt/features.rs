@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rehearse_jobspec::types::{Constraint, Node};
 
 use super::Variables;
-use super::json::field_texts;
+use super::json::{field_texts, text};
 use super::provided::get;
 use crate::nomad::types::Node as ApiNode;
 use crate::nomad::{Api, ApiError};
@@ -45,8 +45,11 @@ pub struct ClusterFeatures {
     pub spec: Option<ClusterSpec>,
     /// The values that constraints have required of all of `nodes`, by their attributes.
     pub(super) required: BTreeMap<String, String>,
-    /// The Nomad services that are registered already.
-    pub(super) services: BTreeSet<String>,
+    /// The namespaces that have a Nomad service already, by the name of the service.
+    pub(super) services: BTreeMap<String, BTreeSet<String>>,
+    /// The namespaces in which jobs may stay. A job of any other one runs in `default`.
+    #[doc(hidden)]
+    pub namespaces: BTreeSet<String>,
 }
 
 /// What the user has said about production.
@@ -65,8 +68,10 @@ pub struct Production {
     pub has_client_arch: bool,
     pub secrets: Variables,
     pub consul_keys: Vec<String>,
-    /// The file, the namespace and the ID in that file of each job that runs here already, by its ID here.
-    pub deployed: BTreeMap<String, [String; 3]>,
+    /// The keys that the user has set for single agents.
+    pub agent_keys: BTreeSet<String>,
+    /// The file, the namespace and the ID in that file of each job that runs here already, by its namespace and ID here.
+    pub deployed: BTreeMap<[String; 2], [String; 3]>,
 }
 
 impl std::fmt::Debug for Production {
@@ -94,12 +99,9 @@ impl ClusterFeatures {
         }
         let own = api.agent_self_whole().await?;
         let region = own["config"]["Region"].as_str().unwrap_or("global");
-        // Nomad before 1.3 has no services.
-        let listed = get(api, "services").await.unwrap_or_default();
-        let services = field_texts(&listed[0], "Services", "ServiceName");
         Ok(Self {
             nodes,
-            services: services.map(str::to_owned).collect(),
+            services: registered_services(api).await,
             regions: vec![region.to_owned()],
             volumes,
             ..Self::default()
@@ -153,13 +155,15 @@ impl ClusterFeatures {
         let Some(spec) = &self.spec else { return false };
         self.is_adopted()
             || spec.set.contains_key(key)
+            || self.production.agent_keys.contains(key)
             || key == "datacenter" && spec.datacenter != "dc1"
             || key == "region" && spec.region != "global"
     }
 
     /// Returns whether clients have a setting only because a job has asked for it.
     pub(super) fn is_made_up(&self, key: &str) -> bool {
-        self.agent_settings().any(|own| own.contains_key(key))
+        !self.production.agent_keys.contains(key)
+            && self.agent_settings().any(|own| own.contains_key(key))
     }
 
     fn agent_settings(&self) -> impl Iterator<Item = &BTreeMap<String, String>> {
@@ -224,6 +228,24 @@ impl ClusterFeatures {
     pub(super) fn highest(&self, attribute: &str) -> u64 {
         self.values(attribute).max().unwrap_or(u64::MAX)
     }
+}
+
+async fn registered_services(api: &Api) -> BTreeMap<String, BTreeSet<String>> {
+    // Nomad before 1.3 has no services.
+    let listed = get(&api.in_namespace("*"), "services")
+        .await
+        .unwrap_or_default();
+    let mut services = BTreeMap::<_, BTreeSet<_>>::new();
+    for of_namespace in listed.as_array().into_iter().flatten() {
+        for name in field_texts(of_namespace, "Services", "ServiceName") {
+            let namespace = text(of_namespace, "Namespace").to_owned();
+            services
+                .entry(name.to_owned())
+                .or_default()
+                .insert(namespace);
+        }
+    }
+    services
 }
 
 fn to_agent_node(api_node: ApiNode) -> Node {

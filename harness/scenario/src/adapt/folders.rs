@@ -48,11 +48,11 @@ impl Production {
 
 /// Replaces the variables in a text whose values are the same for all instances of a task.
 pub(super) fn resolve(written: &str, job: &Value, group: &Value, task: &Value) -> String {
-    let mut values: BTreeMap<_, _> = known_env(task, text(job, "ID"), text(group, "Name"));
-    values.remove("NOMAD_ALLOC_INDEX");
-    // Jobs of different namespaces all run in `default` here, but must not share a folder.
+    // Jobs of different namespaces may all run in `default` here, but must not share a folder.
     let namespace = super::queries::namespace(job);
-    values.insert("NOMAD_NAMESPACE".to_owned(), namespace.to_owned());
+    let mut values: BTreeMap<_, _> =
+        known_env(task, namespace, text(job, "ID"), text(group, "Name"));
+    values.remove("NOMAD_ALLOC_INDEX");
     for owner in [job, group, task] {
         for (name, value) in owner["Meta"].as_object().into_iter().flatten() {
             let value = value.as_str().unwrap_or_default().to_owned();

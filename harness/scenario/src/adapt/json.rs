@@ -19,7 +19,7 @@ pub fn list<'v>(value: &'v Value, name: &str) -> &'v [Value] {
 }
 
 /// Returns a text; an empty one if there is none.
-pub(crate) fn text<'v>(value: &'v Value, name: &str) -> &'v str {
+pub fn text<'v>(value: &'v Value, name: &str) -> &'v str {
     value[name].as_str().unwrap_or_default()
 }
 

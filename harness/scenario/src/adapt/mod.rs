@@ -132,6 +132,12 @@ impl FittedJob {
         text(&self.job, "ID")
     }
 
+    /// Returns the namespace in which the job runs here.
+    #[doc(hidden)]
+    pub fn namespace(&self) -> &str {
+        queries::namespace(&self.job)
+    }
+
     /// Returns the place and the source of each artifact that needs no headers, and the setting that has the source.
     pub fn artifacts_mut(&mut self) -> Vec<(Spot, String, &mut Value)> {
         let (job, mut found) = (self.job.clone(), Vec::new());
@@ -297,13 +303,11 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
     queries::check_templates(&job, &mut changes);
     companions::assume_consul_token(&job, features, &mut changes);
     let eligible = places::fit_job(&mut job, features, &mut changes);
-    let (id, kind) = (text(&job, "ID").to_owned(), text(&job, "Type").to_owned());
-    let whole = json!({ "Type": kind, "Constraints": job["Constraints"], "NodePool": "all", "TaskGroups": job["TaskGroups"] });
+    let whole = json!({ "ID": job["ID"], "Namespace": job["Namespace"], "Type": text(&job, "Type"), "Constraints": job["Constraints"], "NodePool": "all", "TaskGroups": job["TaskGroups"] });
     for group in list_mut(&mut job, "TaskGroups") {
         addresses::fit(group, &mut changes);
         folders::embed_templates(group, &features.production);
-        let replaced =
-            tasks::replace_unavailable_tasks(group, (&id, &kind), features, &mut changes);
+        let replaced = tasks::replace_unavailable_tasks(group, &whole, features, &mut changes);
         containers::fit(group, features, &mut changes);
         folders::fit(group, &written, &features.production, &mut changes);
         networks::fit(group, &replaced, features, &mut changes);

@@ -137,7 +137,12 @@ fn replace_in_scripts(task: &mut Value, words: &mut [Value], path: &str) -> Opti
                 return word.to_owned();
             }
             old = Some(word.to_owned());
-            path.to_owned()
+            let before = &script[..found.get(0).map_or(0, |all| all.start())];
+            if path.contains(char::is_whitespace) && !before.ends_with(['"', '\'']) {
+                format!("\"{path}\"")
+            } else {
+                path.to_owned()
+            }
         });
         *script = new.into_owned();
     }
@@ -188,6 +193,12 @@ mod tests {
         assert_eq!(
             task["Artifacts"],
             json!([{ "GetterSource": "s3://shop/prices" }])
+        );
+        let mut task = with_script("chmod +x 'local/shop' && exec local/shop");
+        put_into(&mut task, "/My Work/shop", None).unwrap();
+        assert_eq!(
+            task["Config"]["args"][1],
+            r#"chmod +x '/My Work/shop' && exec "/My Work/shop""#
         );
         put_into(&mut with_script("sleep 9 /etc/shop"), "/new/shop", None).unwrap_err();
     }

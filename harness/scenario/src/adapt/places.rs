@@ -21,7 +21,7 @@ const DISK_SHARE: u64 = 10;
 /// The processor time that replaces a core.
 const MHZ_PER_CORE: u64 = 1000;
 
-/// Changes the job's region, datacenters and node pool to those of the cluster, and removes constraints that
+/// Changes the job's region, namespace, datacenters and node pool to those of the cluster, and removes constraints that
 /// no client satisfies. Returns the cluster with only the clients on which the job can run.
 pub(super) fn fit_job(
     job: &mut Value,
@@ -56,7 +56,7 @@ pub(super) fn fit_job(
         job["Region"] = json!(own);
     }
     let namespace = text(job, "Namespace").to_owned();
-    if !matches!(namespace.as_str(), "" | "default") {
+    if !matches!(namespace.as_str(), "" | "default") && !features.namespaces.contains(&namespace) {
         let what = format!("namespace `{namespace}`: it runs in `default`");
         changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
         job["Namespace"] = json!("default");

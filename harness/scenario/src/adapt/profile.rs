@@ -44,7 +44,7 @@ impl Profile {
             for (spot, service) in services(group) {
                 profile
                     .provides
-                    .push(queries::registered_name(service, job, &spot));
+                    .push(queries::registered_name(service, job, "default", &spot));
                 if service["Provider"] != "nomad" {
                     profile.companions.push(Product::Consul);
                 }

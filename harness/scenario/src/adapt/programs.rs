@@ -30,11 +30,12 @@ const BUILT_IN: &[&str] = &[
 /// Returns the names and paths of all programs and scripts that a task calls.
 pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
     let config = &task["Config"];
-    let mut command = text(config, "command").split_whitespace();
-    let Some(program) = command.next() else {
+    // Nomad takes the command as one path, even if it has spaces.
+    let program = text(config, "command");
+    if program.trim().is_empty() {
         return BTreeSet::new();
-    };
-    let args: Vec<&str> = command.chain(strings(config, "args")).collect();
+    }
+    let args = strings(config, "args");
     let mut found = BTreeSet::from([program.to_owned()]);
     let name = file_name(program);
     let is_shell = SHELLS.contains(&name);
@@ -67,6 +68,15 @@ pub(super) fn called_programs(task: &Value) -> BTreeSet<String> {
         }
     }
     found
+}
+
+/// Returns the program that the user means, if the rest of the task's `command` belongs into `args`.
+pub(super) fn first_of_several_words(task: &Value) -> Option<&str> {
+    let command = text(&task["Config"], "command");
+    command
+        .split_whitespace()
+        .next()
+        .filter(|word| *word != command)
 }
 
 /// Returns a file's path relative to the task's folder, for all ways to write that folder.
@@ -152,7 +162,7 @@ mod tests {
     fn programs_are_found_in_commands_and_shell_scripts() {
         for (command, args, expected) in [
             ("/bin/sleep", vec!["10"], "/bin/sleep"),
-            ("java -jar a.jar", vec![], "java"),
+            ("/My Work/sh", vec!["-c", "ls"], "/My Work/sh ls"),
             (
                 "/bin/sh",
                 vec![

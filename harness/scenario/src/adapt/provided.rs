@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 
 use super::items::{self, Items};
 use super::json::text;
-use super::queries;
+use super::queries::{self, namespace};
 use super::template_data::Variables;
 use super::{AdaptedJob, ClusterFeatures, Fact, FittedJob};
-use crate::nomad::{Api, ApiError, Query};
+use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, Query};
 
 /// The key in a job's metadata that lists the variables that were created for it.
 const CREATED_VARIABLES: &str = "rehearse_variables";
@@ -18,7 +18,7 @@ const CREATED_VARIABLES: &str = "rehearse_variables";
 const POLICIES: &str = "rehearse_policies";
 
 fn variable_queries(job: &Value) -> Vec<queries::Query<'_>> {
-    let mut all = queries::of_job(job);
+    let mut all = queries::in_namespace(job, namespace(job));
     all.retain(|query| query.call.function == "nomadVar" && !query.path().is_empty());
     all
 }
@@ -41,6 +41,7 @@ pub async fn provide_variables(
     fitted: &mut FittedJob,
     features: &ClusterFeatures,
 ) -> Result<(), ApiError> {
+    let api = &api.in_namespace(fitted.namespace());
     let FittedJob { job, changes, .. } = fitted;
     let id = text(job, "ID").to_owned();
     let (mut created, mut granted) = (BTreeSet::new(), BTreeSet::new());
@@ -68,7 +69,7 @@ pub async fn provide_variables(
                 .policies
                 .iter()
                 .any(|[job, ..]| *job == id)
-            || !needs_policy(api, &id).await?
+            || !needs_policy(api, job).await?
         {
             continue;
         }
@@ -90,7 +91,7 @@ pub async fn provide_variables(
 }
 
 /// Returns whether the cluster has ACLs, and no policy of the user for this job.
-async fn needs_policy(api: &Api, job: &str) -> Result<bool, ApiError> {
+async fn needs_policy(api: &Api, job: &Value) -> Result<bool, ApiError> {
     if !has_acls(api).await? {
         return Ok(false);
     }
@@ -99,8 +100,8 @@ async fn needs_policy(api: &Api, job: &str) -> Result<bool, ApiError> {
         let name = text(&policy, "Name");
         let attached = get(api, &format!("acl/policy/{name}")).await?["JobACL"].take();
         if name != policy_name(job, 0)
-            && attached["Namespace"] == "default"
-            && ["", job].contains(&text(&attached, "JobID"))
+            && attached["Namespace"] == namespace(job)
+            && ["", text(job, "ID")].contains(&text(&attached, "JobID"))
         {
             return Ok(false);
         }
@@ -116,7 +117,7 @@ async fn record_and_grant(
     granted: &BTreeSet<String>,
 ) -> Result<(), ApiError> {
     if !granted.is_empty() {
-        let mut rules = "namespace \"default\" {\n variables {\n ".to_owned();
+        let mut rules = format!("namespace {} {{\n variables {{\n ", json!(namespace(job)));
         for path in granted {
             let path = json!(path);
             rules += &format!("path {path} {{\n capabilities = [\"read\", \"list\"]\n }}\n");
@@ -188,7 +189,7 @@ pub async fn remove_variables(api: &Api, job: &Value) -> Result<(), ApiError> {
         .parse()
         .unwrap_or(u16::from(!created.is_empty()));
     for number in 0..count {
-        let policy = format!("acl/policy/{}", policy_name(text(job, "ID"), number));
+        let policy = format!("acl/policy/{}", policy_name(job, number));
         ignore_without_acls(api, api.delete::<Value>(&policy, &Query::default()).await).await?;
     }
     Ok(())
@@ -230,8 +231,13 @@ fn may_read(path: &str, job: &str, group: &str, task: &Value) -> bool {
             .starts_with(&format!("{path}/"))
 }
 
-fn policy_name(id: &str, number: u16) -> String {
-    let mut id = id.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
+fn policy_name(job: &Value, number: u16) -> String {
+    // Policies have no namespace, so their names must tell jobs with the same ID apart.
+    let name = match namespace(job) {
+        DEFAULT_NAMESPACE => text(job, "ID").to_owned(),
+        other => format!("{other}--{}", text(job, "ID")),
+    };
+    let mut id = name.replace(|c: char| !c.is_ascii_alphanumeric(), "-");
     id.truncate(100);
     if number == 0 {
         format!("rehearse-{id}")
@@ -248,12 +254,12 @@ pub async fn write_policy(
     rules: &str,
 ) -> Result<(), ApiError> {
     job["Meta"][POLICIES] = json!(number.saturating_add(1).to_string());
-    let name = policy_name(text(job, "ID"), number);
+    let name = policy_name(job, number);
     let body = json!({
         "Name": name,
         "Description": "For a job that rehearse runs",
         "Rules": rules,
-        "JobACL": { "Namespace": "default", "JobID": job["ID"] },
+        "JobACL": { "Namespace": namespace(job), "JobID": job["ID"] },
     });
     ignore_without_acls(
         api,

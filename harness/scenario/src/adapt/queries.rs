@@ -1,6 +1,6 @@
 //! What the templates of a job ask Nomad, Consul and Vault for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rehearse_jobspec::template::{self, Call};
@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::json::{all_tasks, blocks, field_texts, list, services, tasks, text, text_or};
 use super::template_data::{known_env, service_name};
 use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
+use crate::nomad::DEFAULT_NAMESPACE;
 
 /// A call in a template.
 pub(crate) struct Query<'j> {
@@ -23,11 +24,16 @@ pub(crate) struct Query<'j> {
 
 /// Returns the calls in all templates of a job.
 pub(crate) fn of_job(job: &Value) -> Vec<Query<'_>> {
+    in_namespace(job, DEFAULT_NAMESPACE)
+}
+
+/// Like [`of_job`], for a job that may run outside of `default`. A path can contain `NOMAD_NAMESPACE`.
+pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<Query<'j>> {
     let mut queries = Vec::new();
     for group in list(job, "TaskGroups") {
         for (spot, task) in tasks(group) {
             let group = text(group, "Name");
-            let env = known_env(task, text(job, "ID"), group);
+            let env = known_env(task, namespace, text(job, "ID"), group);
             for (block, written) in blocks(task, &spot, "Templates", "template") {
                 let template: Arc<Template> =
                     Arc::new(serde_json::from_value(written.clone()).unwrap_or_default());
@@ -241,11 +247,16 @@ pub(super) fn may_need_no_token(call: &Call) -> bool {
 }
 
 /// Returns the name of a service as its client registers it.
-pub(crate) fn registered_name(service: &Value, job: &Value, spot: &Spot) -> String {
+pub(crate) fn registered_name(
+    service: &Value,
+    job: &Value,
+    namespace: &str,
+    spot: &Spot,
+) -> String {
     let (group, task) = spot.owner.split_once('.').unwrap_or((&spot.owner, ""));
     let mut name = text(service, "Name").to_owned();
-    for (variable, value) in known_env(&serde_json::json!({ "Name": task }), text(job, "ID"), group)
-    {
+    let named_task = serde_json::json!({ "Name": task });
+    for (variable, value) in known_env(&named_task, namespace, text(job, "ID"), group) {
         name = name.replace(&format!("${{{variable}}}"), &value);
     }
     name.replace("${JOB}", text(job, "ID"))
@@ -271,11 +282,18 @@ pub fn check_services(
     place: &dyn Fn(usize, &Spot) -> String,
 ) {
     let (mut registered, mut has_gateway) = (Vec::new(), false);
-    for (index, job) in jobs.iter().map(|job| &job.written).enumerate() {
+    let mut catalog = features.services.clone();
+    for (index, fitted) in jobs.iter().enumerate() {
+        let job = &fitted.written;
         for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
             has_gateway |= !service["Connect"]["Gateway"]["Terminating"].is_null();
+            let name = registered_name(service, job, fitted.namespace(), &spot);
+            catalog
+                .entry(name.clone())
+                .or_default()
+                .insert(fitted.namespace().to_owned());
             registered.push(Registration {
-                name: registered_name(service, job, &spot),
+                name,
                 is_in_nomad: service["Provider"] == "nomad",
                 is_in_mesh: !service["Connect"].is_null(),
                 namespace: namespace(job).to_owned(),
@@ -285,7 +303,11 @@ pub fn check_services(
         }
     }
     for job in jobs {
+        if !features.has_consul() {
+            warn_of_other_namespaces(job, &catalog);
+        }
         let (written, changes) = (&job.written, &mut job.changes);
+        let here = namespace(&job.job);
         for (spot, name) in super::upstreams::destinations(written) {
             let named = registered.iter().filter(|service| service.name == name);
             match named.max_by_key(|service| service.is_in_mesh) {
@@ -300,7 +322,7 @@ pub fn check_services(
                 Some(_) => {}
             }
         }
-        for query in of_job(written) {
+        for query in in_namespace(written, here) {
             let Some(name) = query.service() else {
                 continue;
             };
@@ -317,7 +339,7 @@ pub fn check_services(
                     &service.place,
                     format!("{why}, so the template finds nothing"),
                 ),
-                Some([]) if !features.services.contains(name) => {
+                Some([]) if !catalog.get(name).is_some_and(|all| all.contains(here)) => {
                     changes.assume(query.spot(), Fact::Service(name.to_owned()), "")
                 }
                 _ => {}
@@ -326,8 +348,33 @@ pub fn check_services(
     }
 }
 
+/// Consul finds the services of all Nomad namespaces. Nomad's own catalog, which replaces it, does not.
+fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTreeSet<String>>) {
+    let here = namespace(&job.job);
+    let mut wanted: Vec<(Spot, String)> = Vec::new();
+    for (spot, name) in super::upstreams::destinations(&job.written) {
+        wanted.push((spot, name.to_owned()));
+    }
+    for query in in_namespace(&job.written, here) {
+        if let Some(name) = query.service()
+            && query.asks_consul()
+        {
+            wanted.push((query.spot(), name.to_owned()));
+        }
+    }
+
+    for (spot, name) in wanted {
+        if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
+            let why = format!(
+                "the service `{name}` is in another namespace, where it is found only with `--consul`"
+            );
+            job.changes.warn(spot, why);
+        }
+    }
+}
+
 pub(super) fn namespace(job: &Value) -> &str {
-    text_or(job, "Namespace", "default")
+    text_or(job, "Namespace", DEFAULT_NAMESPACE)
 }
 
 impl Registration {

@@ -102,7 +102,14 @@ fn obstacle(
         };
         return Some((setting, containers::obstacle(task, features)?));
     }
-    let missing = programs::called_programs(task).into_iter().find(|program| {
+    let mut called = programs::called_programs(task);
+    // Nomad cannot start a command that contains its arguments. A stand-in would hide that mistake.
+    if programs::first_of_several_words(task)
+        .is_some_and(|word| !needs_download(word, &Value::Null) && !features.missing.contains(word))
+    {
+        called.remove(text(&task["Config"], "command"));
+    }
+    let missing = called.into_iter().find(|program| {
         features.missing.contains(program) && needs_download(&format!("local/{program}"), task)
             || lacks_artifacts(group, features) && needs_download(program, task)
     });
@@ -142,22 +149,25 @@ fn needs_download(program: &str, task: &Value) -> bool {
 
 /// Returns the programs that a job's tasks call on their clients.
 pub(super) fn programs(job: &Value) -> BTreeSet<String> {
-    let tasks = all_tasks(job).map(|(_, task)| task);
-    let own = tasks.filter(|task| [RAW_EXEC, "exec"].contains(&text(task, "Driver")));
-    let called = own.flat_map(programs::called_programs);
+    let mut called = BTreeSet::new();
+    for (_, task) in all_tasks(job) {
+        if [RAW_EXEC, "exec"].contains(&text(task, "Driver")) {
+            called.extend(programs::called_programs(task));
+            called.extend(programs::first_of_several_words(task).map(str::to_owned));
+        }
+    }
+    called.retain(|program| !needs_download(program, &Value::Null));
     called
-        .filter(|program| !needs_download(program, &Value::Null))
-        .collect()
 }
 
 /// Replaces the tasks that cannot run here, and adapts the others. Returns the names of the replaced ones.
-/// `job` and `kind` are the job's ID and type.
 pub(super) fn replace_unavailable_tasks(
     group: &mut Value,
-    (job, kind): (&str, &str),
+    job: &Value,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) -> Vec<String> {
+    let kind = text(job, "Type");
     let of = text(group, "Name").to_owned();
     let written = group.clone();
     let has_main_task = list(group, "Tasks").iter().any(is_main);

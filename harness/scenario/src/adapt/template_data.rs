@@ -32,7 +32,12 @@ const SERVICES_SINCE: Version = Version::new(1, 3, 0);
 pub(super) const MADE_UP: &str = "made-up";
 
 /// Returns the environment variables of a task that are known before it is placed.
-pub(super) fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String, String> {
+pub(super) fn known_env(
+    task: &Value,
+    namespace: &str,
+    job: &str,
+    group: &str,
+) -> BTreeMap<String, String> {
     let own = task["Env"].as_object().into_iter().flatten();
     let own = own.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())));
     let own = own.filter(|(_, value)| !value.contains("${"));
@@ -41,7 +46,7 @@ pub(super) fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String
         ("NOMAD_JOB_NAME", job),
         ("NOMAD_GROUP_NAME", group),
         ("NOMAD_TASK_NAME", text(task, "Name")),
-        ("NOMAD_NAMESPACE", "default"),
+        ("NOMAD_NAMESPACE", namespace),
         ("NOMAD_REGION", "global"),
         ("NOMAD_ALLOC_INDEX", "0"),
     ];
@@ -52,12 +57,12 @@ pub(super) fn known_env(task: &Value, job: &str, group: &str) -> BTreeMap<String
 /// Changes the templates of a task.
 pub(super) fn fit(
     task: &mut Value,
-    (job, group): (&str, &str),
+    (job, group): (&Value, &str),
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
     let spot = Spot::new(&format!("{group}.{}", text(task, "Name")), "");
-    let env = known_env(task, job, group);
+    let env = known_env(task, super::queries::namespace(job), text(job, "ID"), group);
     let lacks_token = features.has_vault() && task["Vault"].is_null();
     for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
         let Ok(mut template) = serde_json::from_value::<Template>(written.clone()) else {
@@ -271,7 +276,7 @@ mod tests {
         let mut changes = Changes::default();
         fit(
             &mut task,
-            ("web", "g"),
+            (&json!({ "ID": "web" }), "g"),
             &ClusterFeatures::default(),
             &mut changes,
         );
@@ -323,7 +328,7 @@ mod tests {
         let mut changes = Changes::default();
         fit(
             &mut task,
-            ("web", "g"),
+            (&json!({ "ID": "web" }), "g"),
             &ClusterFeatures::default(),
             &mut changes,
         );

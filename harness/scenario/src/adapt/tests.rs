@@ -1016,7 +1016,12 @@ fn only_an_unauthenticated_path_can_be_read_without_a_vault_block() {
             &mut changes,
         );
         assert_eq!(changes.all()[0].kind, kind, "{path}");
-        template_data::fit(&mut task, ("j", "g"), &features, &mut changes);
+        template_data::fit(
+            &mut task,
+            (&json!({ "ID": "j" }), "g"),
+            &features,
+            &mut changes,
+        );
         assert!(task.to_string().contains(text), "{task}");
     }
 }

@@ -44,9 +44,9 @@ pub fn fit_to_each_other(jobs: &mut [(&str, &mut FittedJob)], features: &Cluster
         ..JobsOnCluster::default()
     };
     for (here, [file, its_namespace, id]) in &features.production.deployed {
-        let is_updated = jobs.iter().any(|(_, fitted)| {
-            namespace(&fitted.written) == its_namespace && text(&fitted.job, "ID") == id
-        });
+        let is_updated = jobs
+            .iter()
+            .any(|(_, fitted)| namespace(&fitted.written) == its_namespace && fitted.id() == id);
         if !is_updated {
             let origin = (file.clone(), its_namespace.clone());
             together.files.insert(here.clone(), origin);
@@ -133,8 +133,8 @@ fn check_host_volumes(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
 /// The jobs of a cluster, as far as they are known.
 #[derive(Debug, Default)]
 struct JobsOnCluster {
-    /// The file and the namespace of each job, by its ID.
-    files: BTreeMap<String, (String, String)>,
+    /// The file of each job and the namespace in that file, by the job's namespace and ID here.
+    files: BTreeMap<[String; 2], (String, String)>,
     /// For each port, the groups that use it: their number of instances, and the IDs of the clients on which
     /// these may run.
     ports: BTreeMap<u64, Vec<(usize, BTreeSet<String>)>>,
@@ -205,17 +205,19 @@ impl JobsOnCluster {
         }
     }
 
-    /// Changes the ID of a job if it is already used.
+    /// Changes the ID of a job if it is already used in its namespace.
     fn make_id_unique(&mut self, adapted: &mut FittedJob, file: &str) {
+        let here = adapted.namespace().to_owned();
+        let key = |id: &str| [here.clone(), id.to_owned()];
         let own = text(&adapted.job, "ID").to_owned();
         let mut id = own.clone();
         let mut number = 2;
-        while self.files.contains_key(&id) {
+        while self.files.contains_key(&key(&id)) {
             id = format!("{own}-{number}");
             number += 1;
         }
         let namespace = namespace(&adapted.written).to_owned();
-        if let Some((other, other_namespace)) = self.files.get(&own) {
+        if let Some((other, other_namespace)) = self.files.get(&key(&own)) {
             let what = format!("job `{own}` is also in `{other}`, so this one is called `{id}`");
             if *other_namespace == namespace {
                 adapted
@@ -227,7 +229,7 @@ impl JobsOnCluster {
             adapted.job["ID"] = json!(id);
             adapted.job["Name"] = json!(id);
         }
-        self.files.insert(id, (file.to_owned(), namespace));
+        self.files.insert(key(&id), (file.to_owned(), namespace));
     }
 
     /// Reserves a group's fixed ports if enough clients have them free. Otherwise replaces them by any free

@@ -14,11 +14,12 @@ use crate::timeline::Recorder;
 /// cause, and the lines to print below it.
 pub async fn explain_start(
     target: &dyn Target,
+    namespace: &str,
     request: RunRequest,
     since: Duration,
 ) -> Option<(String, Vec<String>)> {
     let secrets = request.secrets.with_tokens_of(target);
-    let mut scene = Scene::without_run(target);
+    let mut scene = Scene::without_run(target).in_namespace(namespace);
     scene.recorder = Recorder::hiding(secrets.clone(), None);
     scene.inputs = request.step_inputs();
     let application = request.application.as_ref()?;

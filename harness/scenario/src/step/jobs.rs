@@ -13,7 +13,6 @@ use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::job::JobName;
 use crate::journal::JournalError;
-use crate::lists::quoted;
 use crate::probe::{AnyProbe, Condition};
 use crate::workload::Workload;
 
@@ -87,7 +86,7 @@ impl Scene<'_> {
     }
 
     /// Returns a copy for a job's namespace.
-    pub(super) fn in_namespace(&self, namespace: &str) -> Self {
+    pub(crate) fn in_namespace(&self, namespace: &str) -> Self {
         let mut scene = self.clone();
         scene.agents = self.agents.in_namespace(namespace);
         scene
@@ -299,23 +298,18 @@ impl Scene<'_> {
 /// for in `home`.
 fn resolve(written: &str, known: &BTreeSet<JobName>, home: &str) -> Result<JobName, StepError> {
     let at_home = JobName::new(home, written);
-    let same_id = Vec::from_iter(known.iter().filter(|name| name.id == written));
-    match (&same_id[..], written.rsplit_once('@')) {
-        _ if known.contains(&at_home) => Ok(at_home),
-        ([only], _) => Ok((*only).clone()),
-        ([_, _, ..], _) => Err(FailureKind::NotFound.error(format!(
-            "`{written}` is in several namespaces: write one of {}",
-            quoted(same_id.iter().map(|name| name.label()))
-        ))),
-        ([], Some((id, namespace))) if known.iter().any(|name| name.id == id) => {
-            let name = JobName::new(namespace, id);
-            if known.contains(&name) {
-                return Ok(name);
-            }
+    if known.contains(&at_home) {
+        return Ok(at_home);
+    }
+
+    match (JobName::find(written, known), written.rsplit_once('@')) {
+        (Ok(Some(name)), _) => Ok(name),
+        (Err(ambiguous), _) => Err(FailureKind::NotFound.error(ambiguous.to_string())),
+        (Ok(None), Some((id, namespace))) if known.iter().any(|name| name.id == id) => {
             let why = format!("no step has submitted `{id}` to the namespace `{namespace}`");
             Err(FailureKind::NotFound.error(why))
         }
-        ([], _) => Ok(at_home),
+        (Ok(None), _) => Ok(at_home),
     }
 }
 

@@ -7,8 +7,8 @@ use super::instances::Instances;
 use super::load::{self, CONNECT_WITHIN, Loss};
 use super::{Context, Load, Outcome, Running};
 use crate::directory::Directory;
-use crate::job::Endpoint;
 use crate::job::request::{Question, Request};
+use crate::job::{Endpoint, JobName};
 use crate::nomad::SERVER_HOLD;
 use crate::probe::http::Port;
 use crate::target::Target;
@@ -28,13 +28,15 @@ pub enum Requests {
 /// Sends requests to the service or port with this name, in all versions of a job. Returns when it knows the instances.
 pub async fn route(
     target: &dyn Target,
-    job: &str,
+    job: &JobName,
     name: &str,
     requests: Requests,
 ) -> Result<Running, String> {
-    let agents = Directory::of(target).of_region(None);
+    let agents = Directory::of(target)
+        .of_region(None)
+        .in_namespace(&job.namespace);
     let within = target.engine().slowness.allowed(SERVER_HOLD);
-    let whole = agents.read_or_stale(within, |api| async move { api.job_whole(job).await });
+    let whole = agents.read_or_stale(within, |api| async move { api.job_whole(&job.id).await });
     let whole = whole.await.map_err(|error| error.to_string())?;
     let endpoint = Endpoint::named(&whole.into_value(), name)?;
     let question = match &requests {

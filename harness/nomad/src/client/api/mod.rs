@@ -69,6 +69,22 @@ impl fmt::Debug for ApiConfig {
 }
 
 /// A client for one agent's HTTP API. Clones share connections.
+///
+/// ```no_run
+/// # async fn example(api: rehearse_nomad::client::Api) -> Result<(), Box<dyn std::error::Error>> {
+/// // In a test: `let api = cluster.api().await?;`
+/// api.post_value("namespace/team-a", &serde_json::json!({ "Name": "team-a" })).await?;
+/// let team = api.in_namespace("team-a");
+/// let mut job = team.parse_job(&std::fs::read_to_string("web.nomad.hcl")?).await?;
+/// job["Namespace"] = "team-a".into();
+/// team.register(&job).await?;
+/// team.scale("web", "web", 3).await?;
+/// assert_eq!(team.job("web").await?.task_groups[0].count, 3);
+/// # Ok(())
+/// # }
+/// ```
+///
+/// [`Api::get_value`] and [`Api::post_value`] reach the endpoints that have no method.
 #[derive(Clone)]
 pub struct Api {
     way: Way,

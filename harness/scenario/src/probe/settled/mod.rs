@@ -157,7 +157,9 @@ impl Settled {
             .never_run(view, job)
             .into_iter()
             .partition(|group| is_soak || scene.has_expected_wait(&job.root(), group));
-        if let Some(group) = unexpected.first() {
+        if let Some(group) = unexpected.first()
+            && !scene.may_have_shown_wait(&job.root())
+        {
             let text = format!("the group `{group}` has never run an allocation");
             let violation = Violation::new(scene, view, job, Rule::Count, text);
             judged.violations.push(violation);
@@ -316,12 +318,12 @@ impl Probe for Settled {
 /// Waits outside of a run until a job has settled, and waits for nothing. The `faulty` agents are not asked.
 pub fn wait_until_whole<'a>(
     target: &'a dyn Target,
-    job: &'a str,
+    job: &'a crate::job::JobName,
     faulty: &'a BTreeSet<crate::spec::AgentName>,
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
     Box::pin(async move {
-        let scene = Scene::without_run(target);
+        let scene = Scene::without_run(target).in_namespace(&job.namespace);
         // Any agent may have been restarted, so each is entered once.
         for agent in target.agents() {
             let fault = crate::step::ActiveFault {
@@ -336,7 +338,7 @@ pub fn wait_until_whole<'a>(
         let (agents, probe) = (
             scene.untouched(),
             Settled {
-                job: Some(job.to_owned()),
+                job: Some(job.id.clone()),
                 keep_going: false,
                 must_be_whole: true,
             },

@@ -1,5 +1,6 @@
 //! Lists that several commands show.
 
+use nomad_harness::jobs::JobName;
 use nomad_harness::scenario::{APP, APP_SCENARIOS, Scenario};
 use nomad_harness::target::AgentState;
 use serde::Serialize;
@@ -48,6 +49,7 @@ pub fn print_groups() {
 pub struct JobStub {
     #[serde(rename = "ID")]
     id: String,
+    namespace: String,
     #[serde(rename = "Type")]
     job_type: String,
     priority: i64,
@@ -61,7 +63,7 @@ pub fn jobs_table(jobs: &[JobStub]) -> String {
     for job in jobs {
         let stopped = if job.stop { " (stopped)" } else { "" };
         rows.push(vec![
-            job.id.clone(),
+            JobName::new(&job.namespace, &job.id).label(),
             job.job_type.clone(),
             job.priority.to_string(),
             format!("{}{stopped}", job.status),

@@ -12,8 +12,7 @@ use nomad_harness::nomad::types::AllocStub;
 use nomad_harness::nomad::{Api, ApiError, Stream, cause};
 use nomad_harness::spec::AgentName;
 
-use super::run::servers;
-use super::status::failed;
+use super::run::{locate, servers};
 use crate::context::Context;
 use crate::options::names;
 use crate::print::output;
@@ -27,7 +26,7 @@ use crate::print::output;
   rehearse job logs whoami
   rehearse job logs whoami --task server -n 20 -f")]
 pub struct Args {
-    /// The job.
+    /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -46,10 +45,10 @@ pub struct Args {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
-    let job = &args.job;
-    let read = |api: Api| async move { api.job_allocations(&api.job(job).await?.id).await };
-    let allocs = servers.ask_leader(read).await;
-    let allocs = allocs.map_err(|error| failed(job, error))?;
+    let (name, servers) = locate(&args.job, &servers).await?;
+    let id = &name.id;
+    let read = |api: Api| async move { api.job_allocations(id).await };
+    let allocs = servers.ask_leader(read).await?;
     let newest = allocs.iter().max_by_key(|alloc| alloc.create_index);
     let why = newest.and_then(cause::of);
     let outputs = outputs(allocs, args.task.as_deref());

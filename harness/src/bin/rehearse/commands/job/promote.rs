@@ -7,8 +7,7 @@ use nomad_harness::failure::Failure;
 use nomad_harness::jobs::has_canaries;
 use nomad_harness::nomad::Api;
 
-use super::run::servers;
-use super::status::failed;
+use super::run::{locate, servers};
 use crate::context::Context;
 use crate::options::names;
 use crate::print::output::{self, Format};
@@ -18,7 +17,7 @@ use crate::print::output::{self, Format};
 #[command(after_help = "Example:
   rehearse job promote canary")]
 pub struct Args {
-    /// The job.
+    /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -29,9 +28,10 @@ pub struct Args {
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
     let job = &args.job;
-    let read = |api: Api| async move { api.latest_deployment(&api.job(job).await?.id).await };
-    let deployment = servers.ask_leader(read).await;
-    let deployment = deployment.map_err(|error| failed(job, error))?;
+    let (name, servers) = locate(job, &servers).await?;
+    let id = &name.id;
+    let read = |api: Api| async move { api.latest_deployment(id).await };
+    let deployment = servers.ask_leader(read).await?;
     let waiting = deployment.filter(|latest| latest.status == "running" && has_canaries(latest));
     let Some(deployment) = waiting else {
         let problem = format!("job `{job}` has no canaries that wait for promotion");

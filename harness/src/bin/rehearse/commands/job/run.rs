@@ -7,7 +7,10 @@ use std::time::{Duration, Instant};
 use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::launch::{self, JobCluster};
-use nomad_harness::jobs::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
+use nomad_harness::jobs::{
+    self, Candidate, Ending, Files, JobName, Jobs, UserJob, ValuesFor, exit_code,
+};
+use nomad_harness::nomad::DEFAULT_NAMESPACE;
 use nomad_harness::scenario::duration_or_seconds;
 use rehearse_nomad::exit::Exit;
 
@@ -48,6 +51,18 @@ pub async fn servers(name: &str, context: &Context) -> Result<Directory, Failure
     let cluster = context.open_any(name.to_owned()).await?;
     cluster.check_reach().await?;
     Ok(Directory::of(&cluster).of_region(None))
+}
+
+/// Finds the job `ID` or `ID@NAMESPACE`, and returns the agents of its namespace. As in scenarios and with `nomad`, an ID
+/// alone prefers the job in `default`.
+pub async fn locate(written: &str, servers: &Directory) -> Result<(JobName, Directory), Failure> {
+    let all = jobs::all_jobs(servers).await?;
+    let name = match all.get(&JobName::new(DEFAULT_NAMESPACE, written)) {
+        Some(in_default) => in_default.clone(),
+        None => jobs::find_job(written, &all).map_err(|failure| failure.hint("rehearse status"))?,
+    };
+    let servers = servers.in_namespace(&name.namespace);
+    Ok((name, servers))
 }
 
 /// Runs the command.
@@ -110,7 +125,8 @@ async fn follow(
     timeout: Duration,
 ) -> Result<Exit, Failure> {
     let launched = launch::register(site, file, candidate).await?;
-    let (id, version) = (&launched.job.id, launched.job.version);
+    let id = launched.name.label();
+    let version = launched.job.version;
     output::line(&format!("job `{id}`: version {version}"));
     let warnings = launch::warnings(&launched.reply);
     if !warnings.is_empty() {

@@ -5,12 +5,12 @@ use std::process::ExitCode;
 use nomad_harness::directory::Directory;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::PURGE_WITHIN;
+use nomad_harness::jobs::{JobName, PURGE_WITHIN};
 use nomad_harness::nomad::types::{AllocStub, Deployment, Job};
-use nomad_harness::nomad::{Api, ApiError, Query, cause};
+use nomad_harness::nomad::{Api, Query, cause};
 use serde::Serialize;
 
-use super::run::servers;
+use super::run::{locate, servers};
 use crate::context::Context;
 use crate::options::names;
 use crate::print::lists::{JobStub, jobs_table};
@@ -21,7 +21,7 @@ use crate::print::output::{self, Format};
 #[command(after_help = "Example:
   rehearse job status whoami")]
 pub struct Args {
-    /// The job [default: list all].
+    /// The job, as `ID` or `ID@NAMESPACE` [default: list all].
     job: Option<String>,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -33,7 +33,7 @@ pub struct Args {
 #[command(after_help = "Example:
   rehearse job stop whoami --purge")]
 pub struct StopArgs {
-    /// The job.
+    /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
@@ -54,27 +54,28 @@ struct Shown {
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
-    let Some(name) = &args.job else {
+    let Some(written) = &args.job else {
         return list(&servers, context.format).await;
     };
+    let (name, servers) = locate(written, &servers).await?;
+    let id = &name.id;
     let read = |api: Api| async move {
         Ok(Shown {
-            job: api.job(name).await?,
-            deployment: api.latest_deployment(name).await?,
-            allocations: api.job_allocations(name).await?,
+            job: api.job(id).await?,
+            deployment: api.latest_deployment(id).await?,
+            allocations: api.job_allocations(id).await?,
         })
     };
-    let shown = servers.ask_leader(read).await;
-    let shown = shown.map_err(|error| failed(name, error))?;
+    let shown = servers.ask_leader(read).await?;
     match context.format {
         Format::Json => output::json(&shown),
-        Format::Text => output::text(&shown.text()),
+        Format::Text => output::text(&shown.text(&name)),
     }
     Ok(ExitCode::SUCCESS)
 }
 
 async fn list(servers: &Directory, format: Format) -> Result<ExitCode, Failure> {
-    let read = |api: Api| async move { api.get("jobs", &Query::default()).await };
+    let read = |api: Api| async move { api.in_namespace("*").get("jobs", &Query::default()).await };
     let jobs: Vec<JobStub> = servers.ask_leader(read).await?.value;
     match format {
         Format::Json => output::json(&jobs),
@@ -87,10 +88,10 @@ async fn list(servers: &Directory, format: Format) -> Result<ExitCode, Failure> 
 /// Runs `rehearse job stop`.
 pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
-    let id = &args.job;
+    let (name, servers) = locate(&args.job, &servers).await?;
+    let id = &name.id;
     let read = |api: Api| async move { api.job_whole(id).await };
-    let job = servers.ask_leader(read).await;
-    let job = &job.map_err(|error| failed(id, error))?;
+    let job = &servers.ask_leader(read).await?;
 
     let stop = |api: Api| async move {
         if args.purge {
@@ -101,24 +102,19 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
         }
     };
     servers.ask_leader(stop).await?;
-    output::line(&format!("job `{}`: stopped", args.job));
+    output::line(&format!("job `{}`: stopped", name.label()));
     Ok(ExitCode::SUCCESS)
 }
 
-/// Returns the error for a job that cannot be read.
-pub fn failed(job: &str, error: ApiError) -> Failure {
-    match error.status() {
-        Some(404) => Failure::input_line(&format!("no job `{job}`")).hint("rehearse status"),
-        _ => Failure::environment(error),
-    }
-}
-
 impl Shown {
-    fn text(&self) -> String {
+    fn text(&self, name: &JobName) -> String {
         let job = &self.job;
         let mut lines = vec![escape::line(&format!(
             "job `{}`: {}, version {}, {}",
-            job.id, job.job_type, job.version, job.status
+            name.label(),
+            job.job_type,
+            job.version,
+            job.status
         ))];
         if let Some(deployment) = &self.deployment {
             lines.push(escape::line(&format!(

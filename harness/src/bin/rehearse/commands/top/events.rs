@@ -70,7 +70,10 @@ pub async fn follow(servers: &Directory, events: &Mutex<RecentEvents>) {
 /// Reads the stream of one server, from the last known event on.
 pub async fn read_stream(api: Api, events: &Mutex<RecentEvents>) -> Result<(), ApiError> {
     let index = lock(events).index + 1;
-    let request = Exchange::new("GET", &format!("event/stream?topic=*&index={index}"));
+    let request = Exchange::new(
+        "GET",
+        &format!("event/stream?topic=*&namespace=*&index={index}"),
+    );
     let read = Mutex::new(0);
     let enough = |body: &[u8]| {
         let mut read = lock(&read);

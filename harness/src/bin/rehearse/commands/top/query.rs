@@ -95,7 +95,8 @@ async fn query_region(
 
 async fn query(api: &Api) -> Result<Answers, ApiError> {
     let query = Query::default();
-    let allocations = api.get::<Vec<AllocStub>>("allocations", &query);
+    let everywhere = api.in_namespace("*");
+    let allocations = everywhere.get::<Vec<AllocStub>>("allocations", &query);
     let (leader, members, raft, autopilot, nodes, allocations, deployments) = futures::join!(
         api.leader(),
         api.members(),
@@ -103,7 +104,7 @@ async fn query(api: &Api) -> Result<Answers, ApiError> {
         api.autopilot_health(),
         api.nodes(),
         allocations,
-        api.deployments()
+        everywhere.deployments()
     );
     let members = members?;
     let mut answers = Answers {
