@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::files::{Files, PARALLEL};
 use super::launch::{self, JobCluster};
-use super::{Candidate, Ending, UserJob, follow};
+use super::{Candidate, Ending, JobName, UserJob, follow};
 use crate::adapt::Difference;
 use crate::escape;
 use crate::failure::Failure;
@@ -35,6 +35,8 @@ pub struct Outcome {
     pub file: String,
     /// The job's ID, if its file could be read.
     pub job: Option<String>,
+    /// The job's namespace here, if its file could be read.
+    pub namespace: Option<String>,
     pub state: State,
     /// Time since its registration.
     pub after_ms: u128,
@@ -104,6 +106,7 @@ impl Jobs {
     ) -> Result<(), Failure> {
         let (adapted, given) = (&candidate.fitted, &self.files.given);
         outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
+        outcome.namespace = Some(adapted.namespace().to_owned());
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences = adapted.changes.differences();
         let assumptions = candidate.assumptions(given).into_iter();
@@ -162,10 +165,14 @@ impl Outcome {
 
     /// Returns a line about the job, and one for each assumption.
     pub fn text(&self, with_changes: bool) -> String {
-        let name = self.job.as_ref().map_or_else(
-            || format!("`{}`", self.file),
-            |job| format!("job `{job}` ({})", self.file),
-        );
+        let name = match (&self.namespace, &self.job) {
+            (Some(namespace), Some(id)) => format!(
+                "job `{}` ({})",
+                JobName::new(namespace, id).label(),
+                self.file
+            ),
+            _ => format!("`{}`", self.file),
+        };
         let seconds = format!("{}.{}", self.after_ms / 1000, self.after_ms % 1000 / 100);
         let state = match self.state {
             State::Up => format!("up after {seconds} s"),

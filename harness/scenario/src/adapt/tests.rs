@@ -1078,3 +1078,28 @@ fn a_fact_has_spaces_around_an_operator_that_is_a_word() {
         assert!(!fact.is_confirmed_by(&["meta.a".to_owned()]));
     }
 }
+
+#[test]
+fn without_consul_a_service_of_another_namespace_gets_a_warning() {
+    let warnings = |namespace_of_web: &str| {
+        let template = json!({ "EmbeddedTmpl": r#"{{ range service "db" }}{{ .Port }}{{ end }}"# });
+        let task = json!({ "Name": "t", "Templates": [template] });
+        let job = json!({ "Namespace": namespace_of_web, "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+        let mut web = FittedJob {
+            written: job.clone(),
+            job,
+            ..FittedJob::default()
+        };
+        let features = ClusterFeatures {
+            services: [("db".to_owned(), ["team".to_owned()].into())].into(),
+            ..ClusterFeatures::default()
+        };
+        check_services(&mut [&mut web], &features, &|_, _| String::new());
+        let changes = web.changes.all().iter();
+        changes
+            .filter(|change| change.kind == ChangeKind::Warning)
+            .count()
+    };
+    assert_eq!(warnings("team"), 0);
+    assert_eq!(warnings("shop"), 1);
+}
