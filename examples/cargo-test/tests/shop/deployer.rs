@@ -26,7 +26,7 @@ async fn a_new_team_gets_a_greeter_at_the_edge() -> TestResult {
     greeter.settled().await?;
     let instances = greeter.instances().await?;
     assert_eq!(instances[0].client().name().as_str(), "client-2");
-    let command = ["printenv", "NOMAD_NAMESPACE", "UNSET"];
+    let command = ["sh", "-c", "echo $NOMAD_NAMESPACE; exit 1"];
     let output = greeter.exec_output("greeter", &command).await?;
     assert_eq!((output.code(), output.stdout()), (1, "team-a\n"));
     Ok(())
