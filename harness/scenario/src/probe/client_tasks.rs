@@ -68,7 +68,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ClientTasks {
     on: Pick,
-    job: String,
+    pub(crate) job: String,
     task: Option<String>,
     running: usize,
     starts: Option<usize>,
