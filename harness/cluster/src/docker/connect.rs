@@ -199,7 +199,7 @@ impl DaemonAddress {
 
     fn explain(&self, error: bollard::errors::Error) -> ConnectError {
         if self.socket().is_none()
-            && let Some(failure) = tcp::tls_failure(self, &error)
+            && let Some(failure) = tcp::explain(self, &error)
         {
             return failure;
         }

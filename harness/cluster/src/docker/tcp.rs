@@ -14,12 +14,13 @@ use bollard::errors::Error as BollardError;
 use futures::future::{ErrInto, TryFutureExt as _};
 use hyper_rustls::HttpsConnector;
 use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::{Client, ResponseFuture};
+use hyper_util::client::legacy::{self, Client, ResponseFuture};
 use hyper_util::rt::TokioExecutor;
 use reqwest::Url;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{CertificateError, ClientConfig, RootCertStore};
+use tokio::time::error::Elapsed;
 
 use super::connect::{ConnectError, DaemonAddress, Origin};
 
@@ -54,8 +55,10 @@ pub(super) fn api_url(address: &DaemonAddress) -> Option<String> {
 
 /// Returns what sends the requests of the client library.
 pub(super) fn transport(
-    tls: ClientConfig,
+    mut tls: ClientConfig,
 ) -> impl Fn(BollardRequest) -> ErrInto<ResponseFuture, BollardError> {
+    // The docker command resumes no sessions either, so a proxy in front of a daemon may reject that, as socat does.
+    tls.resumption = rustls::client::Resumption::disabled();
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
     tcp.set_nodelay(true);
@@ -139,25 +142,32 @@ fn unusable(file: &Path, reason: impl ToString) -> ConnectError {
     }
 }
 
-/// Explains why the first request has failed, if TLS is the cause.
-pub(super) fn tls_failure(address: &DaemonAddress, error: &BollardError) -> Option<ConnectError> {
-    let Some(folder) = &address.certificates else {
+/// Explains why the first request has failed, if the error's own text would not.
+pub(super) fn explain(address: &DaemonAddress, error: &BollardError) -> Option<ConnectError> {
+    if find_cause::<Elapsed>(error).is_some() {
+        return Some(address.unreachable(format!("no connection within {ACCEPTED_WITHIN:?}")));
+    }
+    match (error, &address.certificates) {
+        (BollardError::HyperLegacyError { err }, Some(folder)) => tls_failure(address, folder, err),
         // That is how Go's TLS server responds to plain HTTP.
-        let BollardError::DockerResponseServerError {
-            status_code: 400, ..
-        } = error
-        else {
-            return None;
-        };
-        let reason =
-            "status 400; if it expects TLS, set `DOCKER_TLS_VERIFY=1` and `DOCKER_CERT_PATH`";
-        return Some(address.unreachable(reason.to_owned()));
-    };
-    let BollardError::HyperLegacyError { err: error } = error else {
-        return None;
-    };
+        (BollardError::DockerResponseServerError { status_code, .. }, None)
+            if *status_code == 400 =>
+        {
+            let reason =
+                "status 400; if it expects TLS, set `DOCKER_TLS_VERIFY=1` and `DOCKER_CERT_PATH`";
+            Some(address.unreachable(reason.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+fn tls_failure(
+    address: &DaemonAddress,
+    folder: &Path,
+    error: &legacy::Error,
+) -> Option<ConnectError> {
     let daemon = format!("the daemon at `{}`", address.url);
-    match rustls_cause(error) {
+    match find_cause(error) {
         Some(rustls::Error::InvalidCertificate(
             CertificateError::UnknownIssuer | CertificateError::BadSignature,
         )) => {
@@ -183,8 +193,8 @@ pub(super) fn tls_failure(address: &DaemonAddress, error: &BollardError) -> Opti
     Some(unusable(&file, reason))
 }
 
-fn rustls_cause<'a>(mut error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
-    while !error.is::<rustls::Error>() {
+fn find_cause<'a, T: Error + 'static>(mut error: &'a (dyn Error + 'static)) -> Option<&'a T> {
+    while !error.is::<T>() {
         // The `source` of an `io::Error` skips the error that it wraps.
         error = match error.downcast_ref::<io::Error>() {
             Some(wrapper) => wrapper.get_ref()?,
