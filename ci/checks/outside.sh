@@ -53,21 +53,21 @@ copy_example() {
   echo 'const _: &str = nomad_harness::settings::PREFIX;' >>tests/shop/main.rs
 }
 
-# Locks both Docker crates at one end of their ranges. $1: `--lowest` or `--highest`.
-choose_docker_crates() {
-  local crate lowest above expected
-  cargo update --quiet --workspace
-  [ "$1" = --lowest ] || cargo update --quiet testcontainers bollard
-  for crate in testcontainers bollard; do
-    read -r lowest above < <(sed -n "s/^$crate = \">=0\.\([0-9]*\), <0\.\([0-9]*\)\"/\1 \2/p" "$project/Cargo.toml")
-    if [ "$1" = --lowest ]; then
-      cargo update --quiet "$crate" --precise "0.$lowest.0"
-      expected=0.$lowest.0
-    else
-      expected=0.$((above - 1)).
-    fi
-    cargo pkgid "$crate" | grep -F "@$expected" || fail "Cargo has not chosen $crate $expected"
-  done
+# Locks `bollard` at one end of its range. $1: `--lowest` or `--highest`.
+choose_bollard() {
+  local expected
+  if [ "$1" = --lowest ]; then
+    expected=0.20.0
+    cargo update --quiet --workspace
+    cargo update --quiet testcontainers --precise 0.27.0
+    cargo update --quiet bollard --precise "$expected"
+  else
+    expected=0.22.
+    # The library's feature ends at 0.28, so the example gets its own `testcontainers`.
+    sed -i 's/, "testcontainers"\]/]/; /^\[dev-dependencies\]/a testcontainers = "0.29"' Cargo.toml
+    echo 'use testcontainers::{ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner};' >>tests/shop/database.rs
+  fi
+  cargo tree --quiet --invert bollard --depth 0 | grep -F " v$expected" || fail "Cargo has not chosen bollard $expected"
 }
 
 build() {
@@ -167,6 +167,7 @@ check_nothing_is_left() {
     left=$(
       find "$XDG_STATE_HOME" -type f
       docker ps --all --quiet --filter "ancestor=$image"
+      docker ps --all --format '{{.Label "rehearse.folder"}}' | grep -F "$XDG_STATE_HOME" || true
       docker network ls --format '{{.Label "rehearse.folder"}}' | grep -F "$XDG_STATE_HOME" || true
     )
     [ -n "$left" ]
@@ -188,7 +189,7 @@ else
   export RUSTC_WORKSPACE_WRAPPER=clippy-driver
 fi
 copy_example
-[[ ! ${2:-} =~ ^--(lowest|highest)$ ]] || choose_docker_crates "$2"
+[[ ! ${2:-} =~ ^--(lowest|highest)$ ]] || choose_bollard "$2"
 build
 [ "${2:-}" != --no-run ] || exit 0
 
@@ -214,6 +215,7 @@ case ${2:-} in
     empty_image=localhost/rehearse-test/empty
     make_empty_image "$empty_image"
     make_certificates
+    mkdir -p "$XDG_STATE_HOME"
     for place in with_socket with_remote_daemon; do
       passes "$place" ./shop-test service::a_rollout_loses_no_request
       has '^(test .*)?rehearse: Nomad 1.11.3'

@@ -10,7 +10,9 @@ cd "$scratch"
 mkdir src
 touch src/lib.rs
 
-for other in testcontainers@0.{27..29} testcontainers-modules@0.{15,16}; do
+# $1: the other crate, as NAME@VERSION; $2: the library's features, in TOML.
+resolve_beside() {
+  local other=$1
   cat >Cargo.toml <<TOML
 [package]
 name = "team"
@@ -20,7 +22,7 @@ edition = "2024"
 
 [dev-dependencies]
 ${other%@*} = "${other#*@}"
-nomad-harness = { path = '$library', default-features = false, features = ["testcontainers"] }
+nomad-harness = { path = '$library', default-features = false, features = $2 }
 TOML
   cargo generate-lockfile --quiet
   # With two versions, `DevAgent` would not be an image for the user's.
@@ -28,5 +30,12 @@ TOML
     echo "error: beside $other, the library uses another version of testcontainers" >&2
     exit 1
   fi
-  echo "$other: resolves, with bollard $(cargo pkgid bollard | sed 's/.*@//')"
+  echo "$other, features $2: resolves, with bollard $(cargo pkgid bollard | sed 's/.*@//')"
+}
+
+for other in testcontainers@0.{27,28} testcontainers-modules@0.15; do
+  resolve_beside "$other" '["testcontainers"]'
+done
+for other in testcontainers@0.29 testcontainers-modules@0.16; do
+  resolve_beside "$other" '[]'
 done
