@@ -63,6 +63,17 @@ impl<'c> JobCluster<'c> {
             pulls: Pulls::default(),
         })
     }
+
+    /// Like [`Self::look`], but all jobs run in `default`, where the steps of a scenario expect them.
+    pub(super) async fn for_scenario(
+        cluster: &'c DockerCluster,
+        timeout: Duration,
+        progress: &'c (dyn Fn(&str) + Sync),
+    ) -> Result<Self, Failure> {
+        let mut site = Self::look(cluster, timeout, progress).await?;
+        site.offer.namespaces.clear();
+        Ok(site)
+    }
 }
 
 /// Returns the names of all namespaces.

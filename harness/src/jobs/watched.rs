@@ -296,9 +296,7 @@ impl Watched {
         cluster: &DockerCluster,
         progress: &(dyn Fn(&str) + Sync),
     ) -> Result<(Application, Vec<Finding>), Failure> {
-        let mut site = JobCluster::look(cluster, TIMEOUT, progress).await?;
-        // The steps for the user's jobs expect all of them in `default`.
-        site.offer.namespaces.clear();
+        let site = JobCluster::for_scenario(cluster, TIMEOUT, progress).await?;
         let (profiles, version) = (self.profiles(), &cluster.record().version);
         let mut results = self.files.fitted(&site, self.other_versions()).await?;
         let others = results.split_off(self.files.jobs.len());
