@@ -5,7 +5,7 @@
 #   ci/checks/outside.sh FOLDER           the same in this folder, which is kept
 #   ci/checks/outside.sh FOLDER --no-run  only builds it there
 #   ci/checks/outside.sh FOLDER --nomad   runs it on Nomad 1.11.3
-#   ci/checks/outside.sh FOLDER --inside  runs its rollout on Nomad from a container, with the socket and with TLS
+#   ci/checks/outside.sh FOLDER --inside  runs a rollout and a fault on Nomad from a container: with the socket, and TLS
 #   ci/checks/outside.sh FOLDER --repeat  runs the tests that share a cluster 20 times under each runner
 #   ci/checks/outside.sh FOLDER --bench   times a start of Nomad 1.11.3 after a one-line change to a test, and without
 #   ci/checks/outside.sh FOLDER --lowest  runs its rollout and its database with the lowest `bollard` and `testcontainers`
@@ -219,7 +219,7 @@ case ${2:-} in
     for place in with_socket with_remote_daemon; do
       passes "$place" ./shop-test service::a_rollout_loses_no_request
       has '^(test .*)?rehearse: Nomad 1.11.3'
-      passes "$place" ./shop-test shared::small_1
+      passes "$place" ./shop-test --test-threads 1 service::a_single_instance shared::small_1
       check_nothing_is_left
     done
     docker image rm "$empty_image" >/dev/null

@@ -5,7 +5,6 @@ use std::io::ErrorKind;
 use std::process::Stdio;
 use std::time::Duration;
 
-use nomad_harness::docker::labels;
 use nomad_harness::nomad::Api;
 use nomad_harness::poll::{Look, eventually};
 use nomad_harness::{ClusterExt as _, TestResult};
@@ -23,7 +22,7 @@ crate::tests! {
     a_configuration_boots_over_tcp: [Docker, Namespaces, Nightly],
     consul_and_vault_start_beside_nomad_itself: [Docker, Namespaces, Nomad, Consul, Vault, Nightly],
     nothing_is_left_if_a_run_is_killed_with_its_reaper: [Docker, Namespaces, Nightly],
-    a_daemon_that_forbids_exec_is_reported_with_a_way_out: [Docker, Namespaces, Nightly],
+    a_daemon_that_forbids_the_relay_is_reported_with_a_way_out: [Docker, Namespaces, Nightly],
 }
 
 const SOON: Duration = Duration::from_secs(60);
@@ -225,19 +224,19 @@ async fn nothing_is_left_if_a_run_is_killed_with_its_reaper() {
         }
     };
     let waited = eventually(SOON, 10 * TICK, "nothing is left", look).await;
-    let docker = sandbox.docker.as_ref();
-    nomad_harness::docker::remove_labelled(docker, labels::CLUSTER, &cluster)
-        .await
-        .unwrap();
+    sandbox.run(&["down", &cluster]).await;
     waited.unwrap();
 }
 
-async fn a_daemon_that_forbids_exec_is_reported_with_a_way_out() {
+async fn a_daemon_that_forbids_the_relay_is_reported_with_a_way_out() {
     let sandbox = Sandbox::new().await;
-    let daemon = RemoteDaemon::new(&sandbox, Some("/exec")).await;
-    let printed = daemon.run(10, "up far-closed").await;
-    for text in ["another 127.0.0.1", "not here", "hint: --target process"] {
-        assert!(printed.contains(text), "{printed}");
+    for forbidden in ["/exec", "far-closed.relay"] {
+        let daemon = RemoteDaemon::new(&sandbox, Some(forbidden)).await;
+        let up = "up far-closed --servers=1 --clients=1";
+        let printed = daemon.run(10, up).await;
+        for text in ["another 127.0.0.1", "not here", "hint: --target process"] {
+            assert!(printed.contains(text), "{forbidden}: {printed}");
+        }
+        sandbox.assert_nothing_left("far-closed").await;
     }
-    sandbox.assert_nothing_left("far-closed").await;
 }

@@ -12,7 +12,7 @@ use std::time::Duration;
 use futures::{FutureExt as _, StreamExt as _};
 use rehearse_nomad::relay::Relay;
 use rehearse_tools::relay::STDIO;
-use rehearse_tools::tunnel::{Channel, NearEnd};
+use rehearse_tools::tunnel::NearEnd;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Notify, oneshot, watch};
@@ -141,7 +141,11 @@ struct Session {
 impl Session {
     /// Opens a port on 127.0.0.1 that leads to the relay.
     async fn open_entrance(self: Arc<Self>) -> io::Result<SocketAddr> {
-        self.open_channel().await?;
+        if let Err(error) = self.near_end().await?.open().await {
+            return Err(io::Error::other(format!(
+                "`{BUILT_IN} relay {STDIO}` gives no valid response, as in a cluster of an earlier version: {error}"
+            )));
+        }
         let listener = reserve(0)?.listen(BACKLOG)?;
         let address = listener.local_addr()?;
         tokio::spawn(self.serve(listener));
@@ -155,12 +159,11 @@ impl Session {
                 continue;
             };
             let session = self.clone();
-            tokio::spawn(async move { session.open_channel().await?.carry(caller).await });
+            tokio::spawn(async move {
+                let channel = session.near_end().await?.open().await?;
+                channel.carry(caller).await
+            });
         }
-    }
-
-    async fn open_channel(&self) -> io::Result<Channel> {
-        self.near_end().await?.open().await
     }
 
     /// Starts the command unless it runs. A restart of the engine ends it.
