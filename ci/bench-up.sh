@@ -65,9 +65,10 @@ up() {
   "$PROGRAM" up "$name" --pull never "${options[@]}" --target "$1"
 }
 
-# The time includes that of `docker exec`.
-up_in_container() {
-  docker exec "$name-job" "$PROGRAM" up "$name" --pull never "${options[@]}" --target docker
+# Measures inside the container, without the time of `docker exec`. $1: the file for the milliseconds.
+measure_in_container() {
+  docker exec --env "scratch=$scratch" "$name-job" bash -c "$(declare -f measure); measure \"\$@\"" bash "$1" \
+    "$PROGRAM" up "$name" --pull never "${options[@]}" --target docker
 }
 
 post() {
@@ -102,7 +103,7 @@ make_empty_image "localhost/$name"
 mapfile -t job < <(container_options /var/run/docker.sock "$PROGRAM" "$scratch" "${mounts[@]}")
 docker run --detach --name "$name-job" "${job[@]}" --user "$(id -u)" --group-add "$(stat -c %g "${socket#unix://}")" \
   --env XDG_STATE_HOME --env CHECKPOINT_DISABLE --env "HOME=$scratch" "localhost/$name" sleep infinity >/dev/null
-measure first up_in_container
+measure_in_container first
 measure first "$PROGRAM" down "$name"
 docker network create "$name" >/dev/null
 empty=$(printf '{"Image": "%s", "Entrypoint": %s, "Labels": {"%s": ""}, "HostConfig": {"NetworkMode": "%s"}}' \
@@ -112,7 +113,7 @@ for _ in $(seq "$rounds"); do
   measure up up docker
   cp "$scratch/log" "$scratch/log-$(tail -n 1 "$scratch/up")"
   measure down "$PROGRAM" down "$name"
-  measure container up_in_container
+  measure_in_container container
   measure down-container "$PROGRAM" down "$name"
   measure processes up process
   measure down-processes "$PROGRAM" down "$name"
