@@ -76,6 +76,36 @@ job "tool" {
   }
 }"#;
 
+/// It has a Consul service, and looks for another one.
+const PEER: &str = r#"
+variable "namespace" {}
+variable "wanted" {}
+job "ID" {
+  namespace = var.namespace
+  update { min_healthy_time = "100ms" }
+  group "g" {
+    network {
+      port "http" {}
+    }
+    service {
+      name = "ID"
+      port = "http"
+    }
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/usr/local/bin/rehearse-agent"
+        args    = ["workload"]
+      }
+      template {
+        destination = "local/found"
+        change_mode = "noop"
+        data        = "{{ range service \"${var.wanted}\" }}{{ .Name }}{{ end }}"
+      }
+    }
+  }
+}"#;
+
 async fn jobs_are_followed_into_their_namespace() {
     let sandbox = Sandbox::new();
     follow_jobs(&sandbox, sandbox.builder()).await.unwrap();
@@ -112,6 +142,7 @@ async fn follow_jobs(sandbox: &Sandbox, builder: ClusterBuilder) -> TestResult {
     follow_a_service(&cluster, Job::file(&file)).await?;
     dispatch_a_tool(sandbox, &cluster).await?;
     use_the_command(sandbox, &cluster).await?;
+    find_consul_services(sandbox, &cluster).await?;
     Ok(cluster.tear_down().await?)
 }
 
@@ -159,6 +190,32 @@ async fn follow_a_service(cluster: &Cluster, job: Job) -> TestResult {
         let error = cluster.job(written).await.unwrap_err();
         assert_eq!(error.kind(), FailureKind::WrongInput);
         assert!(error.to_string().contains(expected), "{error}");
+    }
+    Ok(())
+}
+
+/// The first job looks for a service before it exists, and the second one after.
+async fn find_consul_services(sandbox: &Sandbox, cluster: &Cluster) -> TestResult {
+    let api = cluster.api().await?;
+    api.post_value("namespace/data", &json!({ "Name": "data" }))
+        .await?;
+    let mut peers = Vec::new();
+    for (id, namespace, wanted) in [("app", "team", "db"), ("db", "data", "app")] {
+        let file = sandbox.folder.path().join(format!("{id}.hcl"));
+        std::fs::write(&file, PEER.replace("ID", id))?;
+        let job = Job::file(&file).var("namespace", namespace);
+        peers.push((cluster.deploy(job.var("wanted", wanted)).await?, wanted));
+    }
+
+    for (peer, wanted) in peers {
+        let found = eventually(3 * SOON, 10 * TICK, wanted, || async {
+            match peer.exec("t", &["cat", "local/found"]).await.unwrap() {
+                name if name == wanted => Look::Done(()),
+                name => Look::NotYet(name),
+            }
+        });
+        found.await?;
+        assert!(peer.changes().join("\n").contains("without `--consul`"));
     }
     Ok(())
 }

@@ -8,8 +8,11 @@ use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
 use super::json::{list, list_mut, remove_fields, strings, text, text_or};
+use super::queries;
 use super::{Changes, ClusterFeatures, Fact, Spot};
 use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
+use crate::guard::JobName;
+use crate::nomad::DEFAULT_NAMESPACE;
 
 /// How many clients a cluster has by default.
 const USUAL_CLIENTS: u64 = 3;
@@ -55,18 +58,39 @@ pub(super) fn fit_job(
         }
         job["Region"] = json!(own);
     }
-    let namespace = text(job, "Namespace").to_owned();
-    if !matches!(namespace.as_str(), "" | "default") && !features.namespaces.contains(&namespace) {
-        let what = format!("namespace `{namespace}`: it runs in `default`");
-        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
-        job["Namespace"] = json!("default");
-    }
+    fit_namespace(job, features, changes);
     fit_datacenters(job, features, changes);
     fit_pool(job, features, changes);
     let mut eligible = features.clone();
     eligible.nodes.retain(|node| is_eligible(node, job));
     constraints::fit(job, "", &mut eligible, changes);
     eligible
+}
+
+/// Moves a job to `default` if the cluster lacks its namespace, or if Nomad's catalog replaces Consul's for it.
+///
+/// Only Consul finds services across namespaces. The job that wants a service may come before or after the one that
+/// has it, so each of them moves, whatever else runs.
+fn fit_namespace(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
+    let namespace = queries::namespace(job).to_owned();
+    // A new version must replace the old one.
+    let is_registered = features
+        .jobs
+        .contains(&JobName::new(&namespace, text(job, "ID")));
+    if namespace == DEFAULT_NAMESPACE || is_registered && features.namespaces.contains(&namespace) {
+        return;
+    }
+
+    let what = format!("namespace `{namespace}`: it runs in `default`");
+    if !features.namespaces.contains(&namespace) {
+        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
+    } else if !features.has_consul() && queries::uses_consul_catalog(job) {
+        let why = "without `--consul`, Consul services are found only within one namespace";
+        changes.harmless("", format!("{what}, because {why}"));
+    } else {
+        return;
+    }
+    job["Namespace"] = json!(DEFAULT_NAMESPACE);
 }
 
 /// Returns whether a client is in a job's datacenters and node pool.

@@ -348,7 +348,16 @@ pub fn check_services(
     }
 }
 
-/// Consul finds the services of all Nomad namespaces. Nomad's own catalog, which replaces it, does not.
+/// Returns whether a job registers a service in Consul, or looks for one there. An upstream is part of such a service.
+pub(super) fn uses_consul_catalog(job: &Value) -> bool {
+    let mut registered = list(job, "TaskGroups").iter().flat_map(services);
+    let looks_for_service =
+        |query: &Query<'_>| matches!(&*query.call.function, "service" | "services" | "connect");
+    registered.any(|(_, service)| service["Provider"] != "nomad")
+        || of_job(job).iter().any(looks_for_service)
+}
+
+/// Jobs that use Consul's catalog meet in `default`. That separates them from those that stay in their namespace.
 fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTreeSet<String>>) {
     let here = namespace(&job.job);
     let mut wanted: Vec<(Spot, String)> = Vec::new();
@@ -356,9 +365,7 @@ fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTre
         wanted.push((spot, name.to_owned()));
     }
     for query in in_namespace(&job.written, here) {
-        if let Some(name) = query.service()
-            && query.asks_consul()
-        {
+        if let Some(name) = query.service() {
             wanted.push((query.spot(), name.to_owned()));
         }
     }
@@ -366,7 +373,8 @@ fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTre
     for (spot, name) in wanted {
         if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
             let why = format!(
-                "the service `{name}` is in another namespace, where it is found only with `--consul`"
+                "the service `{name}` is in another namespace here, so the job does not find it; \
+                 with `--consul`, Consul's services are found everywhere, and jobs keep their namespaces"
             );
             job.changes.warn(spot, why);
         }
