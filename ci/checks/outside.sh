@@ -64,7 +64,7 @@ choose_bollard() {
   else
     expected=0.22.
     # The library's feature ends at 0.28, so the example gets its own `testcontainers`.
-    sed -i 's/, "testcontainers"\]/]/; /^\[dev-dependencies\]/a testcontainers = "0.29"' Cargo.toml
+    sed -i 's|"nomad-harness/testcontainers"||; /^\[dev-dependencies\]/a testcontainers = "0.29"' Cargo.toml
     echo 'use testcontainers::{ContainerAsync, GenericImage, ImageExt, core::WaitFor, runners::AsyncRunner};' >>tests/shop/database.rs
   fi
   cargo tree --quiet --invert bollard --depth 0 | grep -F " v$expected" || fail "Cargo has not chosen bollard $expected"
