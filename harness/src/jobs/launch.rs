@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
-use super::{Candidate, Files, JobName, UserJob, all_jobs};
+use super::{Candidate, Files, JobName, UserJob};
 use crate::adapt::{
     self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
 };
@@ -54,7 +54,6 @@ impl<'c> JobCluster<'c> {
         offer.namespaces = namespaces(&servers)
             .await
             .map_err(cluster_failure(cluster))?;
-        offer.jobs = all_jobs(&servers).await.map_err(cluster_failure(cluster))?;
         offer.is_closed = cluster.job_network().await?.is_closed();
         Ok(Self {
             target: cluster,

@@ -194,29 +194,32 @@ async fn follow_a_service(cluster: &Cluster, job: Job) -> TestResult {
     Ok(())
 }
 
-/// The first job looks for a service before it exists, and the second one after.
+/// The job that looks for a service follows the one that has it.
 async fn find_consul_services(sandbox: &Sandbox, cluster: &Cluster) -> TestResult {
     let api = cluster.api().await?;
     api.post_value("namespace/data", &json!({ "Name": "data" }))
         .await?;
-    let mut peers = Vec::new();
-    for (id, namespace, wanted) in [("app", "team", "db"), ("db", "data", "app")] {
+    let deploy = async |id: &str, namespace: &str, wanted: &str| -> TestResult<_> {
         let file = sandbox.folder.path().join(format!("{id}.hcl"));
         std::fs::write(&file, PEER.replace("ID", id))?;
         let job = Job::file(&file).var("namespace", namespace);
-        peers.push((cluster.deploy(job.var("wanted", wanted)).await?, wanted));
-    }
+        Ok(cluster.deploy(job.var("wanted", wanted)).await?)
+    };
 
-    for (peer, wanted) in peers {
-        let found = eventually(3 * SOON, 10 * TICK, wanted, || async {
-            match peer.exec("t", &["cat", "local/found"]).await.unwrap() {
-                name if name == wanted => Look::Done(()),
-                name => Look::NotYet(name),
-            }
-        });
-        found.await?;
-        assert!(peer.changes().join("\n").contains("without `--consul`"));
-    }
+    let provider = deploy("db", "data", "db").await?;
+    let consumer = deploy("app", "team", "db").await?;
+
+    assert_eq!(provider.namespace(), "data");
+    assert_eq!(consumer.exec("t", &["cat", "local/found"]).await?, "db");
+    assert!(
+        consumer
+            .changes()
+            .join(
+                "
+"
+            )
+            .contains("without `--consul`")
+    );
     Ok(())
 }
 

@@ -7,7 +7,6 @@ use rehearse_jobspec::types::{Constraint, Node};
 use super::Variables;
 use super::json::{field_texts, text};
 use super::provided::get;
-use crate::guard::JobName;
 use crate::nomad::types::Node as ApiNode;
 use crate::nomad::{Api, ApiError};
 use crate::spec::ClusterSpec;
@@ -51,9 +50,6 @@ pub struct ClusterFeatures {
     /// The namespaces in which jobs may stay. A job of any other one runs in `default`.
     #[doc(hidden)]
     pub namespaces: BTreeSet<String>,
-    /// The jobs that are registered already.
-    #[doc(hidden)]
-    pub jobs: BTreeSet<JobName>,
 }
 
 /// What the user has said about production.

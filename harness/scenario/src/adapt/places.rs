@@ -11,8 +11,6 @@ use super::json::{list, list_mut, remove_fields, strings, text, text_or};
 use super::queries;
 use super::{Changes, ClusterFeatures, Fact, Spot};
 use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
-use crate::guard::JobName;
-use crate::nomad::DEFAULT_NAMESPACE;
 
 /// How many clients a cluster has by default.
 const USUAL_CLIENTS: u64 = 3;
@@ -67,30 +65,20 @@ pub(super) fn fit_job(
     eligible
 }
 
-/// Moves a job to `default` if the cluster lacks its namespace, or if Nomad's catalog replaces Consul's for it.
-///
-/// Only Consul finds services across namespaces. The job that wants a service may come before or after the one that
-/// has it, so each of them moves, whatever else runs.
+/// Moves a job if the cluster lacks its namespace, or if it would not find its Consul services there.
 fn fit_namespace(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
-    let namespace = queries::namespace(job).to_owned();
-    // A new version must replace the old one.
-    let is_registered = features
-        .jobs
-        .contains(&JobName::new(&namespace, text(job, "ID")));
-    if namespace == DEFAULT_NAMESPACE || is_registered && features.namespaces.contains(&namespace) {
-        return;
+    let namespace = text(job, "Namespace").to_owned();
+    if !matches!(namespace.as_str(), "" | "default") && !features.namespaces.contains(&namespace) {
+        let what = format!("namespace `{namespace}`: it runs in `default`");
+        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
+        job["Namespace"] = json!("default");
     }
 
-    let what = format!("namespace `{namespace}`: it runs in `default`");
-    if !features.namespaces.contains(&namespace) {
-        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
-    } else if !features.has_consul() && queries::uses_consul_catalog(job) {
-        let why = "without `--consul`, Consul services are found only within one namespace";
-        changes.harmless("", format!("{what}, because {why}"));
-    } else {
-        return;
+    if let Some(other) = queries::namespace_of_consul_services(job, features) {
+        let why = "without `--consul`, it finds its Consul services only there";
+        changes.harmless("", format!("it runs in the namespace `{other}`: {why}"));
+        job["Namespace"] = json!(other);
     }
-    job["Namespace"] = json!(DEFAULT_NAMESPACE);
 }
 
 /// Returns whether a client is in a job's datacenters and node pool.

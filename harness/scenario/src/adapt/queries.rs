@@ -348,39 +348,6 @@ pub fn check_services(
     }
 }
 
-/// Returns whether a job registers a service in Consul, or looks for one there. An upstream is part of such a service.
-pub(super) fn uses_consul_catalog(job: &Value) -> bool {
-    let mut registered = list(job, "TaskGroups").iter().flat_map(services);
-    let looks_for_service =
-        |query: &Query<'_>| matches!(&*query.call.function, "service" | "services" | "connect");
-    registered.any(|(_, service)| service["Provider"] != "nomad")
-        || of_job(job).iter().any(looks_for_service)
-}
-
-/// Jobs that use Consul's catalog meet in `default`. That separates them from those that stay in their namespace.
-fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTreeSet<String>>) {
-    let here = namespace(&job.job);
-    let mut wanted: Vec<(Spot, String)> = Vec::new();
-    for (spot, name) in super::upstreams::destinations(&job.written) {
-        wanted.push((spot, name.to_owned()));
-    }
-    for query in in_namespace(&job.written, here) {
-        if let Some(name) = query.service() {
-            wanted.push((query.spot(), name.to_owned()));
-        }
-    }
-
-    for (spot, name) in wanted {
-        if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
-            let why = format!(
-                "the service `{name}` is in another namespace here, so the job does not find it; \
-                 with `--consul`, Consul's services are found everywhere, and jobs keep their namespaces"
-            );
-            job.changes.warn(spot, why);
-        }
-    }
-}
-
 pub(super) fn namespace(job: &Value) -> &str {
     text_or(job, "Namespace", DEFAULT_NAMESPACE)
 }
@@ -407,5 +374,60 @@ impl Registration {
         let (tag, _) = query.path().rsplit_once('.')?;
         let has_tag = self.tags.contains(&format!("\"{tag}\"")) || self.tags.contains("${");
         (!has_tag).then(|| format!("the service `{name}` has no tag `{tag}` ({place})"))
+    }
+}
+
+/// Returns the Consul services that the templates and upstreams of a job look for.
+fn wanted_consul_services(job: &Value, namespace: &str) -> Vec<(Spot, String)> {
+    let mut wanted = Vec::new();
+    for (spot, name) in super::upstreams::destinations(job) {
+        wanted.push((spot, name.to_owned()));
+    }
+    for query in in_namespace(job, namespace) {
+        if let Some(name) = query.service()
+            && query.asks_consul()
+        {
+            wanted.push((query.spot(), name.to_owned()));
+        }
+    }
+    wanted
+}
+
+/// Returns the other namespace that has all registered services which a job looks for in Consul.
+///
+/// Consul finds the services of all Nomad namespaces. Nomad's own catalog, which replaces it, does not.
+pub(super) fn namespace_of_consul_services<'f>(
+    job: &Value,
+    features: &'f ClusterFeatures,
+) -> Option<&'f String> {
+    if features.has_consul() {
+        return None;
+    }
+    let here = namespace(job);
+    let providers: Vec<&BTreeSet<String>> = wanted_consul_services(job, here)
+        .iter()
+        .filter_map(|(_, name)| features.services.get(name))
+        .collect();
+    if providers.iter().all(|namespaces| namespaces.contains(here)) {
+        return None;
+    }
+
+    features.namespaces.iter().find(|other| {
+        providers
+            .iter()
+            .all(|namespaces| namespaces.contains(*other))
+    })
+}
+
+/// Warns of the Consul services that a job cannot find, because no single namespace has them all yet.
+fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTreeSet<String>>) {
+    let here = namespace(&job.job);
+    for (spot, name) in wanted_consul_services(&job.written, here) {
+        if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
+            let why = format!(
+                "the service `{name}` is in another namespace, where it is found only with `--consul`"
+            );
+            job.changes.warn(spot, why);
+        }
     }
 }

@@ -1080,38 +1080,9 @@ fn a_fact_has_spaces_around_an_operator_that_is_a_word() {
 }
 
 #[test]
-fn without_consul_the_users_of_its_catalog_meet_in_default() {
-    let template = |text: &str| json!({ "Name": "t", "Templates": [{ "EmbeddedTmpl": text }] });
-    let service = |provider: &str| json!({ "Name": "t", "Services": [{ "Provider": provider }] });
-    let plain = ClusterFeatures {
-        namespaces: ["team".to_owned()].into(),
-        ..features()
-    };
-    let mut with_consul = plain.clone();
-    with_consul.nodes[0].attributes = [("consul.version".to_owned(), "1.21.0".to_owned())].into();
-    let mut with_old_version = plain.clone();
-    with_old_version.jobs = [crate::guard::JobName::new("team", "web")].into();
-
-    for (task, features, expected) in [
-        (service(""), &plain, "default"),
-        (template(r#"{{ service "db" }}"#), &plain, "default"),
-        (service("nomad"), &plain, "team"),
-        (template(r#"{{ nomadService "db" }}"#), &plain, "team"),
-        (template(r#"{{ key "db" }}"#), &plain, "team"),
-        (service("consul"), &with_consul, "team"),
-        (service("consul"), &with_old_version, "team"),
-    ] {
-        let group = json!({ "Name": "g", "Tasks": [task] });
-        let mut job = json!({ "ID": "web", "Namespace": "team", "TaskGroups": [group] });
-        places::fit_job(&mut job, features, &mut Changes::default());
-        assert_eq!(job["Namespace"], expected, "{task}");
-    }
-}
-
-#[test]
 fn without_consul_a_service_of_another_namespace_gets_a_warning() {
-    let warnings = |namespace_of_web: &str, function: &str| {
-        let template = json!({ "EmbeddedTmpl": format!(r#"{{{{ {function} "db" }}}}"#) });
+    let warnings = |namespace_of_web: &str| {
+        let template = json!({ "EmbeddedTmpl": r#"{{ range service "db" }}{{ .Port }}{{ end }}"# });
         let task = json!({ "Name": "t", "Templates": [template] });
         let job = json!({ "Namespace": namespace_of_web, "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
         let mut web = FittedJob {
@@ -1129,8 +1100,6 @@ fn without_consul_a_service_of_another_namespace_gets_a_warning() {
             .filter(|change| change.kind == ChangeKind::Warning)
             .count()
     };
-    for function in ["service", "nomadService"] {
-        assert_eq!(warnings("team", function), 0);
-        assert_eq!(warnings("shop", function), 1);
-    }
+    assert_eq!(warnings("team"), 0);
+    assert_eq!(warnings("shop"), 1);
 }
