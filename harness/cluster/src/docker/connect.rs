@@ -94,6 +94,13 @@ impl ConnectError {
     #[must_use]
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
+            Self::Unreachable {
+                address,
+                origin: Origin::Variable,
+                ..
+            } if !address.starts_with("unix://") => {
+                "docker version    # then correct DOCKER_HOST, DOCKER_TLS_VERIFY or DOCKER_CERT_PATH"
+            }
             Self::Unreachable { origin, .. } => match origin {
                 Origin::Variable => "unset DOCKER_HOST    # or set it to the engine's address",
                 Origin::Context => "docker context use default    # or start that context's engine",
@@ -103,7 +110,7 @@ impl ConnectError {
                 Origin::Usual => "start Docker Desktop, or set DOCKER_HOST",
             },
             Self::Permission { .. } => {
-                "sudo usermod -aG docker $USER    # then log in again, or: newgrp docker"
+                "sudo usermod -aG docker $USER    # then log in again; a container needs `--group-add` for the socket"
             }
             Self::Scheme { .. } => "export DOCKER_HOST=unix:///var/run/docker.sock",
             Self::TooOld { .. } => "docker version    # then upgrade the engine",

@@ -29,6 +29,8 @@ const ACCEPTED_WITHIN: Duration = Duration::from_secs(8);
 const PLAIN_PORT: u16 = 2375;
 const TLS_PORT: u16 = 2376;
 
+const MAY_EXPECT_TLS: &str = "if it expects TLS, set `DOCKER_TLS_VERIFY=1` and `DOCKER_CERT_PATH`";
+
 const CA_FILE: &str = "ca.pem";
 const CERTIFICATE_FILE: &str = "cert.pem";
 const KEY_FILE: &str = "key.pem";
@@ -149,13 +151,15 @@ pub(super) fn explain(address: &DaemonAddress, error: &BollardError) -> Option<C
     }
     match (error, &address.certificates) {
         (BollardError::HyperLegacyError { err }, Some(folder)) => tls_failure(address, folder, err),
-        // That is how Go's TLS server responds to plain HTTP.
-        (BollardError::DockerResponseServerError { status_code, .. }, None)
-            if *status_code == 400 =>
-        {
-            let reason =
-                "status 400; if it expects TLS, set `DOCKER_TLS_VERIFY=1` and `DOCKER_CERT_PATH`";
-            Some(address.unreachable(reason.to_owned()))
+        // Go's TLS server responds to plain HTTP with this status, and other servers close the connection.
+        (
+            BollardError::DockerResponseServerError {
+                status_code: 400, ..
+            },
+            None,
+        ) => Some(address.unreachable(format!("status 400; {MAY_EXPECT_TLS}"))),
+        (BollardError::HyperLegacyError { err }, None) if !err.is_connect() => {
+            Some(address.unreachable(format!("it has closed the connection; {MAY_EXPECT_TLS}")))
         }
         _ => None,
     }
@@ -299,6 +303,21 @@ mod tests {
             assert!(message.contains(reason), "{reason}: {message}");
             assert!(error.hint().unwrap().contains("DOCKER_CERT_PATH"));
         }
+    }
+
+    #[tokio::test]
+    async fn a_client_without_tls_is_told_of_the_variables() {
+        let port = daemon_with_tls(&new_ca()).await;
+        let address = DaemonAddress {
+            url: format!("tcp://localhost:{port}"),
+            certificates: None,
+            origin: Origin::Variable,
+        };
+
+        let error = address.connect(None).await.unwrap_err();
+
+        assert!(error.to_string().contains(MAY_EXPECT_TLS), "{error}");
+        assert!(!error.hint().unwrap().contains("unset"));
     }
 
     #[test]

@@ -112,7 +112,11 @@ pub async fn connect(
     if runtime.is_some() || !Processes::is_supported() || !docker::is_absent(environment).await {
         return Err(error);
     }
-    report(format!("{error}, so {DIFFERENCE}"));
+    let mut note = format!("{error}, so {DIFFERENCE}");
+    if let (ConnectError::Permission { .. }, Some(hint)) = (&error, error.hint()) {
+        note.push_str(&format!("\n  hint: {hint}"));
+    }
+    report(note);
     Ok(Arc::new(Processes::new(environment)))
 }
 
