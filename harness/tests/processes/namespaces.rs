@@ -255,6 +255,10 @@ async fn dispatch_a_tool(sandbox: &Sandbox, cluster: &Cluster) -> TestResult {
     // Neither the namespace nor the class is an assumption.
     let tool = cluster.deploy(Job::file(&file).strict()).await?;
     assert_eq!(tool.dispatch(&[("code", "0")], None).await?, "out\nerr\n");
+    let api = cluster.api().await?.in_namespace("team");
+    let children = api.jobs_with_prefix("tool/").await?;
+    let child = cluster.job(&format!("{}@team", children[0])).await?;
+    child.settled().await?;
     let output = tool.dispatch_output(&[("code", "7")], None).await?;
     assert_eq!(
         (output.code(), output.stdout(), output.stderr()),

@@ -33,7 +33,11 @@ pub(super) struct Selection {
 impl Selection {
     fn has(&self, job: &Job) -> bool {
         let root = job.root();
-        self.only.as_ref().is_none_or(|only| *only == root) && !self.without.contains(&root)
+        let is_named = self
+            .only
+            .as_ref()
+            .is_none_or(|only| *only == root || *only == job.name());
+        is_named && !self.without.contains(&root)
     }
 }
 
