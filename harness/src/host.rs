@@ -9,9 +9,27 @@ use crate::docker::DockerEngine;
 use crate::environment::Environment;
 use crate::failure::Failure;
 use crate::process;
+use crate::progress::Progress;
 use crate::runner::{MachineLoad, TestInputs};
-use crate::runs::Printer;
+use crate::target::Target;
 use crate::target::docker::{ClusterRequest, StateRoot};
+use crate::timeline::Listener;
+
+/// Shows the user what happens.
+pub trait Printer: Send + Sync {
+    /// Shows a line that matters.
+    fn message(&self, line: &str);
+    /// Shows a line about a wait, which may be left out.
+    fn progress(&self, line: &str);
+    /// Returns whether the user wants all details.
+    fn is_verbose(&self) -> bool {
+        false
+    }
+    /// Shows how a cluster is created or removed, until the result is dropped.
+    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync>;
+    /// Returns what shows the events of a run, if they are shown.
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener>;
+}
 
 /// What the library needs of the program that calls it.
 #[derive(Clone, Copy)]

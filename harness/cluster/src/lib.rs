@@ -36,6 +36,7 @@ pub mod emulation;
 #[doc(hidden)]
 pub mod engine;
 mod former_names;
+mod log_excerpt;
 #[doc(hidden)]
 pub mod pki;
 #[doc(hidden)]

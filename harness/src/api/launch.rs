@@ -105,7 +105,7 @@ async fn run(
 /// Hides the secrets of the cluster and of the jobs in errors and logs, and returns them.
 fn add_secrets(cluster: &Cluster, files: &Files) -> Result<RunSecrets, Failure> {
     let mut secrets = secrets::of_cluster(&cluster.setup().request);
-    secrets.add_all(&secrets::of_jobs(files));
+    secrets.add_all(&files.secrets());
     cluster
         .add_secrets(&secrets)
         .map_err(Failure::environment)?;

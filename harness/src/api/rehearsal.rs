@@ -231,7 +231,7 @@ impl Rehearsal {
         if let Some(watched) = &mut inputs.watched {
             watched.check_for(&test.setup.request).await?;
             cluster
-                .add_secrets(&secrets::of_jobs(&watched.files))
+                .add_secrets(&watched.files.secrets())
                 .map_err(Failure::environment)?;
         }
         let clusters = ClusterSource::Existing {
@@ -333,7 +333,7 @@ impl Rehearsal {
             _ => &self.selection.patterns[0],
         });
         let secrets = secrets::of_cluster(&test.setup.request);
-        let mut secrets = secrets::with_jobs(secrets, inputs.watched.as_ref());
+        let mut secrets = crate::jobs::add_job_secrets(secrets, inputs.watched.as_ref());
         secrets::add_named(&mut secrets, &self.selection.values);
         if let Some(terraform) = &self.terraform {
             terraform.add_secrets(&mut secrets);

@@ -3,10 +3,9 @@
 use rehearse_nomad::exit::Exit;
 
 use crate::cluster::{Setup, with_methods};
-use crate::host::{Host, test_inputs};
+use crate::host::{Host, Printer, test_inputs};
 use crate::progress::Progress;
 use crate::runner::{BusyWatch, TestInputs};
-use crate::runs::Printer;
 use crate::target::Target;
 use crate::timeline::Listener;
 use crate::{Failure, escape};

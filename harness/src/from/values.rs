@@ -11,7 +11,7 @@ use crate::causes::with_causes;
 use crate::escape;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-use crate::runs::Printer;
+use crate::host::Printer;
 use crate::runs::secrets::is_secret_name;
 use crate::terraform::aws::{AwsCluster, affects_output};
 use crate::terraform::definition::{Definition, DefinitionError};

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _};
 use rehearse_nomad::listing::is_ignored;
+use rehearse_nomad::secrets::RunSecrets;
 
 use super::launch::{self, JobCluster, JobInputs};
 use super::{Candidate, UserJob, ValuesFor};
@@ -30,6 +31,15 @@ pub struct Files {
 }
 
 impl Files {
+    /// Returns the values that the jobs get.
+    pub(crate) fn secrets(&self) -> RunSecrets {
+        let mut secrets = self.given.secrets();
+        for job in self.jobs.iter().filter_map(|job| job.file.to_json()) {
+            crate::runs::secrets::add_names(&mut secrets, &job);
+        }
+        secrets
+    }
+
     /// Reads the jobs that match these patterns.
     pub fn find(patterns: &[String], given: JobInputs) -> Result<Self, Failure> {
         let mut jobs = Vec::new();

@@ -33,7 +33,7 @@ pub use self::old_tree::OldTree;
 pub use self::progress::has_canaries;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
-pub use self::watched::{Watched, WithJobs};
+pub use self::watched::{Watched, WithJobs, add_job_secrets};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::secrets::RunSecrets;
 use serde_json::{Value, json};
 
 use super::files::Files;
@@ -466,4 +467,12 @@ fn start_with_old(
 /// Returns whether this is a pattern, standard input or a path, and so cannot be the ID of a job.
 fn names_files(name: &str) -> bool {
     name.contains(['*', '?', '/']) || name == "-" || Path::new(name).exists()
+}
+
+/// Adds the values that the jobs of a run get.
+pub fn add_job_secrets(mut secrets: RunSecrets, watched: Option<&Watched>) -> RunSecrets {
+    if let Some(watched) = watched {
+        secrets.add_all(&watched.files.secrets());
+    }
+    secrets
 }

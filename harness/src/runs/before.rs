@@ -1,7 +1,8 @@
 //! `--since`: compares the jobs that have not passed with their versions before the change. Usually the first run has
 //! started those already. Only if that does not decide, they get a cluster of their own.
 
-use super::{Part, Printer, Reporter, RunOptions, ScenarioRun, run_all, secrets};
+use super::{Part, Reporter, RunOptions, ScenarioRun, run_all, secrets};
+use crate::host::Printer;
 use crate::report::FullReport;
 use crate::report::app::JobOutcomes;
 
@@ -81,7 +82,7 @@ async fn run_old_versions(
     printer.progress(&format!(
         "trying the jobs from before the change, to compare: {names}"
     ));
-    let hidden = secrets::with_jobs(options.reporter.secrets().clone(), Some(&old));
+    let hidden = crate::jobs::add_job_secrets(options.reporter.secrets().clone(), Some(&old));
     let reporter = Reporter::open(
         &options.reporter.folder.join(FOLDER),
         &runs,

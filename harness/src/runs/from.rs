@@ -5,13 +5,13 @@ use std::sync::{Arc, Once};
 
 use rehearse_nomad::finding::{Finding, Kind};
 
-use super::{NewClusters, Printer, differences};
+use super::{NewClusters, differences};
 use crate::boot::as_written::AsWritten;
 use crate::boot::from_terraform::Coverage;
 use crate::boot::verdict::BootFinding as _;
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform};
-use crate::host::Host;
+use crate::host::{Host, Printer};
 use crate::progress::Progress;
 use crate::runner::AgentFiles;
 use crate::scenario::Scenario;

@@ -2,21 +2,20 @@
 //! the first run and updated after each, so that they are right even if the command is killed.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
+use std::{fs, io};
 
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_plan::lists::{grouped, joined};
 
-use super::{Printer, ScenarioRun};
+use super::ScenarioRun;
 use crate::escape;
 use crate::failure::Failure;
 use crate::finding::{Finding, Kind};
-use crate::host::lock;
+use crate::host::{Printer, lock};
 use crate::own_job::Mode;
 use crate::report::app::{AppTable, JobOutcomes};
 use crate::report::{self, FullReport, Report, Verdict};
@@ -31,7 +30,7 @@ pub const FILES: &[(&str, Text)] = &[
     ("results.json", |_, reports, _| report::to_json(reports)),
     ("junit.xml", Reporter::junit),
     ("summary.md", |_, reports, jobs| {
-        report::markdown_summary(reports, jobs)
+        report::markdown_summary(reports, jobs.map(AppTable::markdown).as_deref())
     }),
     ("index.html", Reporter::index),
 ];
@@ -343,7 +342,7 @@ impl Reporter {
             .iter()
             .map(|report| (report, self.page_of(report)))
             .collect();
-        report::index_page(&runs, jobs)
+        report::index_page(&runs, jobs.map(|table| table.render(&runs)).as_ref())
     }
 
     /// Returns the link from the summary page to the page of a run, if that is below the same folder.

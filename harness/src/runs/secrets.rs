@@ -7,25 +7,7 @@ pub use rehearse_nomad::secrets::is_secret_name;
 use serde_json::{Value, json};
 
 use crate::adapt::json::list;
-use crate::jobs::{Files, Watched};
 use crate::target::docker::ClusterRequest;
-
-/// Returns the values that jobs get.
-pub(crate) fn of_jobs(files: &Files) -> RunSecrets {
-    let mut secrets = files.given.secrets();
-    for job in files.jobs.iter().filter_map(|job| job.file.to_json()) {
-        add_names(&mut secrets, &job);
-    }
-    secrets
-}
-
-/// Adds the values that the jobs of a run get.
-pub fn with_jobs(mut secrets: RunSecrets, watched: Option<&Watched>) -> RunSecrets {
-    if let Some(watched) = watched {
-        secrets.add_all(&of_jobs(&watched.files));
-    }
-    secrets
-}
 
 /// Adds all texts and numbers of a value.
 pub(crate) fn add_texts(secrets: &mut RunSecrets, value: &Value) {

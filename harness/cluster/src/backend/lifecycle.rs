@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures::future::{join_all, try_join_all};
 
 use super::DockerCluster;
-use super::bring_up::{end_text, last_text, signal};
+use super::bring_up::{end_text, signal};
 use super::conditions::{self, Unready};
 use super::folder::{FolderError, StateRoot};
 use super::sweep::{self, Health, SweepError, Swept};
@@ -15,6 +15,7 @@ use crate::cause_of_end::{LINES_READ, since_last_start};
 use crate::causes::with_causes;
 use crate::docker::{ContainerState, DockerEngine, DockerError, DockerErrorKind, labels};
 use crate::emulation::{self, NotWorking, ProbeError};
+use crate::log_excerpt::last_text;
 use crate::nomad::{Api, ApiError};
 use crate::poll::{Look, eventually};
 use crate::progress::{Event, Progress};
@@ -555,7 +556,7 @@ impl DockerCluster {
             .map_err(|error| self.broken(&error))
     }
 
-    fn broken(&self, error: &super::companions::CompanionError) -> LifecycleError {
+    fn broken(&self, error: &crate::engine::companion::CompanionError) -> LifecycleError {
         LifecycleError::Broken {
             name: self.record.spec.name.clone(),
             missing: with_causes(error),

@@ -328,7 +328,7 @@ pub(super) fn container(
 pub enum FilesError {
     /// Consul or Vault.
     #[error(transparent)]
-    Companion(super::companions::CompanionError),
+    Companion(crate::engine::companion::CompanionError),
     /// Its Consul agent, in a cluster that already runs.
     #[error(transparent)]
     Consul(Box<super::UpError>),

@@ -11,6 +11,7 @@ use crate::docker::{
     archive, labels, read_log, run_and_remove,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
+use crate::log_excerpt::LOG_LINES;
 use crate::owner::Owner;
 use crate::spec::{AgentName, DataSize, Filter};
 use crate::target::{ExecOutput, Target as _};
@@ -29,7 +30,7 @@ pub enum ToolError {
     DataGone,
     /// Vault could not be unsealed.
     #[error(transparent)]
-    Companion(#[from] Box<super::companions::CompanionError>),
+    Companion(#[from] Box<crate::engine::companion::CompanionError>),
     /// The cluster's folder cannot be used.
     #[error(transparent)]
     Folder(#[from] super::FolderError),
@@ -283,9 +284,6 @@ impl DockerCluster {
         }
     }
 }
-
-/// How many lines of an agent's log are shown in an error.
-pub(super) const LOG_LINES: usize = 12;
 
 /// Returns the last lines of a container's log, or a text that says why they cannot be read.
 pub(super) async fn log_end(docker: &dyn DockerEngine, container: &str) -> String {

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
+pub use super::companion_error::CompanionError;
 use super::images::{self, ImageCache};
 use super::{
     EngineContext, EngineError, EngineRequest, ReleaseError, Supply, assembly, binary, image, shim,
 };
-use crate::backend::companions::CompanionError;
 use crate::companion::Product;
 use crate::spec::Arch;
 

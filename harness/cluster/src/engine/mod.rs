@@ -6,6 +6,7 @@ mod binary;
 mod choice;
 mod cloud;
 pub mod companion;
+mod companion_error;
 mod elf;
 #[cfg(all(feature = "simulator", target_os = "linux"))]
 mod embedded;

@@ -30,8 +30,8 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use rehearse_cluster::backend::as_written::FilesError;
-use rehearse_cluster::backend::companions::CompanionError;
 use rehearse_cluster::backend::{Record, UpError};
+use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::aws::{AwsCluster, Image, Machine, MadeUp, Places, Secrets, Step, parts};

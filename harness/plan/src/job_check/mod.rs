@@ -5,6 +5,7 @@
 //! `refused` checks for everything that servers reject, including blocks that the simulator ignores.
 
 mod file;
+mod job_files;
 mod json;
 mod large_maps;
 mod meaning;
@@ -48,6 +49,7 @@ pub use self::CheckOptions as Ground;
 /// The former name of [`Position`].
 #[doc(hidden)]
 pub use self::Position as Place;
+pub use self::job_files::{JobFile, JobFileError};
 
 /// The oldest version that is supported.
 pub const OLDEST: Version = Version::new(1, 1, 0);

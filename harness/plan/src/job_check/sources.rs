@@ -10,7 +10,7 @@ use rehearse_nomad::listing::{self, Depth, Reason};
 
 use super::file::read_in_any_encoding;
 use super::{FileError, Finding, Position, is_job_file, read};
-use crate::lint::{JobFile, JobFileError};
+use crate::job_check::{JobFile, JobFileError};
 use crate::terraform::provenance::LineSites;
 use crate::terraform::source::Site;
 use crate::terraform::value::{Cause, Value};

@@ -8,7 +8,7 @@ use rehearse_nomad::listing::{self, Depth};
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
 use crate::job_check::Severity::{Error, Note, Warning};
-use crate::job_check::{self, About, CheckOptions, FileError, JobText};
+use crate::job_check::{self, About, CheckOptions, JobFile, JobText};
 use crate::terraform::Configuration;
 use crate::terraform::aws::AwsCluster;
 use crate::terraform::source::Site;
@@ -87,52 +87,6 @@ pub(super) const RULES: &[Rule] = &[
         check: unchecked_jobs,
     },
 ];
-
-#[derive(Clone, Debug)]
-pub struct JobFile {
-    pub path: PathBuf,
-    /// Its content.
-    pub text: String,
-}
-
-/// Why a job file, or a folder with job files, cannot be read.
-#[derive(Debug, thiserror::Error)]
-pub enum JobFileError {
-    /// The folder cannot be read.
-    #[error("cannot read `{}`", path.display())]
-    Folder {
-        /// The folder.
-        path: PathBuf,
-        /// The operating system's error.
-        source: std::io::Error,
-    },
-    /// The file cannot be read.
-    #[error(transparent)]
-    File(#[from] FileError),
-}
-
-impl JobFile {
-    /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
-    /// other `*.json` and `*.hcl` that contain a job). Hidden files and backups are skipped.
-    ///
-    /// # Errors
-    ///
-    /// If the file, the folder, or anything below it cannot be read.
-    pub fn find(path: &Path) -> Result<Vec<Self>, JobFileError> {
-        let mut paths = vec![path.to_owned()];
-        if path.is_dir() {
-            paths = listing::files(path, Depth::All)
-                .map_err(|(path, source)| JobFileError::Folder { path, source })?;
-            paths.retain(|path| job_check::is_job_file(path) == Ok(true));
-        }
-        let mut found = Vec::new();
-        for path in paths {
-            let text = job_check::read_in_any_encoding(&path)?;
-            found.push(Self { path, text });
-        }
-        Ok(found)
-    }
-}
 
 /// Returns the findings about the jobs.
 pub(super) fn findings(

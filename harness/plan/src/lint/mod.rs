@@ -41,10 +41,10 @@ use crate::terraform::source::Site;
 #[doc(hidden)]
 pub use self::format::folded;
 pub use self::format::{sarif, text};
-pub use self::jobs::{JobFile, JobFileError};
 #[doc(hidden)]
 pub use self::obstacles::{Obstacle, ObstacleKind, obstacles};
 pub use self::unknown::OUTDATED;
+pub use crate::job_check::{JobFile, JobFileError};
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

@@ -8,9 +8,10 @@ use regex::regex;
 use rehearse_shell::{Words, file_name};
 use semver::Version;
 
-use super::jobs::{self, JobFile};
+use super::jobs;
 use super::{Hit, commands};
 use crate::job_check;
+use crate::job_check::JobFile;
 use crate::lists::quoted;
 use crate::spec::Role;
 use crate::terraform::aws::{AwsCluster, Image, Machine, Templates, parts};

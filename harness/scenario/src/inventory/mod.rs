@@ -16,6 +16,7 @@ use serde_json::Value;
 
 pub use self::summary::Summary;
 use crate::finding::Kind;
+use crate::report::inventory::Details;
 use crate::report::{AgentReport, Configuration, FullReport};
 
 /// The file in which an inventory is stored, as a report without steps.
@@ -32,39 +33,6 @@ pub struct Inventory {
     pub(crate) configuration: Configuration,
     /// `None` for simulated agents.
     pub(crate) details: Option<Details>,
-}
-
-/// The part of an inventory that the released [`Configuration`] has no place for.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Details {
-    #[serde(default = "Format::first")]
-    pub format: Format,
-    pub cluster: Settings,
-    /// Each agent's `version`, the rest of its configuration as `agent.*`, and its `node.*`.
-    pub machines: Configuration,
-    /// The reasons, by the first part of the keys that `cluster` lacks, e.g. `namespace`.
-    pub not_read: BTreeMap<String, String>,
-    /// The names of the nodes that are down. They are not among the agents.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub down: Vec<String>,
-}
-
-/// Says which keys an inventory has, so that one that it never stored does not count as not set.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Format(u32);
-
-impl Format {
-    pub const LATEST: Self = Self(2);
-
-    pub fn first() -> Self {
-        Self(1)
-    }
-}
-
-impl Default for Format {
-    fn default() -> Self {
-        Self::LATEST
-    }
 }
 
 impl Inventory {

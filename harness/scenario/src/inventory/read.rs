@@ -8,10 +8,11 @@ use tokio::sync::Semaphore;
 
 use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
-use super::{Details, Inventory, Settings};
+use super::{Inventory, Settings};
 use crate::agent_config;
 use crate::causes::with_causes;
 use crate::nomad::{ReadOnlyApi, segment};
+use crate::report::inventory::Details;
 use crate::report::{Answer, Configuration};
 use crate::target::Target;
 

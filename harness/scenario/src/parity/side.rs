@@ -6,8 +6,9 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 
 use crate::finding::Finding;
-use crate::inventory::{self, Details};
+use crate::inventory;
 use crate::measure::quantile;
+use crate::report::inventory::Details;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 use crate::timeline::{Kind, Timeline};

@@ -289,7 +289,7 @@ fn only_verdicts_that_prove_something_agree() {
             .iter_mut()
             .flat_map(|side| side.runs.values_mut().flatten())
         {
-            run.inventory = Some(crate::inventory::Details::default());
+            run.inventory = Some(crate::report::inventory::Details::default());
         }
         compare(&sides, &Tolerances::default())
     };

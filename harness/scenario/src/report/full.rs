@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::scheduler::SchedulerReport;
 use super::{Report, notes};
 use crate::finding::{Finding, Kind};
-use crate::inventory::Details;
 use crate::job::observed::Observed;
 use crate::nomad::types::Evaluation;
+use crate::report::inventory::Details;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

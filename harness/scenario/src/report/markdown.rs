@@ -1,13 +1,12 @@
 //! Reports for the summary page of a build, in GitHub's Markdown.
 
-use super::app::AppTable;
 use super::text::{failed_step, format_limits, format_number};
 use super::{FullReport, Verdict, outages};
 use crate::escape::markdown as plain;
 
-/// Returns a table of the runs, and a table with the measurements of each.
+/// Returns a table of the runs, and a table with the measurements of each. The table of `job test` comes first.
 #[must_use]
-pub fn markdown_summary(reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
+pub fn markdown_summary(reports: &[FullReport], job_table: Option<&str>) -> String {
     let mut text = String::new();
     if reports.iter().any(|report| report.engine.simulated) {
         text.push_str(
@@ -15,8 +14,8 @@ pub fn markdown_summary(reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> 
              simulator.\n\n",
         );
     }
-    text.extend(jobs.map(AppTable::markdown));
-    if jobs.is_some() && reports.is_empty() {
+    text.extend(job_table);
+    if job_table.is_some() && reports.is_empty() {
         return text;
     }
     text.push_str("| scenario | verdict | engine | on | took | seed |\n");

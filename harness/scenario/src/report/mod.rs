@@ -8,6 +8,7 @@ mod assumptions;
 mod configuration;
 mod full;
 pub(crate) mod html;
+pub(crate) mod inventory;
 mod json;
 mod junit;
 pub(crate) mod markdown;
@@ -41,7 +42,7 @@ pub use text::live_line;
 #[doc(hidden)]
 pub use {
     full::{FullReport, distinct},
-    html::{index_page, run_page},
+    html::{RenderedJobTable, index_page, run_page},
     junit::junit_suite,
     markdown::markdown_summary,
     text::terminal_summary,

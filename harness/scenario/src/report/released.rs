@@ -24,10 +24,9 @@ pub fn to_junit(reports: &[Report]) -> String {
 #[must_use]
 pub fn to_markdown(reports: &[Report]) -> String {
     let reports = full(reports);
-    markdown::markdown_summary(
-        &reports,
-        AppTable::new(&JobOutcomes::of(&reports), &reports).as_ref(),
-    )
+    let outcomes = JobOutcomes::of(&reports);
+    let job_table = AppTable::new(&outcomes, &reports).map(|table| table.markdown());
+    markdown::markdown_summary(&reports, job_table.as_deref())
 }
 
 /// Returns the page of one run.
@@ -42,8 +41,7 @@ pub fn to_index(runs: &[(&Report, Option<String>)]) -> String {
     let (reports, addresses): (Vec<_>, Vec<_>) = runs.iter().cloned().unzip();
     let reports = full(reports);
     let runs = Vec::from_iter(reports.iter().zip(addresses));
-    html::index_page(
-        &runs,
-        AppTable::new(&JobOutcomes::of(&reports), &reports).as_ref(),
-    )
+    let outcomes = JobOutcomes::of(&reports);
+    let job_table = AppTable::new(&outcomes, &reports).map(|table| table.render(&runs));
+    html::index_page(&runs, job_table.as_ref())
 }

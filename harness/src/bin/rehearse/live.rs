@@ -367,7 +367,7 @@ impl LiveRun<'_> {
         listing.add("others", &session.other_jobs());
         listing.add_plans(&plans);
         listing.add("safety", &session.safety_lines());
-        let secrets = secrets::with_jobs(context.secrets(), watched);
+        let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), watched);
         if !self.attach.yes {
             if context.invocation.is_typed("report") {
                 let file = session.store_inventory(self.reports, secrets).await?;

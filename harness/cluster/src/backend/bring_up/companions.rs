@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 use super::layout::main_program;
 use super::{Attempt, UpError};
 use crate::backend::as_written::FilesError;
-use crate::backend::companions::{CompanionError, CompanionRequest, Stored};
+use crate::backend::companions::{CompanionRequest, Stored};
 use crate::companion::Product;
 use crate::docker::EngineFacts;
-use crate::engine::companion::{Installed, Source};
+use crate::engine::companion::{CompanionError, Installed, Source};
 use crate::engine::{BUILT_IN, EngineError, EngineKind, Program};
 use crate::spec::Arch;
 

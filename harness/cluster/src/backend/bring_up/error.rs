@@ -2,19 +2,19 @@
 
 use super::hint::hint;
 use crate::agent_config::ConfigError;
-use crate::backend::CloseError;
-use crate::backend::companions::CompanionError;
 use crate::backend::conditions::Unready;
 use crate::backend::folder::FolderError;
-use crate::backend::lifecycle;
 use crate::backend::plan::FilesError;
 use crate::backend::snapshot::SnapshotError;
 use crate::backend::sweep::SweepError;
-use crate::backend::tool::{LOG_LINES, ToolError};
+use crate::backend::tool::ToolError;
+use crate::backend::{CloseError, lifecycle};
 use crate::cause_of_end;
 use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
+use crate::engine::companion::CompanionError;
+use crate::log_excerpt::{last_text, log_text};
 use crate::nomad::ApiError;
 use crate::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_closed};
 use crate::tls::TlsError;
@@ -229,18 +229,6 @@ fn lines(errors: &[ConfigError]) -> String {
     lines.join("\n")
 }
 
-fn log_text(agent: &AgentName, log: &str) -> String {
-    if log.trim().is_empty() {
-        return format!("\n  `{agent}` logged nothing");
-    }
-    let mut text = format!("\n  last lines of `{agent}`:");
-    for line in log.lines() {
-        text.push_str("\n    ");
-        text.push_str(line);
-    }
-    text
-}
-
 /// Returns the cause from the log of an agent that ended. If a signal ended it, the log contains no cause.
 fn own_cause(code: i64, log: &str) -> Option<String> {
     signal(code)
@@ -254,13 +242,6 @@ pub(in crate::backend) fn end_text(agent: &AgentName, code: i64, log: &str) -> S
     let cause = own_cause(code, log);
     let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
     format!("{cause}{}", last_text(agent, log))
-}
-
-/// Returns the end of an agent's log.
-pub(in crate::backend) fn last_text(agent: &AgentName, log: &str) -> String {
-    let lines: Vec<&str> = log.lines().collect();
-    let end = lines[lines.len().saturating_sub(LOG_LINES)..].join("\n");
-    log_text(agent, &end)
 }
 
 fn unready_text(

@@ -39,7 +39,7 @@ use crate::progress::Progress;
 use crate::spec::{ClusterSpec, Subnet};
 
 pub use error::UpError;
-pub(super) use error::{end_text, last_text, signal};
+pub(super) use error::{end_text, signal};
 
 /// How to start a cluster.
 #[derive(Clone, Debug, Default)]

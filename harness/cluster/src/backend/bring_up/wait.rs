@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::{Attempt, UpError};
 use crate::backend::DockerCluster;
-use crate::backend::companions::CompanionError;
 use crate::backend::conditions::{self, Region, Unready};
 use crate::backend::folder::Record;
 use crate::backend::own_setting::RefusedSetting;
@@ -13,6 +12,7 @@ use crate::backend::plan::FilesError;
 use crate::backend::tool::{last_lines, log_end};
 use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
+use crate::engine::companion::CompanionError;
 use crate::nomad::Token;
 use crate::poll::{Look, eventually};
 use crate::spec::AgentName;

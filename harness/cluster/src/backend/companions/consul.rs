@@ -5,13 +5,14 @@ use semver::Version;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
-use super::{CompanionError, Member};
+use super::Member;
 use crate::backend::as_written::OwnConsul;
 use crate::backend::plan::Common;
 use crate::backend::{DockerCluster, FolderError, UpError};
 use crate::companion::{Product, ROLE};
 use crate::docker::{Attachment, ContainerPlan, PublishedPort, labels};
 use crate::engine::BUILT_IN;
+use crate::engine::companion::CompanionError;
 use crate::nomad::Token;
 use crate::spec::AgentName;
 

@@ -6,9 +6,9 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use serde_json::{Value, json};
 use yasna::models::ObjectIdentifier;
 
-use super::CompanionError;
 use crate::backend::DockerCluster;
 use crate::companion::{AUTH_PATH, Product, ROLE};
+use crate::engine::companion::CompanionError;
 use crate::nomad::Exchange;
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];

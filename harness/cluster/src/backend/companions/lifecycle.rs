@@ -3,11 +3,12 @@
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::{CompanionError, CompanionRequest, Member, vault};
+use super::{CompanionRequest, Member, vault};
 use crate::backend::DockerCluster;
 use crate::backend::tool::ToolError;
 use crate::companion::Product;
 use crate::docker::{ContainerState, DockerError};
+use crate::engine::companion::CompanionError;
 use crate::spec::AgentName;
 use crate::target::Target as _;
 

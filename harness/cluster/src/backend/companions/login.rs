@@ -3,10 +3,11 @@
 
 use serde_json::{Value, json};
 
-use super::{CompanionError, LOOK_AGAIN};
+use super::LOOK_AGAIN;
 use crate::agent_config::CLIENT_CONSUL_TOKEN;
 use crate::backend::{DockerCluster, FolderError};
 use crate::companion::{Companion, Product};
+use crate::engine::companion::CompanionError;
 use crate::engine::{BUILT_IN, have_run};
 use crate::nomad::Api;
 use crate::poll::{Look, eventually};

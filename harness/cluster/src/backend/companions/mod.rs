@@ -2,7 +2,6 @@
 //! are one machine: they share addresses and network faults, and end together. Vault is a machine of its own.
 
 mod consul;
-mod error;
 mod identity;
 mod lifecycle;
 mod login;
@@ -16,13 +15,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
-pub use self::error::CompanionError;
 use super::plan::{Common, free_ports};
 use super::{DockerCluster, FolderError, Reach, Record};
 use crate::agent_config::companions as settings;
 use crate::companion::{Companion, Product};
 use crate::docker::{ContainerPlan, DockerError, archive, labels};
 use crate::engine::AGENT_USER;
+use crate::engine::companion::CompanionError;
 use crate::engine::companion::{Installed, Source, path_of};
 use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use crate::poll::{Look, eventually};

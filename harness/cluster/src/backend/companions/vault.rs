@@ -2,11 +2,12 @@
 
 use serde_json::json;
 
-use super::{CompanionError, Member};
+use super::Member;
 use crate::backend::plan::{Common, PORT_TRIES_MAX};
 use crate::backend::{DockerCluster, UpError};
 use crate::companion::Product;
 use crate::docker::{Attachment, DockerErrorKind, PublishedPort};
+use crate::engine::companion::CompanionError;
 
 pub(super) const PORT: u16 = 8200;
 

@@ -21,6 +21,7 @@ use crate::escape;
 use crate::finding::{Finding, Kind, to_notes};
 use crate::job::Mode;
 use crate::plural::counted;
+use crate::report::RenderedJobTable;
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
@@ -117,6 +118,16 @@ impl<'r> AppTable<'r> {
         let rows = self.rows.iter().copied();
         rows.filter(|row| self.outcomes.verdict_of(row) == verdict)
             .collect()
+    }
+
+    /// Returns the table for the page of these runs, each of which has the address of its own page if there is one.
+    pub fn render(&self, runs: &[(&FullReport, Option<String>)]) -> RenderedJobTable {
+        RenderedJobTable {
+            title: self.title().to_string(),
+            tally: self.tally(),
+            headline: self.headline(),
+            html: self.html(runs),
+        }
     }
 
     /// Returns the colour, the result and its subject, for the top of each output. It is green only if all jobs have passed.
@@ -304,7 +315,7 @@ impl<'r> AppTable<'r> {
         )
     }
 
-    pub(super) fn markdown(&self) -> String {
+    pub fn markdown(&self) -> String {
         let head = self
             .first_line()
             .map(|line| format!("## {}\n\n", escape::markdown(&line)));

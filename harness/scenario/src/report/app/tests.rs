@@ -254,7 +254,7 @@ fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected
         "{case}: {text}"
     );
 
-    let summary = markdown_summary(reports, Some(&table));
+    let summary = markdown_summary(reports, Some(&table.markdown()));
     let word = headline.split(':').next().unwrap();
     assert!(
         summary.starts_with(&format!("## {word}")),
@@ -265,10 +265,8 @@ fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected
         "{case}: {summary}"
     );
 
-    let page = index_page(
-        &Vec::from_iter(reports.iter().map(|run| (run, None))),
-        Some(&table),
-    );
+    let runs = &Vec::from_iter(reports.iter().map(|run| (run, None)));
+    let page = index_page(runs, Some(&table.render(runs)));
     assert!(page.contains(&format!("\"verdict\">{word}<")), "{case}");
     assert!(
         page.contains(&format!("<td>web</td><td>{result}</td>")),

@@ -5,26 +5,37 @@ use std::cmp::Reverse;
 use super::tables::{list, section};
 use super::{escaped, escaped_with_code, format_ms, page};
 use crate::finding::Kind;
-use crate::report::app::AppTable;
 use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_counts};
+
+/// The result of `job test`, which the page shows in place of the list of runs.
+pub struct RenderedJobTable {
+    pub(crate) title: String,
+    pub(crate) tally: String,
+    /// The colour, the result and its subject.
+    pub(crate) headline: (Verdict, &'static str, String),
+    pub(crate) html: String,
+}
 
 /// Returns a page for several runs, each with the address of its own page if it has one.
 #[must_use]
-pub fn index_page(runs: &[(&FullReport, Option<String>)], app: Option<&AppTable<'_>>) -> String {
+pub fn index_page(
+    runs: &[(&FullReport, Option<String>)],
+    jobs: Option<&RenderedJobTable>,
+) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
     let verdict = combined_verdict(runs.iter().map(|(full, _)| &full.report));
     let tally = verdict_counts(reports.clone());
     let simulated = runs.iter().any(|(report, _)| report.engine.simulated);
-    let tally = app.map_or(tally, AppTable::tally);
-    let (verdict, word, lead) = match app.map(AppTable::headline) {
+    let tally = jobs.map_or(tally, |table| table.tally.clone());
+    let (verdict, word, lead) = match jobs.map(|table| table.headline.clone()) {
         None | Some((Verdict::Passed, ..)) => (verdict, verdict.to_string(), tally.clone()),
         Some((verdict, word, subject)) => {
             let lead = format!("{word}: {}<br>{tally}", escaped_with_code(&subject));
             (verdict, word.to_owned(), lead)
         }
     };
-    let title = app.map_or("Rehearsal".to_owned(), |app| {
-        format!("Rehearsal of {}", app.title())
+    let title = jobs.map_or("Rehearsal".to_owned(), |table| {
+        format!("Rehearsal of {}", table.title)
     });
     let mut body = format!(
         "<header class=\"hero {verdict}\">\n<p class=\"verdict\">{word}</p>\n\
@@ -38,8 +49,8 @@ pub fn index_page(runs: &[(&FullReport, Option<String>)], app: Option<&AppTable<
         },
     );
     body.push_str(&other_jobs(reports.clone()));
-    if let Some(table) = app {
-        return page(&format!("{title}: {tally}"), &(body + &table.html(runs)));
+    if let Some(table) = jobs {
+        return page(&format!("{title}: {tally}"), &(body + &table.html));
     }
     body.push_str(&crate::report::scheduler::html(reports.clone()));
     body.push_str("<section class=\"runs\">\n");

@@ -16,7 +16,7 @@ use super::allocations::Allocation;
 use crate::spec::AgentName;
 use crate::timeline::Timeline;
 
-pub use index::index_page;
+pub use index::{RenderedJobTable, index_page};
 pub(crate) use page::{escaped, escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.

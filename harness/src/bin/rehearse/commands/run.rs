@@ -368,7 +368,7 @@ async fn run_here(
         mode,
         ..Terminal::new(context.format, args.steps)
     };
-    let secrets = runs::secrets::with_jobs(context.secrets(), watched);
+    let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), watched);
     let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
     let interrupt = signals::interrupt();
     let (mut clusters, agent_files) = match prepare(args, &runs, context).await {

@@ -9,16 +9,16 @@ use std::sync::Mutex;
 use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
-use nomad_harness::host::lock;
+use nomad_harness::host::{Printer, lock};
 use nomad_harness::own_job::Mode;
 use nomad_harness::progress::Progress;
 use nomad_harness::report::app::{AppTable, annotations};
-use nomad_harness::report::{FullReport, Verdict};
+use nomad_harness::report::{self, FullReport, Verdict};
 use nomad_harness::runner::{PROGRESS, SUSPECTED};
-use nomad_harness::runs::{ONLY_CHECKS, Printer, Reporter, Summary};
+use nomad_harness::runs::{ONLY_CHECKS, Reporter, Summary};
 use nomad_harness::target::Target;
 use nomad_harness::timeline::{Kind, Listener};
-use nomad_harness::{causes, escape, finding, report};
+use nomad_harness::{causes, escape, finding};
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
@@ -179,7 +179,8 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Ok(_) if nothing_ran => {}
         Ok(page) => output::progress(&format!("page: {}", page.display())),
     }
-    output::add_to_build_summary(&report::markdown_summary(reports, table.as_ref()));
+    let job_table = table.as_ref().map(AppTable::markdown);
+    output::add_to_build_summary(&report::markdown_summary(reports, job_table.as_deref()));
     annotate(summary);
 }
 

@@ -110,7 +110,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         mode: watched.mode,
         ..Terminal::new(context.format, args.steps)
     };
-    let secrets = runs::secrets::with_jobs(context.secrets(), Some(&watched));
+    let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), Some(&watched));
     let mut jobs = watched.outcomes(&secrets);
     jobs.fails_on_untested = args.fail_on == FailOn::Untested;
     let nomad = expected_nomad(&request, &watched, context).await;

@@ -7,12 +7,11 @@ use std::process::ExitCode;
 use hcl_edit::Decorate as _;
 use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use nomad_harness::host::Printer;
 use nomad_harness::progress::Progress;
 use nomad_harness::report::{FullReport, Report};
 use nomad_harness::runner::{Interrupt, write_whole};
-use nomad_harness::runs::{
-    self, ClusterSource, Printer, Reporter, RunOptions, ScenarioRun, repeat_command,
-};
+use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use nomad_harness::scenario::{self, ENDING};
 use nomad_harness::shrink::{self, BrokenRule, Steps};
 use nomad_harness::target::{EngineInfo, Target};

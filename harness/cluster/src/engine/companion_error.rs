@@ -2,9 +2,9 @@
 
 use semver::Version;
 
-use crate::backend::bring_up::last_text;
 use crate::companion::{Product, SecretError};
 use crate::engine::{EngineError, ReleaseError};
+use crate::log_excerpt::last_text;
 use crate::poll::PollError;
 use crate::spec::AgentName;
 
