@@ -3,10 +3,9 @@
 use std::path::Path;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+use rehearse_nomad::escape;
 use rehearse_nomad::secrets::is_secret_name;
-
-use crate::escape;
-use crate::terraform::aws::names_a_secret;
+use rehearse_plan::aws::names_a_secret;
 
 /// How many excerpts are shown for one list of messages. More would hide the messages.
 const MOST: usize = 10;
@@ -29,7 +28,10 @@ impl Excerpts {
         if self.tried > MOST {
             return None;
         }
-        let lines: Vec<&str> = agent::without_mark(text).lines().take(line).collect();
+        let lines: Vec<&str> = rehearse_hcl::without_mark(text)
+            .lines()
+            .take(line)
+            .collect();
         let (source, above) = lines.split_last().filter(|_| lines.len() == line)?;
         let is_shown = !source.trim().is_empty() && !may_be_secret(source, above);
         is_shown.then(|| render(source, line, column))

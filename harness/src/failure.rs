@@ -3,27 +3,28 @@
 use std::error::Error;
 use std::fmt;
 
-use rehearse_live::attach::AttachError;
-use rehearse_nomad::exit::Exit;
-
-use crate::aws::AwsError;
-use crate::boot::BootError;
-use crate::boot::from_terraform::FromError;
-use crate::boot::verdict::BootFinding as _;
-use crate::cluster::StartError;
-use crate::docker::{ConnectError, DockerError};
-use crate::engine::EngineError;
-use crate::excerpt::Excerpts;
-use crate::nomad::ApiError;
-use crate::scenario::Problem;
-use crate::target::aws::{AccessError, AttachmentError, JournalError, LeverError};
-use crate::target::docker::as_written::FilesError;
-use crate::target::docker::companions::CompanionError;
-use crate::target::docker::snapshot::SnapshotError;
-use crate::target::docker::{
+use rehearse_cluster::backend::as_written::FilesError;
+use rehearse_cluster::backend::snapshot::SnapshotError;
+use rehearse_cluster::backend::{
     FolderError, LifecycleError, OpenError, ReachError, SweepError, UpError,
 };
-use crate::{causes, escape};
+use rehearse_cluster::cluster::StartError;
+use rehearse_cluster::docker::{ConnectError, DockerError};
+use rehearse_cluster::engine::EngineError;
+use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_first_boot::BootError;
+use rehearse_first_boot::from_terraform::FromError;
+use rehearse_first_boot::verdict::BootFinding as _;
+use rehearse_live::attach::AttachError;
+use rehearse_live::aws::AwsError;
+use rehearse_live::cluster::{AccessError, AttachmentError, LeverError};
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::exit::Exit;
+use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::{causes, escape};
+use rehearse_scenario::scenario::Problem;
+
+use crate::excerpt::Excerpts;
 
 /// An error that ends a command or a test. `Display` and `Debug` both show its causes and its hint.
 ///
@@ -255,7 +256,7 @@ impl From<StartError> for Failure {
 }
 
 fn engine_code(error: &EngineError) -> Exit {
-    use crate::engine::ReleaseError;
+    use rehearse_cluster::engine::ReleaseError;
     match error {
         EngineError::License(_)
         | EngineError::NoSuchFile { .. }

@@ -5,15 +5,16 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 pub use rehearse_scenario::mutex::lock;
 
-use crate::docker::DockerEngine;
-use crate::environment::Environment;
+use rehearse_cluster::backend::{ClusterRequest, StateRoot};
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::process;
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Listener;
+use rehearse_scenario::runner::{MachineLoad, TestInputs};
+
 use crate::failure::Failure;
-use crate::process;
-use crate::progress::Progress;
-use crate::runner::{MachineLoad, TestInputs};
-use crate::target::Target;
-use crate::target::docker::{ClusterRequest, StateRoot};
-use crate::timeline::Listener;
 
 /// Shows the user what happens.
 pub trait Printer: Send + Sync {

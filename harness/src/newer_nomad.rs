@@ -1,14 +1,13 @@
 //! Finds out why the default release of Nomad is too old for a command, which then gets the newest known one. Each reason
 //! continues "choosing Nomad X instead of the default, Y, because".
 
+use rehearse_cluster::engine::{DEFAULT_VERSION, release};
+use rehearse_nomad::agent_config::fault;
+use rehearse_plan::job_check::{self, CheckOptions, Finding, Severity};
+use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::Step;
 use semver::Version;
-
-use crate::agent_config::fault;
-use crate::engine::{DEFAULT_VERSION, release};
-use crate::job_check::{self, CheckOptions, Finding, Severity};
-use crate::runner::AgentFiles;
-use crate::scenario::Scenario;
-use crate::step::Step;
 
 /// `check` returns the findings of `job check` for a version. A mistake that the newest version rejects, too, is no reason.
 pub fn for_job(check: impl Fn(&Version) -> Vec<Finding>) -> Option<String> {
@@ -25,7 +24,7 @@ pub fn for_job(check: impl Fn(&Version) -> Vec<Finding>) -> Option<String> {
     }
     let error = errors.first()?;
     let (file, line, message) = (&error.file, error.place?.line, &error.message);
-    Some(crate::escape::line(&format!(
+    Some(rehearse_nomad::escape::line(&format!(
         "that rejects line {line} of {file}: {message}"
     )))
 }
@@ -68,7 +67,7 @@ fn for_setting(key: &str) -> Option<String> {
     {
         return None;
     }
-    Some(crate::escape::line(&format!(
+    Some(rehearse_nomad::escape::line(&format!(
         "that lacks the setting `{key}`"
     )))
 }
@@ -79,7 +78,7 @@ mod tests {
 
     #[test]
     fn no_built_in_scenario_needs_a_version_that_has_never_run() {
-        for scenario in crate::scenario::built_in() {
+        for scenario in rehearse_scenario::scenario::built_in() {
             assert_eq!(for_scenario(&scenario), None);
         }
     }

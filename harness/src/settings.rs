@@ -5,16 +5,16 @@
 //! (`clap`), so they are defined only once. This is in the library, not in the command, so that the parser
 //! tests and fuzz targets reach it.
 
-use agent::hcl_text;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 use hcl_edit::Span;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
+use rehearse_hcl::text;
+use rehearse_nomad::spelling::suggest;
+use rehearse_scenario::scenario::Problem;
 
-use crate::grammar::suggest;
 use crate::runs::CONFIRMATIONS;
-use crate::scenario::Problem;
 
 /// Prefix of all environment variables that set an option.
 pub const PREFIX: &str = "REHEARSE_";
@@ -91,13 +91,13 @@ pub struct Setting {
 
 /// All problems of the file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", crate::escape::joined(.0))]
+#[error("{}", rehearse_nomad::escape::joined(.0))]
 pub struct SettingsError(pub Vec<String>);
 
 /// Returns the text that the file sets for a key outside of all blocks, if the file can be parsed.
 #[must_use]
 pub fn top_level_text(text: &str, key: &str) -> Option<String> {
-    let body = hcl_text::parse_body(text).ok()?;
+    let body = text::parse_body(text).ok()?;
     let value = &body.get_attribute(key)?.value;
     value.as_str().map(str::to_owned)
 }
@@ -125,7 +125,7 @@ pub fn read_with_positions(
     command: &Command,
     refused: &dyn Fn(&Setting) -> Option<String>,
 ) -> Result<Vec<Setting>, Vec<Problem>> {
-    let body = hcl_text::parse_body(text).map_err(|error| vec![Problem::syntax(file, error)])?;
+    let body = text::parse_body(text).map_err(|error| vec![Problem::syntax(file, error)])?;
     let mut reader = Reader {
         file,
         text,

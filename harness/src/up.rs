@@ -1,13 +1,14 @@
 //! Starts one cluster, for `rehearse up` and for tests.
 
-use crate::boot::from_terraform::Coverage;
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_nomad::target::Target as _;
+
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform, brief};
 use crate::host::Host;
 use crate::jobs::Files;
 use crate::runs::ignored_settings;
-use crate::target::Target as _;
-use crate::target::docker::{ClusterRequest, DockerCluster};
 
 /// A cluster that is ready.
 pub struct Started {

@@ -13,10 +13,10 @@ use std::path::Path;
 use std::process::Command;
 
 use libtest_mimic::Arguments;
-use nomad_harness::process;
-use nomad_harness::report::{Report, Verdict};
-use nomad_harness::scenario::{self, Scenario};
-use nomad_harness::target::Capability;
+use rehearse_cluster::process;
+use rehearse_nomad::target::Capability;
+use rehearse_scenario::report::{Report, Verdict};
+use rehearse_scenario::scenario::{self, Scenario};
 
 use needs::{Need, Test, find};
 

@@ -17,20 +17,20 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::agent_config::{CONFIG_DIR, DATA_DIR, DENIED_FINGERPRINTS, alloc_mounts_line};
+use rehearse_nomad::client::{Api, ApiConfig, ApiError};
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::spec::{Arch, HTTP_PORT};
+use rehearse_nomad::target::EngineInfo;
 use semver::Version;
 use testcontainers::bollard::models::PortBinding;
 use testcontainers::core::{ContainerPort, CopyToContainer, WaitFor};
 use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, TestcontainersError};
 
-use crate::agent_config::{CONFIG_DIR, DATA_DIR, DENIED_FINGERPRINTS, alloc_mounts_line};
 use crate::docker::{self, ConnectError, labels};
 use crate::engine::{self, AGENT_USER, EngineError, EngineRequest, Program};
-use crate::environment::Environment;
-use crate::nomad::{Api, ApiConfig, ApiError};
-use crate::poll::{Look, PollError, eventually};
 use crate::progress::Progress;
-use crate::spec::{Arch, HTTP_PORT};
-use crate::target::EngineInfo;
 
 /// How long a development agent may take until it has elected itself and its node is ready. Nomad's
 /// election takes 1 to 2 s, and a client's first heartbeat comes 0 to 10 s later.

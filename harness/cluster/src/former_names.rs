@@ -1,8 +1,10 @@
 //! Released functions that have another name now. Other aliases stand at their old paths.
 
-use crate::emulation::{EngineHost, Fault, repair_command};
+use rehearse_nomad::emulation::Fault;
+use rehearse_nomad::spec::Arch;
+
+use crate::emulation::{EngineHost, repair_command};
 use crate::progress::{Event, Progress};
-use crate::spec::Arch;
 
 impl Progress {
     /// The old name of [`Progress::report`].

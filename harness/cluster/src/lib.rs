@@ -49,7 +49,6 @@ pub use testcontainers;
 
 pub use rehearse_nomad::client as nomad;
 pub use rehearse_nomad::companion;
-use rehearse_nomad::{advisories, cause_of_end};
 #[doc(hidden)]
 pub use rehearse_nomad::{
     agent_config, causes, environment, escape, files, owner, poll, slowness, spec, target,

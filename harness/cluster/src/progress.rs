@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::spec::AgentName;
+use rehearse_nomad::spec::AgentName;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
@@ -12,7 +12,7 @@ pub enum Event {
         /// The program's name, as every output shows it.
         label: String,
         /// Its architecture.
-        arch: crate::spec::Arch,
+        arch: rehearse_nomad::spec::Arch,
         /// Why it was chosen.
         reason: String,
     },

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, Exchange, Token};
+use rehearse_nomad::poll::{Look, eventually};
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::{Api, Exchange, Token};
-use crate::poll::{Look, eventually};
 
 const SECTION: &str = "ACL";
 /// Rules of a policy that may only read jobs of the default namespace.

@@ -1,12 +1,12 @@
 //! What an agent reports about itself and the other agents.
 
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::acl::{AGENT_READER, denied, get, may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items, missing_keys, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::spec::Role;
 
 const SECTION: &str = "Agent";
 
@@ -212,7 +212,7 @@ async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> Law {
     ];
     client.must_have_keys_in(&own, "it", &keys)?;
     let age = client["last_heartbeat"].as_str().unwrap_or_default();
-    let age = rehearse_jobspec::jobspec::duration::parse(age);
+    let age = rehearse_hcl::duration::parse(age);
     ensure!(age.is_ok(), "the time since the last heartbeat: {age:?}")?;
     let node = fixture.first_node().await?;
     ensure!(client["node_id"] == node, "expected {node}, got {client}")

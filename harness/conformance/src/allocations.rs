@@ -186,7 +186,7 @@ async fn stopping_an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
 async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> Law {
     let (_, id) = one(fixture).await?;
     let reader = fixture.with_rules("reader", READER).await?;
-    let request = crate::nomad::Exchange::new("PUT", &format!("allocation/{id}/stop"));
+    let request = rehearse_nomad::client::Exchange::new("PUT", &format!("allocation/{id}/stop"));
     denied(&reader, request).await
 }
 

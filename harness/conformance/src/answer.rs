@@ -1,12 +1,12 @@
 //! Checks of HTTP answers: status, text, JSON.
 
+use rehearse_nomad::client::Answer;
 use serde::Serialize;
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::case::{Broken, Law, ensure};
-use crate::nomad::Answer;
 
 /// How many characters of a body a message contains at most.
 const BODY_MAX: usize = 300;

@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::Answer;
+use rehearse_nomad::poll::rest;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Answer;
-use crate::poll::rest;
 
 const SECTION: &str = "Blocking queries";
 

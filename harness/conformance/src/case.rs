@@ -3,13 +3,13 @@
 use std::fmt;
 
 use futures::future::BoxFuture;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::poll::PollError;
+use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::fixture::Fixture;
 use super::former_names;
-use crate::nomad::ApiError;
-use crate::poll::PollError;
-use crate::spec::Role;
 
 /// A law is broken, or could not be checked.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,12 +1,12 @@
 //! Parameterized and periodic jobs, which create child jobs.
 
+use rehearse_nomad::client::{Answer, segment};
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::{Answer, segment};
 
 const SECTION: &str = "Parameterized and periodic jobs";
 

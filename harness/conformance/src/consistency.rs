@@ -1,5 +1,9 @@
 //! Which servers answer, and how old an answer may be.
 
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::acl::read_with;
@@ -7,10 +11,6 @@ use super::answer::Expect as _;
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::directory::Entry;
-use crate::nomad::Exchange;
-use crate::poll::Look;
-use crate::spec::Role;
 
 const SECTION: &str = "Leader and followers";
 

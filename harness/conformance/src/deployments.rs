@@ -2,6 +2,9 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::Answer;
+use rehearse_nomad::poll::throughout;
+use rehearse_nomad::spec::Role;
 use semver::Version;
 use serde_json::{Value, json};
 
@@ -9,9 +12,6 @@ use super::answer::{Expect as _, ExpectJson as _, items, moment};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs::{self, id};
-use crate::nomad::Answer;
-use crate::poll::throughout;
-use crate::spec::Role;
 
 const SECTION: &str = "Deployments";
 

@@ -1,13 +1,13 @@
 //! Drains of nodes.
 
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
-use crate::spec::Role;
 
 const SECTION: &str = "Drains";
 

@@ -1,12 +1,12 @@
 //! The format of requests and answers.
 
+use rehearse_nomad::client::Exchange;
 use serde_json::json;
 
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
 
 const SECTION: &str = "Requests and answers";
 

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::{Answer, Exchange};
 use serde_json::Value;
 
 use super::acl::NODE_READER;
@@ -13,7 +14,6 @@ use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::{Answer, Exchange};
 
 const SECTION: &str = "Events";
 
@@ -33,7 +33,7 @@ pub(super) const CASES: &[Case] = &[
 
 /// Reads a stream until it contains an event that fulfils a condition.
 async fn event(
-    api: &crate::nomad::Api,
+    api: &rehearse_nomad::client::Api,
     query: &str,
     wanted: impl Fn(&Value) -> bool + Send + Sync,
 ) -> Result<Value, Broken> {

@@ -154,7 +154,7 @@ async fn reading_logs_needs_the_right_to_read_them(fixture: &Fixture) -> Law {
     let id = with_output(fixture).await?;
     let rules = "namespace \"default\" { capabilities = [\"read-job\"] }";
     let reader = fixture.with_rules("reader", rules).await?;
-    let request = crate::nomad::Exchange::new("GET", &logs(&id, "plain=true"));
+    let request = rehearse_nomad::client::Exchange::new("GET", &logs(&id, "plain=true"));
     let answer = reader.exchange(&request).await?;
     // The refusal is in the stream.
     answer.refused(500, "Permission denied")

@@ -3,6 +3,11 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use rehearse_nomad::client::{Answer, Api, Exchange, Token};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 use serde_json::{Value, json};
 
@@ -10,11 +15,6 @@ use super::answer::{Expect as _, items, truncated};
 use super::case::{Broken, Law, ensure};
 use super::run::Options;
 use super::sample_jobs::{self, id};
-use crate::directory::{Directory, Entry};
-use crate::nomad::{Answer, Api, Exchange, Token};
-use crate::poll::{Look, eventually};
-use crate::spec::Role;
-use crate::time_scale::TimeScale;
 
 /// How long to wait for a condition.
 const WAIT_MAX: Duration = Duration::from_secs(40);

@@ -1,13 +1,13 @@
 //! Gossip keys, and the root keys that encrypt variables.
 
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::spec::Role;
 use serde_json::json;
 
 use super::acl::{AGENT_READER, denied};
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::Exchange;
-use crate::spec::Role;
 
 const SECTION: &str = "Keyrings";
 /// A gossip key that no cluster uses: 32 bytes, in base64.

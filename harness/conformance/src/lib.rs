@@ -53,9 +53,6 @@ mod tls;
 mod variables;
 mod versions;
 
-use rehearse_nomad::client as nomad;
-use rehearse_nomad::{directory, escape, poll, spec, target, time_scale};
-
 pub use case::{Broken, Case, Law};
 pub use run::{Options, Unfinished, check, run};
 pub use score::{Counts, Kept, Outcome, Score};

@@ -1,5 +1,6 @@
 //! Namespaces.
 
+use rehearse_nomad::client::{Api, Exchange};
 use serde_json::{Value, json};
 
 use super::acl::{denied, get, may_read, read_with};
@@ -7,7 +8,6 @@ use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::{Api, Exchange};
 
 const SECTION: &str = "Namespaces";
 

@@ -1,5 +1,7 @@
 //! Endpoints for operators: Raft, autopilot, licence, snapshots.
 
+use rehearse_nomad::client::{Api, Exchange};
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::acl::{denied, get};
@@ -7,8 +9,6 @@ use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::{Api, Exchange};
-use crate::spec::Role;
 
 const SECTION: &str = "Operator";
 const HEALTH: &str = "operator/autopilot/health";

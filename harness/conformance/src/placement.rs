@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::spec::Role;
 
 const SECTION: &str = "Placement";
 

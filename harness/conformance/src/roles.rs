@@ -1,12 +1,12 @@
 //! ACL roles: named sets of policies.
 
+use rehearse_nomad::client::{Api, Exchange};
 use serde_json::{Value, json};
 
 use super::acl::{READER, denied, get, may_read, read_with, with_token_of};
 use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::{Api, Exchange};
 
 const SECTION: &str = "ACL";
 

@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, Stream, StreamExt as _};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::poll::rest;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentState, Capability, Target};
+use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 
 use super::case::{Broken, Case};
 use super::fixture::Fixture;
 use super::score::{Kept, Outcome, Score};
 use super::watch::Watch;
-use crate::directory::Directory;
-use crate::poll::rest;
-use crate::spec::{AgentName, Role};
-use crate::target::{AgentState, Capability, Target};
-use crate::time_scale::TimeScale;
-use rehearse_nomad::interrupt::Interrupt;
 
 /// Time limit for one case.
 const CASE_MAX: Duration = Duration::from_secs(90);

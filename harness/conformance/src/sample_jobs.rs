@@ -1,9 +1,9 @@
 //! Small jobs for the cases. Their tasks run the web server that is in every image.
 
+use rehearse_nomad::client::Api;
 use serde_json::{Value, json};
 
 use super::fixture::Fixture;
-use crate::nomad::Api;
 
 const SECOND: i64 = 1_000_000_000;
 

@@ -1,12 +1,12 @@
 //! Scaling: changing the count of a group through the API.
 
+use rehearse_nomad::client::Answer;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Answer;
 
 const SECTION: &str = "Scaling";
 

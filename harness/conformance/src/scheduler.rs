@@ -1,5 +1,6 @@
 //! The scheduler's configuration.
 
+use rehearse_nomad::client::Exchange;
 use serde_json::{Value, json};
 
 use super::acl::{WRITER, denied};
@@ -7,7 +8,6 @@ use super::answer::{Expect as _, ExpectJson as _};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
 
 const SECTION: &str = "Scheduler configuration";
 const PATH: &str = "operator/scheduler/configuration";

@@ -1,9 +1,8 @@
 //! The result of the conformance suite: how many laws a cluster keeps.
 
+use rehearse_nomad::escape::Lines;
+use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
-
-use crate::escape::Lines;
-use crate::target::EngineInfo;
 
 /// The result for one law.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

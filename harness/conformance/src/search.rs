@@ -1,5 +1,6 @@
 //! Search by prefix.
 
+use rehearse_nomad::client::Exchange;
 use serde_json::json;
 
 use super::acl::{NODE_READER, denied};
@@ -7,7 +8,6 @@ use super::answer::{Expect as _, items};
 use super::case::{Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
 
 const SECTION: &str = "Search";
 

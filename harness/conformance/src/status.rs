@@ -1,13 +1,13 @@
 //! Status, regions and health: endpoints that need no token.
 
+use rehearse_nomad::client::{Answer, Exchange};
+use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::acl::{may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::{Answer, Exchange};
-use crate::spec::Role;
 
 const SECTION: &str = "Status, regions, health";
 

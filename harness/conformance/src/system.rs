@@ -1,5 +1,6 @@
 //! Garbage collection and other housekeeping of the servers.
 
+use rehearse_nomad::client::Exchange;
 use serde_json::json;
 
 use super::acl::{WRITER, denied};
@@ -7,7 +8,6 @@ use super::answer::Expect as _;
 use super::case::{Case, Law, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Exchange;
 
 const SECTION: &str = "Housekeeping";
 
@@ -40,14 +40,14 @@ async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> Law {
     // The servers do this in an internal evaluation, a moment later.
     let gone = || async {
         match fixture.get(&path).await {
-            Ok(answer) if answer.status == 404 => crate::poll::Look::Done(()),
-            Ok(answer) => crate::poll::Look::NotYet(format!("HTTP {}", answer.status)),
-            Err(broken) => crate::poll::Look::Never(broken.seen),
+            Ok(answer) if answer.status == 404 => rehearse_nomad::poll::Look::Done(()),
+            Ok(answer) => rehearse_nomad::poll::Look::NotYet(format!("HTTP {}", answer.status)),
+            Err(broken) => rehearse_nomad::poll::Look::Never(broken.seen),
         }
     };
     let soon = std::time::Duration::from_secs(20);
     let tick = std::time::Duration::from_millis(100);
-    crate::poll::eventually(soon, tick, "a job that is gone", gone).await?;
+    rehearse_nomad::poll::eventually(soon, tick, "a job that is gone", gone).await?;
     let eval = eval["ID"].as_str().unwrap_or_default();
     fixture
         .get(&format!("evaluation/{eval}"))

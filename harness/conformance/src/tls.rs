@@ -1,14 +1,14 @@
 //! Certificates: which clients are accepted.
 
+use rehearse_nomad::client::{Api, ApiConfig, ApiError, Exchange};
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::tls::Authority;
 use time::OffsetDateTime;
 
 use super::answer::Expect as _;
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::{Api, ApiConfig, ApiError, Exchange};
-use crate::poll::Look;
-use crate::spec::Role;
-use rehearse_nomad::tls::Authority;
 
 const SECTION: &str = "TLS";
 

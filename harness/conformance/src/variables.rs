@@ -1,12 +1,12 @@
 //! Variables.
 
+use rehearse_nomad::client::{Answer, Exchange};
 use serde_json::{Value, json};
 
 use super::acl::READER;
 use super::answer::{Expect as _, ExpectJson as _, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
-use crate::nomad::{Answer, Exchange};
 
 const SECTION: &str = "Variables";
 

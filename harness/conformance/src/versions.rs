@@ -1,12 +1,12 @@
 //! Versions of jobs: how they are created, and how to revert to them.
 
+use rehearse_nomad::client::Answer;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
 use super::case::{Broken, Case, Law, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
-use crate::nomad::Answer;
 
 const SECTION: &str = "Job versions";
 

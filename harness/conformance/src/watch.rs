@@ -3,12 +3,11 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::poll::{Look, eventually, rest};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target};
 use tokio::sync::watch;
-
-use crate::nomad::Exchange;
-use crate::poll::{Look, eventually, rest};
-use crate::spec::AgentName;
-use crate::target::{AgentState, Target};
 
 /// How often the agents are asked while no law fails.
 const INTERVAL: Duration = Duration::from_secs(1);

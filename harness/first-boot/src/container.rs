@@ -5,6 +5,13 @@ use std::sync::Mutex;
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
+use rehearse_cluster::docker::archive::{self, Member};
+use rehearse_cluster::docker::{
+    ContainerPlan, DockerEngine, DockerError, DockerErrorKind as Trouble, labels,
+};
+use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_plan::lists::joined;
+use rehearse_shell::file_name;
 
 use super::disk::Disk;
 use super::files::{self, BootFile, Files, Names};
@@ -17,11 +24,6 @@ use super::{
     Again, BootError, BootOptions, Booted, End, Run, Subject, WentOn, as_written, log, missing,
     real,
 };
-use rehearse_cluster::docker::archive::{self, Member};
-use rehearse_cluster::docker::{ContainerPlan, DockerEngine, DockerError, Trouble, labels};
-use rehearse_cluster::engine::gateway::Gateway;
-use rehearse_plan::lists::joined;
-use rehearse_shell::file_name;
 
 /// The search path for programs. The shims come first.
 const PATH: &str =

@@ -5,8 +5,8 @@ use std::path::Path;
 
 use futures::StreamExt as _;
 use rehearse_cluster::docker::DockerEngine;
+use rehearse_hcl::value::Cause;
 use rehearse_plan::aws::AwsCluster;
-use rehearse_terraform::value::Cause;
 use serde::Serialize;
 
 use crate::{BootError, BootOptions, Booted, Subject, boot, nothing_to_run, subjects};

@@ -1,9 +1,9 @@
 //! Why a configuration did not come up as it is written: a [`Kind::Problem`] if it fails on AWS, too, and a
 //! [`Kind::Doubt`] if that is not known.
 
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{Finding, Kind, Subject};
 use rehearse_plan::aws::{Machine, Secrets};
-use rehearse_terraform::source::Site;
 
 use crate::scripts::without_our_paths;
 

@@ -1,7 +1,8 @@
 //! Released functions that have another name now. Other aliases stand at their old paths.
 
+use rehearse_nomad::spec::AgentName;
+
 use crate::cluster::{LeverError, Machines};
-use crate::spec::AgentName;
 
 impl Machines {
     /// The old name of [`Machines::record_drain`].

@@ -7,6 +7,3 @@ pub mod attach;
 pub mod aws;
 pub mod cluster;
 mod former_names;
-
-use rehearse_nomad::client as nomad;
-use rehearse_nomad::{environment, escape, poll, spec, target};

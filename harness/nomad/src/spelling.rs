@@ -1,6 +1,6 @@
 //! Suggests names for unknown ones.
 
-pub use rehearse_jobspec::nearest;
+pub use rehearse_hcl::nearest;
 
 /// Returns ` (did you mean ...?)`, or ` (expected ...)` if no known name is similar.
 #[must_use]

@@ -2,8 +2,9 @@
 
 use std::path::Path;
 
+use rehearse_terraform::Inputs;
+
 use crate::aws::AwsCluster;
-use crate::terraform::Inputs;
 
 impl AwsCluster {
     /// The former name of [`fill_in_placeholders`](Self::fill_in_placeholders).

@@ -8,10 +8,3 @@ mod former_names;
 pub mod job_check;
 pub mod lint;
 pub mod lists;
-
-mod terraform {
-    pub use crate::aws;
-    pub use rehearse_terraform::*;
-}
-
-use rehearse_nomad::{advisories, agent_config, escape, spec, spelling};

@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
+use rehearse_nomad::journal::{JournalError, Numbered};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 
 use crate::fault::Fault;
-use crate::journal::{JournalError, Numbered};
 use crate::runner::{UndoScope, undo_leftovers};
-use crate::spec::AgentName;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry, left_by_dead_runs};
 use crate::step::{ActiveFault, Ledger};
-use crate::target::Target;
 
 /// A fault on an agent.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,7 +10,8 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-pub use crate::spelling::{nearest, suggest};
+pub use rehearse_hcl::nearest;
+pub use rehearse_nomad::spelling::suggest;
 
 /// A word of the language: a probe, a workload, or a way to choose agents.
 pub struct Word<T: 'static> {

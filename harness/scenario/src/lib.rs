@@ -42,13 +42,6 @@ pub mod workload;
 #[cfg(test)]
 mod fake;
 
-use rehearse_nomad::client as nomad;
-use rehearse_nomad::{
-    agent_config, cause_of_end, causes, companion, directory, escape, exit, finding, journal,
-    measure, owner, poll, secrets, setting, slowness, spec, spelling, spent, target, time_scale,
-    timeline, token_wait,
-};
-
 /// The former name of [`adapt`].
 #[doc(hidden)]
 pub use self::adapt as stand_in;

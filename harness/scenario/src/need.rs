@@ -1,6 +1,6 @@
 //! What a step, a fault or a probe needs of a cluster.
 
-use crate::target::{Capability, Target};
+use rehearse_nomad::target::{Capability, Target};
 
 /// Scenarios are skipped on a cluster that lacks one.
 #[doc(hidden)]

@@ -2,7 +2,7 @@
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Body, Structure};
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 
 use crate::report::{FullReport, Report, Verdict};
 use crate::scenario::{self, ScriptError};
@@ -50,7 +50,7 @@ impl Steps {
     pub fn of(file: &str, text: &str) -> Result<Self, ScriptError> {
         // This also checks the syntax.
         let text = scenario::format(file, text)?;
-        let body = hcl_text::parse_body(&text).unwrap_or_default();
+        let body = text::parse_body(&text).unwrap_or_default();
         let mut steps = Self {
             text,
             all: Vec::new(),
@@ -354,11 +354,12 @@ pub async fn minimize(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
+
     use super::*;
     use crate::fault::Fault;
     use crate::pick::Pick;
     use crate::probe::Condition;
-    use crate::spec::Role;
     use crate::step::Step;
 
     const SCRIPT: &str = r#"scenario "a" {

@@ -1,15 +1,16 @@
 //! Boots a Terraform configuration in a test.
 
 use futures::future::BoxFuture;
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::spec::Role;
 
 use super::test_host::{TestHost, for_test, print};
-use crate::cluster::disclose;
 use crate::runs::differences;
-use crate::spec::Role;
-use crate::target::docker::ClusterRequest;
 use crate::up::{self, Started};
-use crate::{Cluster, ClusterBuilder, Failure, Terraform};
+use crate::{Failure, Terraform};
 
 impl Terraform {
     /// Runs the user data of each machine, boots the agents as they are written, and returns their cluster when it is

@@ -4,20 +4,22 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
+use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_cluster::progress::Progress;
+use rehearse_cluster::{Agent, Cluster};
+use rehearse_nomad::poll::eventually;
+use rehearse_scenario::fault::Fault;
+use rehearse_scenario::pick::Pick;
+use rehearse_scenario::probe::drained;
+use rehearse_scenario::runner::{self, UndoScope};
+
 use super::deployment::{failed, servers, working_agents};
 use super::launch::deploy;
 use super::test_host::{for_test, noting_load};
-use crate::fault::Fault;
 use crate::jobs::launch::{namespaces, provide_given};
-use crate::pick::Pick;
-use crate::poll::eventually;
-use crate::probe::drained;
-use crate::progress::Progress;
 use crate::proxy::ApiProxy;
-use crate::runner::{self, UndoScope};
 use crate::runs::{check_fault, nomad_variables};
-use crate::target::docker::{DockerCluster, StateRoot};
-use crate::{Agent, Cluster, Deployment, Failure, Job};
+use crate::{Deployment, Failure, Job};
 
 /// Each instance that moves must be healthy before the next one does, which takes 10 s by default.
 const DRAINED_WITHIN: Duration = Duration::from_secs(180);

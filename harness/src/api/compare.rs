@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::parity::{Gate, Outcome, Side, Tolerances};
+use rehearse_scenario::report::Report;
 
 use super::test_host::print;
 use crate::Failure;
-use crate::parity::{Gate, Outcome, Side, Tolerances};
-use crate::report::Report;
 
 /// One side of [`compare`]: a [`Report`], or the path of a folder that `rehearse run --report` has written.
 #[derive(Clone, Debug)]

@@ -7,22 +7,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::TryFutureExt as _;
+use rehearse_cluster::Cluster;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spelling::suggest;
+use rehearse_nomad::target::AgentState;
+use rehearse_scenario::adapt::json::{list, ports};
+use rehearse_scenario::guard::JobName;
+use rehearse_scenario::probe::own_services::open_port;
+use rehearse_scenario::probe::wait_until_whole;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
 use super::job::DEFAULT_TIMEOUT;
 use super::test_host::noting_load;
-use crate::adapt::json::{list, ports};
-use crate::directory::Directory;
-use crate::grammar::suggest;
-use crate::jobs::{JobName, all_jobs, find_job};
-use crate::nomad::{Api, ApiError};
-use crate::poll::{Look, eventually};
-use crate::probe::own_services::open_port;
-use crate::probe::wait_until_whole;
-use crate::target::AgentState;
-use crate::{Cluster, Failure, escape};
+use crate::Failure;
+use crate::jobs::{all_jobs, find_job};
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 

@@ -2,12 +2,14 @@
 
 use std::net::SocketAddr;
 
+use rehearse_cluster::Agent;
+use rehearse_cluster::docker::Output;
+use rehearse_nomad::client::Stream;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::spelling::suggest;
+
 use super::deployment::failed;
-use crate::docker::Output;
-use crate::grammar::suggest;
-use crate::nomad::Stream;
-use crate::nomad::types::AllocStub;
-use crate::{Agent, Deployment, Failure, TaskOutput};
+use crate::{Deployment, Failure, TaskOutput};
 
 /// An allocation of a [`Deployment`].
 #[derive(Clone, Debug)]

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use rehearse_nomad::spelling::suggest;
+use rehearse_scenario::adapt::{ParsedJob, Variables};
+
 use crate::Failure;
-use crate::adapt::{ParsedJob, Variables};
 use crate::from::values::terraform_environment;
-use crate::grammar::suggest;
 use crate::jobs::launch::JobInputs;
 use crate::jobs::{Files, UserJob, ValuesFor, read_values};
 

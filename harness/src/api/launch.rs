@@ -3,23 +3,25 @@
 use std::time::Instant;
 
 use futures::future::BoxFuture;
+use rehearse_cluster::Cluster;
+use rehearse_cluster::cluster::disclose;
+use rehearse_nomad::client::types::{AllocStub, TaskState};
+use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
+use rehearse_nomad::directory::Directory;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::poll::{self, Look, PollError, eventually};
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_scenario::adapt::FittedJob;
+use rehearse_scenario::adapt::json::text_or;
+use rehearse_scenario::guard::JobName;
 
 use super::deployment::{INTERVAL, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
-use crate::adapt::FittedJob;
-use crate::adapt::json::text_or;
-use crate::cluster::disclose;
-use crate::directory::Directory;
 use crate::jobs::launch::JobCluster;
-use crate::jobs::{Files, JobName, Jobs, allocations, exit_code, has_canaries};
-use crate::nomad::types::{AllocStub, TaskState};
-use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, cause};
-use crate::poll::{self, Look, PollError, eventually};
+use crate::jobs::{Files, Jobs, allocations, exit_code, has_canaries};
 use crate::runs::secrets;
-use crate::{Cluster, ClusterExt as _, Deployment, Failure, TaskOutput};
+use crate::{ClusterExt as _, Deployment, Failure, TaskOutput};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
 pub(super) fn deploy<'c>(

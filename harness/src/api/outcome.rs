@@ -1,8 +1,8 @@
 //! What a rehearsal has found, as data.
 
-use crate::cluster::with_methods;
-use crate::finding::{self, Kind};
-use crate::report::{FullReport, Report};
+use rehearse_cluster::cluster::with_methods;
+use rehearse_nomad::finding::{self, Kind};
+use rehearse_scenario::report::{FullReport, Report};
 
 /// The result of a [`Rehearsal`](crate::Rehearsal) that had the expected verdict.
 #[derive(Clone, Debug)]

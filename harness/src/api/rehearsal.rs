@@ -1,22 +1,23 @@
 //! Runs a scenario in a test.
 
 use futures::future::BoxFuture;
+use rehearse_cluster::cluster::{disclose, folder_for_test};
+use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::Kind;
+use rehearse_scenario::own_job::{Application, Mode, UserRequest};
+use rehearse_scenario::report::{self, Report, Verdict};
+use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::scenario::JOB_TEMPLATE;
 
 use super::boot::refuse_own_agents;
 use super::job::{Job, read_all};
 use super::test_host::{TestHost, for_test, print};
-use crate::cluster::{disclose, folder_for_test};
-use crate::finding::Kind;
 use crate::jobs::Watched;
-use crate::own_job::{Application, Mode, UserRequest};
-use crate::report::{self, Report, Verdict};
-use crate::runner::AgentFiles;
 use crate::runs::{
     self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
 };
-use crate::scenario::JOB_TEMPLATE;
-use crate::{Cluster, ClusterBuilder, Failure, Outcome, Terraform};
+use crate::{Failure, Outcome, Terraform};
 
 /// A run of one scenario or of `app`, as with `rehearse run`. Its report is written to `target/rehearsals/`.
 #[derive(Clone)]
@@ -204,7 +205,7 @@ impl Rehearsal {
         }
         let weak_boot = new.weak_boot();
         let (engine, mut test) = (test.setup.connect().await?, test);
-        test.setup.request.runtime = Some(crate::process::Runtime::of(engine.as_ref()));
+        test.setup.request.runtime = Some(rehearse_cluster::process::Runtime::of(engine.as_ref()));
         let clusters = ClusterSource::New { engine, new };
         let outcome = self.play(inputs, &clusters, &test).await?;
         match weak_boot {

@@ -6,9 +6,9 @@ use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Failed, Trial};
 use rehearse_nomad::listing::{self, Depth};
+use rehearse_scenario::scenario::{self, ENDING};
 
 use crate::Rehearsal;
-use crate::scenario::{self, ENDING};
 
 /// Makes a test of each file `NAME.scenario.hcl` in a folder and below it, for `cargo test` and for nextest. Each runs on
 /// a new cluster, and fails unless its scenario passes. A second argument may change each [`Rehearsal`].

@@ -1,14 +1,15 @@
 //! A test as the program that calls the library. The test runner shows its lines only if it fails.
 
+use rehearse_cluster::cluster::{Setup, with_methods};
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Listener;
+use rehearse_scenario::runner::{BusyWatch, TestInputs};
 
-use crate::cluster::{Setup, with_methods};
+use crate::Failure;
 use crate::host::{Host, Printer, test_inputs};
-use crate::progress::Progress;
-use crate::runner::{BusyWatch, TestInputs};
-use crate::target::Target;
-use crate::timeline::Listener;
-use crate::{Failure, escape};
 
 #[derive(Clone)]
 pub(super) struct TestHost {

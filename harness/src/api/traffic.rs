@@ -4,15 +4,16 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use rehearse_cluster::Cluster;
+use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_scenario::runner::BusyWatch;
+use rehearse_scenario::workload::{Requests, Running, route};
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 
 use super::test_host::print;
 use crate::host::test_inputs;
-use crate::runner::BusyWatch;
-use crate::target::docker::{DockerCluster, StateRoot};
-use crate::workload::{Requests, Running, route};
-use crate::{Cluster, Deployment, Failure};
+use crate::{Deployment, Failure};
 
 /// Requests that are being sent. Dropping this ends them.
 #[must_use = "only `stop` says whether requests were lost"]

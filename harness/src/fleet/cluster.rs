@@ -1,12 +1,12 @@
 //! The user's own Nomad cluster: connects to it, and finds the nodes that can run workers.
 
 use rehearse_live::attach::Keys;
+use rehearse_live::cluster::{Access, names_production};
+use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::NodeStub;
 
 use super::job::Driver;
 use crate::failure::Failure;
-use crate::nomad::Api;
-use crate::nomad::types::NodeStub;
-use crate::target::aws::{Access, names_production};
 
 /// Returns the value of an environment variable, unless it is missing or empty.
 pub type Variables<'v> = &'v dyn Fn(&str) -> Option<String>;

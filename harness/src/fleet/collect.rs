@@ -5,18 +5,20 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::types::{AllocStub, Job};
+use rehearse_nomad::client::{Api, ApiError, Stream};
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::poll;
+use rehearse_nomad::timeline::Timeline;
+use rehearse_scenario::report::{self, FullReport, Verdict};
+use rehearse_scenario::runner::{PAGE, write_whole};
+
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
 use super::{Spread, label};
 use crate::failure::Failure;
 use crate::jobs::PURGE_WITHIN;
-use crate::nomad::types::{AllocStub, Job};
-use crate::nomad::{Api, ApiError, Stream};
-use crate::poll;
-use crate::report::{self, FullReport, Verdict};
-use crate::runner::{Interrupt, PAGE, write_whole};
 use crate::runs::{Reporter, ScenarioRun};
-use crate::timeline::Timeline;
 
 /// How often to look for new reports.
 const INTERVAL: Duration = Duration::from_secs(2);

@@ -206,12 +206,12 @@ fn quoted(text: &str) -> String {
         .replace('\n', "\\n")
         .replace('\r', "\\r")
         .replace('\t', "\\t");
-    format!("\"{}\"", agent::without_templates(&text))
+    format!("\"{}\"", rehearse_hcl::without_templates(&text))
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::job_check::{self, CheckOptions};
+    use rehearse_plan::job_check::{self, CheckOptions};
 
     use super::*;
 

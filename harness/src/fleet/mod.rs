@@ -14,9 +14,10 @@ use std::path::Path;
 use self::cluster::{FleetCluster, Variables, refuse_production};
 use self::job::{Driver, FleetJob};
 pub use self::share::Share;
-use crate::escape;
+use rehearse_nomad::escape;
+use rehearse_nomad::interrupt::Interrupt;
+
 use crate::failure::Failure;
-use crate::runner::Interrupt;
 use crate::runs::{Reporter, ScenarioRun};
 
 /// Where the workers run.

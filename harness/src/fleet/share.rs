@@ -76,7 +76,7 @@ impl Share {
 
 #[cfg(test)]
 mod tests {
-    use crate::scenario::Scenario;
+    use rehearse_scenario::scenario::Scenario;
 
     use super::*;
     use crate::runs::Part;

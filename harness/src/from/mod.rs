@@ -9,11 +9,12 @@ use std::path::PathBuf;
 use rehearse_nomad::secrets::RunSecrets;
 
 pub(crate) use self::source::{ExecutedConfiguration, as_written, brief};
+use rehearse_cluster::engine::gateway::AllowedHost;
+use rehearse_hcl::source::read_text;
+use rehearse_terraform::VariableOption;
+
 use self::values::TerraformValues;
-use crate::engine::gateway::AllowedHost;
 use crate::runs::secrets::add_from_file;
-use crate::terraform::VariableOption;
-use crate::terraform::source::read_text;
 
 /// A Terraform configuration for Nomad on AWS, as for `rehearse up --from`. It needs Docker, but neither Terraform nor
 /// an AWS account.

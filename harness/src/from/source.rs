@@ -3,27 +3,27 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_cluster::backend::as_written::FilesError;
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster, UpError, tear_down};
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::engine::EngineKind;
+use rehearse_cluster::process::Runtime;
+use rehearse_cluster::progress::{Event, Progress};
+use rehearse_first_boot::as_written::AsWritten;
+use rehearse_first_boot::from_terraform::{
+    BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
+};
+use rehearse_first_boot::recording::FailedStart;
+use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spec::Arch;
+use rehearse_scenario::runner::AgentFiles;
 
 use super::Terraform;
 use super::user_data::Workbench;
-use crate::boot::as_written::AsWritten;
-use crate::boot::from_terraform::{
-    BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
-};
-use crate::boot::recording::FailedStart;
-use crate::boot::verdict::BootFinding as _;
-use crate::docker::DockerEngine;
-use crate::engine::EngineKind;
 use crate::failure::Failure;
 use crate::host::Host;
-use crate::process::Runtime;
-use crate::progress::{Event, Progress};
-use crate::runner::AgentFiles;
-use crate::spec::Arch;
-use crate::target::docker::as_written::FilesError;
-use crate::target::docker::{ClusterRequest, DockerCluster, UpError, tear_down};
 
 impl Terraform {
     async fn run_user_data(

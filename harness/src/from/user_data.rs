@@ -4,18 +4,20 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::docker::{DockerEngine, labels, remove_labelled};
+use rehearse_cluster::engine::Supply;
+use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_cluster::progress::Progress;
+use rehearse_first_boot::BootOptions;
+use rehearse_first_boot::from_terraform::{self, BootResults, BootSummary};
+use rehearse_first_boot::real::NoDistribution;
+use rehearse_nomad::spec::{Arch, Pull};
+use rehearse_plan::aws::AwsCluster;
+
 use super::BootSettings;
-use crate::boot::BootOptions;
-use crate::boot::from_terraform::{self, BootResults, BootSummary};
-use crate::boot::real::NoDistribution;
-use crate::docker::{DockerEngine, labels, remove_labelled};
-use crate::engine::{Supply, gateway::Gateway};
 use crate::failure::Failure;
 use crate::host::Host;
-use crate::progress::Progress;
-use crate::spec::{Arch, Pull};
-use crate::target::docker::ClusterRequest;
-use crate::terraform::aws::AwsCluster;
 
 /// Time limit for user data if only the agent's configuration is needed. A script that only waits ends much earlier, so
 /// this is for a busy machine.

@@ -4,20 +4,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::secrets::is_secret_name;
+use rehearse_plan::aws::{AwsCluster, affects_output};
 use rehearse_plan::lists::quoted;
+use rehearse_terraform::definition::{Definition, DefinitionError};
+use rehearse_terraform::{Configuration, Inputs, ReadError, VariableError, VariableOption};
 
-use crate::causes::with_causes;
-use crate::escape;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::host::Printer;
-use crate::runs::secrets::is_secret_name;
-use crate::terraform::aws::{AwsCluster, affects_output};
-use crate::terraform::definition::{Definition, DefinitionError};
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
-use crate::terraform::{self, Configuration, Inputs, ReadError, VariableError, VariableOption};
+use crate::terraform;
 
 /// The option that sets a variable, as messages name it.
 const VAR: &str = "--var";
@@ -136,7 +137,7 @@ impl TerraformValues {
 
 /// Reads a configuration's files. A variable without a value is an error only if the machines depend on it.
 fn read_files(dir: &Path, inputs: Inputs, printer: &dyn Printer) -> Result<Configuration, Failure> {
-    let error = match terraform::read(dir, &inputs) {
+    let error = match rehearse_terraform::read(dir, &inputs) {
         Ok(configuration) => return Ok(configuration),
         Err(error) => error,
     };
@@ -149,11 +150,12 @@ fn read_files(dir: &Path, inputs: Inputs, printer: &dyn Printer) -> Result<Confi
         ..inputs
     };
     let all_are_missing = names.len() == errors.len();
-    let configuration = if all_are_missing && let Ok(without) = terraform::read(dir, &inputs) {
-        without
-    } else {
-        return Err(with_example(unreadable(&error, VAR), dir, &names));
-    };
+    let configuration =
+        if all_are_missing && let Ok(without) = rehearse_terraform::read(dir, &inputs) {
+            without
+        } else {
+            return Err(with_example(unreadable(&error, VAR), dir, &names));
+        };
     let (needed, others): (BTreeSet<String>, BTreeSet<String>) = names
         .into_iter()
         .partition(|name| affects_output(&configuration, name));
@@ -211,7 +213,7 @@ fn with_example(failure: Failure, dir: &Path, missing: &BTreeSet<String>) -> Fai
 
 /// Returns the option for a file beside the configuration that has values for missing variables.
 fn example(dir: &Path, missing: &BTreeSet<String>) -> Option<String> {
-    let found = terraform::variables::examples(dir).into_iter();
+    let found = rehearse_terraform::variables::examples(dir).into_iter();
     let found = found.map(|(path, has)| (missing.intersection(&has).count(), path));
     let best = found.max_by_key(|(has, path)| (*has, std::cmp::Reverse(path.clone())));
     let (has, path) = best.filter(|(has, _)| *has > 0)?;
@@ -299,9 +301,12 @@ pub(crate) fn variables_with(prefix: &str) -> BTreeMap<String, String> {
 /// Reads JSON that Terraform printed, from a file or, for `-`, from standard input.
 pub fn read_terraform_output(path: &Path) -> Result<Configuration, Failure> {
     let read = if path == Path::new("-") {
-        terraform::read_stream(std::io::stdin(), Path::new(terraform::STANDARD_INPUT))
+        rehearse_terraform::read_stream(
+            std::io::stdin(),
+            Path::new(rehearse_terraform::STANDARD_INPUT),
+        )
     } else {
-        terraform::read_plan_json(path)
+        rehearse_terraform::read_plan_json(path)
     };
     read.map_err(|error| Failure::new(Exit::WrongInput, error.hint(), error))
 }

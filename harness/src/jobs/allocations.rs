@@ -1,14 +1,13 @@
 //! Decides whether the allocations that a registration or a dispatch has started all work, and says why they do not.
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::companion::{Companion, Product};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_scenario::adapt::json::list;
 use rehearse_scenario::probe::health::{self, Checks, Health};
 use serde_json::Value;
-
-use crate::adapt::json::list;
-use crate::companion::{Companion, Product};
-use crate::directory::Directory;
-use crate::nomad::types::AllocStub;
-use crate::nomad::{Api, ApiError};
-use crate::poll::Look;
 
 /// Is done when all allocations of a service work, or all of a batch job have finished their work. `job` has all its
 /// fields. `is_deployed` says that a deployment has just succeeded, and so has waited for the checks that it should.

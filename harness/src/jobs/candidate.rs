@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
-use super::UserJob;
-use super::launch::{JobCluster, JobInputs};
-use crate::adapt::{
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_scenario::adapt::{
     self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, JobDiff, ParsedJob,
 };
-use crate::escape;
+use rehearse_scenario::own_job::{Application, Lines, OwnJob};
+use rehearse_scenario::runner::{self, RunRequest};
+
+use super::UserJob;
+use super::launch::{JobCluster, JobInputs};
 use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::own_job::{Application, Lines, OwnJob};
-use crate::runner::{self, RunRequest};
 
 #[derive(Clone)]
 pub struct Candidate {

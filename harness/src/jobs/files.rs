@@ -5,19 +5,19 @@ use std::path::{Path, PathBuf};
 
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _};
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::companion::Product;
 use rehearse_nomad::listing::is_ignored;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::spelling::suggest;
+use rehearse_plan::job_check::JobText;
+use rehearse_scenario::adapt::{self, ClusterFeatures, Shape};
 
 use super::launch::{self, JobCluster, JobInputs};
 use super::{Candidate, UserJob, ValuesFor};
-use crate::adapt::{self, ClusterFeatures, Shape};
-use crate::companion::Product;
 use crate::failure::Failure;
-use crate::grammar::suggest;
-use crate::job_check::JobText;
-use crate::nomad::DEFAULT_NAMESPACE;
-use crate::spec::Role;
-use crate::target::docker::ClusterRequest;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
 pub const PARALLEL: usize = 32;
@@ -146,7 +146,7 @@ impl Files {
             return Vec::new();
         }
         let version = request.engine.named_version().await;
-        let is_simulated = request.engine.kind == crate::EngineKind::Simulator;
+        let is_simulated = request.engine.kind == rehearse_cluster::engine::EngineKind::Simulator;
         let results = self.jobs.iter().chain(others).map(|job| match &version {
             Some(version) => job.check(version, is_simulated).map(drop),
             None => job.check_rendered(),

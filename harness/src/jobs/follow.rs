@@ -3,15 +3,15 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_scenario::mutex::lock;
 use tokio::sync::Notify;
 
 use super::allocations;
 use super::launch::Launched;
 use super::progress::{JobProgress, Stage};
-use crate::directory::Directory;
-use crate::host::lock;
-use crate::nomad::{Api, ApiError, Exchange, segment};
-use crate::poll::{self, Look};
 
 /// The pause before a stream is opened again, and between two reads of the checks, which cause no events.
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -4,27 +4,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::time::Duration;
 
-use agent::jobspec::{self, Values};
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_jobspec::jobspec::{self, Values};
+use rehearse_nomad::client::types::{Job, JobRegistered};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::escape;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::Pull;
+use rehearse_nomad::spelling::suggest;
+use rehearse_nomad::target::Target as _;
+use rehearse_plan::job_check::unrendered;
+use rehearse_scenario::adapt::{
+    self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
+};
+use rehearse_scenario::guard::JobName;
 use serde_json::Value;
 
 use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
-use super::{Candidate, Files, JobName, UserJob};
-use crate::adapt::{
-    self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
-};
-use crate::directory::Directory;
-use crate::escape;
+use super::{Candidate, Files, UserJob};
 use crate::failure::Failure;
-use crate::grammar::suggest;
-use crate::job_check::unrendered;
-use crate::nomad::types::{Job, JobRegistered};
-use crate::nomad::{Api, ApiError, Query};
 use crate::runs::secrets::add_texts;
-use crate::spec::Pull;
-use crate::target::Target as _;
-use crate::target::docker::DockerCluster;
 
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
@@ -158,9 +159,9 @@ impl JobInputs {
         path: &std::path::Path,
     ) -> Result<Option<String>, Failure> {
         let file = path.display().to_string();
-        let rules = crate::terraform::source::read_text(path)
+        let rules = rehearse_hcl::source::read_text(path)
             .map_err(|error| Failure::input(format!("cannot read the policy `{file}`: {error}")))?;
-        let without_mark = agent::without_mark(&rules);
+        let without_mark = rehearse_hcl::without_mark(&rules);
         let mut warning = None;
         if without_mark != rules {
             warning = Some(format!(
@@ -338,7 +339,7 @@ pub(super) async fn provide_files(site: &JobCluster<'_>, files: &Files) -> Resul
         for (path, is_shared) in copies {
             let copied = site.target.copy_to_clients(local, &path, is_shared).await;
             copied.map_err(|error| {
-                let why = crate::causes::with_causes(error.as_ref());
+                let why = rehearse_nomad::causes::with_causes(error.as_ref());
                 Failure::input_line(&format!("`--client-files {target}=...`: {why}"))
             })?;
         }
@@ -354,7 +355,9 @@ pub(super) async fn provide_artifacts(site: &JobCluster<'_>, fitted: &mut Fitted
         match site.target.provide_artifact(&source).await {
             Ok(Some(inside)) => *setting = inside.into(),
             Ok(None) => {}
-            Err(error) => failures.push((spot, crate::causes::with_causes(error.as_ref()))),
+            Err(error) => {
+                failures.push((spot, rehearse_nomad::causes::with_causes(error.as_ref())))
+            }
         }
     }
     for (spot, why) in failures {
@@ -470,7 +473,7 @@ mod tests {
 
     #[test]
     fn only_a_refused_job_is_an_error_of_its_file() {
-        use crate::nomad::Call;
+        use rehearse_nomad::client::Call;
         let call = || Call {
             method: "POST",
             path: "/v1/jobs/parse".to_owned(),

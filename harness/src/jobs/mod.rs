@@ -22,12 +22,12 @@ mod written;
 
 use std::time::Duration;
 
-use agent::jobspec::{JobspecError, Problem};
+use rehearse_jobspec::jobspec::{JobspecError, Problem};
 
 pub use self::candidate::{Candidate, flaws};
 pub use self::files::Files;
 pub use self::follow::{Ending, follow};
-pub use self::named::{JobName, all_jobs, find_job};
+pub use self::named::{all_jobs, find_job};
 pub use self::old_jobs::{ChangedOption, OldOptions};
 pub use self::old_tree::OldTree;
 pub use self::progress::has_canaries;
@@ -35,9 +35,11 @@ pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
 pub use self::watched::{Watched, WithJobs, add_job_secrets};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
+use rehearse_nomad::target::{AgentInfo, Target};
+pub use rehearse_scenario::guard::JobName;
+
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-use crate::target::{AgentInfo, Target};
 
 /// Why `--strict` refuses jobs with assumptions.
 pub const ASSUMED: &str = "the jobs work only if the assumptions above are true";

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::spelling::suggest;
+use rehearse_scenario::adapt::json::text;
 pub use rehearse_scenario::guard::JobName;
 use serde_json::Value;
 
-use crate::adapt::json::text;
-use crate::directory::Directory;
 use crate::failure::Failure;
-use crate::grammar::suggest;
-use crate::nomad::{Api, ApiError, Query};
 
 /// Returns the jobs of all namespaces.
 pub async fn all_jobs(servers: &Directory) -> Result<BTreeSet<JobName>, ApiError> {

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use agent::jobspec::{self, Values};
+use rehearse_jobspec::jobspec::{self, Values};
+use rehearse_plan::job_check::{JobText, is_job_file};
+use rehearse_scenario::adapt::{JobSettings, Profile};
 
 use super::files::files;
 use super::launch::JobInputs;
 use super::old_tree::{OldTree, resolved};
 use super::{UserJob, ValuesFor, read_values};
-use crate::adapt::{JobSettings, Profile};
 use crate::failure::Failure;
-use crate::job_check::{JobText, is_job_file};
 
 /// The options as they would be with the old `rehearse.hcl`.
 #[derive(Default)]

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use rehearse_nomad::escape;
+
 use super::files::files;
-use crate::escape;
 use crate::failure::Failure;
 
 /// The files of a commit, in a temporary folder.

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use rehearse_nomad::finding::Finding;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_scenario::mutex::lock;
+use rehearse_scenario::report::app::{Change, JobOutcomes};
 use semver::Version;
 
 use super::{UserJob, Watched};
 use crate::failure::Failure;
-use crate::finding::Finding;
-use crate::host::lock;
-use crate::report::app::{Change, JobOutcomes};
 
 impl Watched {
     /// Returns an open outcome for each job that runs.

@@ -1,10 +1,11 @@
 //! Puts the programs that a test has built into its job.
 
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::causes::with_causes;
+use rehearse_scenario::adapt::ParsedJob;
+
 use super::UserJob;
-use crate::adapt::ParsedJob;
-use crate::causes::with_causes;
 use crate::failure::Failure;
-use crate::target::docker::DockerCluster;
 
 pub(super) async fn put_into(
     draft: &mut ParsedJob,

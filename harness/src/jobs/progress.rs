@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::cause;
+use rehearse_nomad::client::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
+use rehearse_scenario::adapt::json::list;
 use serde_json::Value;
-
-use crate::adapt::json::list;
-use crate::nomad::cause;
-use crate::nomad::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
 
 const NONE_RUNS: &str = "none of its allocations is running";
 
@@ -309,9 +308,10 @@ fn short(id: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::nomad::types::{TaskGroup, UpdateStrategy};
+    use rehearse_nomad::client::types::{TaskGroup, UpdateStrategy};
     use serde_json::json;
+
+    use super::*;
 
     fn progress(job_type: &str) -> JobProgress {
         let job = Job {

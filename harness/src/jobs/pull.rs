@@ -3,15 +3,15 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, Login};
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::Pull;
+use rehearse_scenario::adapt::{self, ClusterFeatures, Image};
+use rehearse_scenario::mutex::lock;
 use tokio::sync::OnceCell;
 
 use super::launch::JobCluster;
-use crate::adapt::{self, ClusterFeatures, Image};
-use crate::docker::{DockerError, DockerErrorKind, ImageFacts, Login};
-use crate::escape;
 use crate::failure::Failure;
-use crate::host::lock;
-use crate::spec::Pull;
 
 /// Time between two messages about a pull.
 const MESSAGE_EVERY: Duration = Duration::from_secs(5);

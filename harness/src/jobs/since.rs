@@ -4,15 +4,16 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use rehearse_nomad::setting::checksum;
+use rehearse_plan::job_check::{JobText, is_job_file, read_in_any_encoding};
+use rehearse_scenario::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
+use rehearse_scenario::own_job::{Application, Mode};
+
 use super::old_jobs::{OldJob, OldOptions};
 use super::old_tree::{OldTree, resolved};
 use super::unfollowed::UnreadFiles;
 use super::{Files, UserJob, ValuesFor, Watched};
-use crate::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
 use crate::failure::Failure;
-use crate::job_check::{JobText, is_job_file, read_in_any_encoding};
-use crate::own_job::{Application, Mode};
-use crate::setting::checksum;
 
 /// What a change has done to the jobs.
 pub(crate) struct Since {
@@ -385,7 +386,7 @@ impl Watched {
         production.policies.retain_mut(|[job, file, rules]| {
             let old = since.tree.old_input(Path::new(file));
             let old = old.and_then(|path| read_in_any_encoding(&path).ok());
-            *rules = agent::without_mark(old.as_deref().unwrap_or_default()).to_owned();
+            *rules = rehearse_hcl::without_mark(old.as_deref().unwrap_or_default()).to_owned();
             old.is_some() && since.old_profiles.iter().any(|old| old.id == *job)
         });
         let inputs = std::mem::take(&mut production.files).into_iter();

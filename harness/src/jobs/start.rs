@@ -3,16 +3,17 @@
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::adapt::Difference;
+use rehearse_scenario::guard::JobName;
 use serde::Serialize;
 
 use super::files::{Files, PARALLEL};
 use super::launch::{self, JobCluster};
-use super::{Candidate, Ending, JobName, UserJob, follow};
-use crate::adapt::Difference;
-use crate::escape;
+use super::{Candidate, Ending, UserJob, follow};
 use crate::failure::Failure;
-use crate::target::docker::DockerCluster;
 
 /// The result for a job.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use agent::jobspec::Values;
 use regex::regex;
+use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::finding::Kind;
 use rehearse_nomad::listing::{self, Depth, Reason};
+use rehearse_plan::job_check::{is_job_file, read_in_any_encoding, unrendered};
+use rehearse_scenario::adapt::{Spot, Untested};
 use serde_json::Value;
 
 use super::launch::JobInputs;
 use super::old_tree::{OldTree, resolved};
 use super::{ChangedOption, UserJob};
-use crate::adapt::{Spot, Untested};
-use crate::finding::Kind;
-use crate::job_check::{is_job_file, read_in_any_encoding, unrendered};
 
 /// The options that choose what the jobs run on.
 const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];

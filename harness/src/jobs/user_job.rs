@@ -3,19 +3,19 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use agent::jobspec::{Values, ValuesFile};
+use rehearse_cluster::engine::{DEFAULT_VERSION, release};
+use rehearse_jobspec::jobspec::{Values, ValuesFile};
+use rehearse_nomad::advisories;
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_plan::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
+use rehearse_scenario::adapt::{JobFile, JobSettings, Outline, Profile};
+use rehearse_scenario::own_job::Lines;
 use semver::Version;
 
 use super::launch::JobInputs;
-use crate::adapt::{JobFile, JobSettings, Outline, Profile};
-use crate::advisories;
-use crate::engine::{DEFAULT_VERSION, release};
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
 use crate::newer_nomad;
-use crate::own_job::Lines;
 use crate::runs::secrets::hide_value_of;
 
 /// A job that was read and parsed.
@@ -231,7 +231,7 @@ impl UserJob {
                         .of_text(text, place.line, place.column)
                         .filter(|_| in_text == finding.place);
                     let line = format!("{file}:{}:{}: {message}", place.line, place.column);
-                    errors.push((crate::escape::line(&line), excerpt));
+                    errors.push((rehearse_nomad::escape::line(&line), excerpt));
                 }
                 (Severity::Warning, _, Some(place)) => {
                     let place = format!("{file}:{}", place.line);
@@ -267,7 +267,7 @@ impl UserJob {
         }
         let mut variables = String::new();
         for (name, value) in of_files.iter().filter(|(name, _)| source.contains(*name)) {
-            variables += &agent::without_templates(&format!("{name} = {value}\n"));
+            variables += &rehearse_hcl::without_templates(&format!("{name} = {value}\n"));
         }
         let format = if prepared.job.is_some() {
             "json"

@@ -3,26 +3,26 @@
 use std::path::Path;
 use std::sync::Mutex;
 
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::Pull;
+use rehearse_nomad::spelling::suggest;
+use rehearse_nomad::target::Target;
+use rehearse_scenario::adapt::{FittedJob, Profile, Substitute};
+use rehearse_scenario::mutex::lock;
+use rehearse_scenario::own_job::{Application, Lines, Mode, OwnJob};
+use rehearse_scenario::runner::RunRequest;
+use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
 use super::files::Files;
 use super::launch::{JobCluster, JobInputs};
 use super::since::Since;
 use super::{Candidate, UserJob, ValuesFor};
-use crate::adapt::{FittedJob, Profile, Substitute};
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::grammar::suggest;
-use crate::host::lock;
-use crate::nomad::Api;
-use crate::own_job::{Application, Lines, Mode, OwnJob};
-use crate::runner::RunRequest;
-use crate::scenario::{JOB_START, Scenario};
-use crate::spec::Pull;
-use crate::target::Target;
-use crate::target::docker::{ClusterRequest, DockerCluster};
 
 /// How long a server may take to parse a large job.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use agent::jobspec;
+use rehearse_jobspec::jobspec;
 use rehearse_live::attach::AttachError;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::escape;
+use rehearse_nomad::target::Target;
+use rehearse_plan::job_check::JobText;
+use rehearse_scenario::adapt;
+use rehearse_scenario::own_job::Application;
 use serde_json::{Value, json};
 
 use super::UserJob;
 use super::watched::{Versions, Watched};
-use crate::adapt;
-use crate::escape;
 use crate::failure::Failure;
-use crate::job_check::JobText;
-use crate::nomad::{Api, ApiError};
-use crate::own_job::Application;
-use crate::target::Target;
 
 /// Jobs as the cluster itself has parsed them.
 pub struct WrittenJobs {

@@ -166,8 +166,11 @@ impl Session<'_> {
                 plans: shown.collect(),
             };
             stored.insert(json!(dry_run.command).to_string(), dry_run);
-            crate::runner::write_whole(&file, &crate::report::to_json(&stored))
-                .map_err(Failure::environment)?;
+            rehearse_scenario::runner::write_whole(
+                &file,
+                &rehearse_scenario::report::to_json(&stored),
+            )
+            .map_err(Failure::environment)?;
         }
         Ok(plans)
     }
@@ -287,7 +290,9 @@ mod tests {
             std::fs::read_to_string(format!("{RELEASED}/inputs/drain.scenario.hcl")).unwrap();
 
         for (script, is_exceeded) in [(script.clone(), false), (script.replace("3s", "4s"), true)] {
-            let scenario = crate::scenario::read("drain", &script, None, &BTreeMap::new()).unwrap();
+            let scenario =
+                rehearse_scenario::scenario::read("drain", &script, None, &BTreeMap::new())
+                    .unwrap();
             let run = ScenarioRun::alone(scenario, String::new(), 0);
             let limits = Limits {
                 digest: digests(&[run], None).unwrap().remove(0),

@@ -5,20 +5,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, Attached, Folder, NomadCluster, Operator, Survey};
-use rehearse_nomad::journal;
+use rehearse_live::aws::InstanceState;
+use rehearse_live::cluster::{Done, Entry, LeverError, Machines};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::{escape, journal};
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{Changes, Guard, Lease, LeaseError, Purpose, listed, marked_nodes};
+use rehearse_scenario::runner::{self, UndoOutcome, UndoScope};
+use rehearse_scenario::step::journal::{Change, RunChange, RunEntry};
 
-use crate::aws::InstanceState;
-use crate::causes::with_causes;
-use crate::directory::Directory;
-use crate::escape;
 use crate::failure::Failure;
-use crate::fault::Fault;
-use crate::poll::{self, Look};
-use crate::runner::{self, UndoOutcome, UndoScope};
-use crate::spec::AgentName;
-use crate::step::journal::{Change, RunChange, RunEntry};
-use crate::target::aws::{Done, Entry, LeverError, Machines};
 
 /// How long Nomad may take to answer after its machines were started.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(180);

@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rehearse_live::attach::{AttachError, TaskPorts};
+use rehearse_nomad::client::{ApiError, Query, cause, segment};
+use rehearse_nomad::escape;
+use rehearse_scenario::adapt::json::list;
 use rehearse_scenario::guard::{JobName, listed};
+use rehearse_scenario::probe::Condition;
+use rehearse_scenario::scenario::is_built_in_job;
+use rehearse_scenario::step::Step;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::{PlannedRun, Session, needs};
-use crate::adapt::json::list;
-use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::{check_region, named_namespace, refused};
-use crate::nomad::{ApiError, Query, cause, segment};
-use crate::probe::Condition;
-use crate::scenario::is_built_in_job;
-use crate::step::Step;
 
 /// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
 const CANARIES_WITHIN: Duration = Duration::from_secs(600);

@@ -1,14 +1,14 @@
 //! Looks at a cluster's health before `lever` takes one more agent away.
 
 use rehearse_live::attach::{AttachError, Attached};
+use rehearse_live::cluster::AttachedAgent;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::spec::Role;
 use rehearse_scenario::guard::{Census, ClusterHealth, Lease, Purpose, listed};
 
 use super::protected;
 use super::risk::{OnStop, read_settings};
-use crate::causes::with_causes;
 use crate::failure::Failure;
-use crate::spec::Role;
-use crate::target::aws::AttachedAgent;
 
 /// What the user should know before an action.
 #[derive(Default)]

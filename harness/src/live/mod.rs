@@ -27,18 +27,20 @@ use rehearse_scenario::inventory::Inventory;
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
 pub use self::lever::Health;
 pub use self::plan::PlannedRun;
+use rehearse_live::cluster::{Done, Entry};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{ControlError, Target};
+use rehearse_scenario::own_job::Application;
+use rehearse_scenario::runner;
+
 use self::risk::OnStop;
-use crate::causes::with_causes;
-use crate::directory::Directory;
 use crate::failure::Failure;
 use crate::jobs::{Watched, WrittenJobs};
-use crate::nomad::{Api, ApiError};
-use crate::own_job::Application;
-use crate::runner::{self, Interrupt};
 use crate::runs::{Reporter, ScenarioRun, Schedule};
-use crate::spec::AgentName;
-use crate::target::aws::{Done, Entry};
-use crate::target::{ControlError, Target};
 
 /// What the user asks for, and allows.
 pub struct Request<'a> {
@@ -238,7 +240,7 @@ impl<'a> Session<'a> {
                 1 => format!("{name} has 1 allocation on {}", nodes[0]),
                 _ => format!(
                     "{name} has {count} allocations on {}",
-                    crate::report::ranges(nodes)
+                    rehearse_scenario::report::ranges(nodes)
                 ),
             });
         }
@@ -402,7 +404,7 @@ fn lease_failure(error: LeaseError, heal_command: &str) -> Failure {
         LeaseError::Leftovers(_) => heal_command.to_owned(),
         LeaseError::Unknown(path) => format!("{}    # if no run is using the cluster", purge(path)),
     };
-    Failure::input(crate::escape::line(&error.to_string())).hint(hint)
+    Failure::input(rehearse_nomad::escape::line(&error.to_string())).hint(hint)
 }
 
 /// Describes this process for the people whom its lease keeps waiting.

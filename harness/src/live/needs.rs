@@ -1,12 +1,12 @@
 //! Decides from a scenario's steps whether it can work on a live cluster. It asks nothing itself.
 
-use crate::fault::Fault;
-use crate::pick::Pick;
-use crate::probe::Condition;
-use crate::scenario::Scenario;
-use crate::spec::Role;
-use crate::step::{Call, Certificate, Step, TokenSent};
-use crate::workload::Workload;
+use rehearse_nomad::spec::Role;
+use rehearse_scenario::fault::Fault;
+use rehearse_scenario::pick::Pick;
+use rehearse_scenario::probe::Condition;
+use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::{Call, Certificate, Step, TokenSent};
+use rehearse_scenario::workload::Workload;
 
 /// Each dispatched job keeps its folder on a client until Nomad collects it, and competes with the user's jobs.
 const DISPATCHES_MAX: usize = 100;
@@ -200,8 +200,9 @@ fn call(step: &Step) -> Option<&Call> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_scenario::scenario::built_in;
+
     use super::*;
-    use crate::scenario::built_in;
 
     type Change = fn(&mut Facts);
 
@@ -214,7 +215,8 @@ mod tests {
             let text = format!(
                 "scenario \"t\" {{\ndescription = \"a\"\ncall {{\nmethod = \"PUT\"\npath = \"/v1/{path}\"\n}}\n}}"
             );
-            let scenario = crate::scenario::read("t.hcl", &text, None, &Default::default());
+            let scenario =
+                rehearse_scenario::scenario::read("t.hcl", &text, None, &Default::default());
             assert_eq!(is_permanent(&scenario.unwrap().steps[0]), expected);
         }
     }

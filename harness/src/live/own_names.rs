@@ -1,8 +1,7 @@
 //! Gives the sample jobs of a built-in scenario names that no other run has.
 
+use rehearse_scenario::step::Step;
 use serde_json::Value;
-
-use crate::step::Step;
 
 /// Adds a suffix wherever a step refers to a job. The cluster adds it to the jobs that are submitted.
 pub(super) fn add_suffix(steps: &mut [Step], suffix: &str) {
@@ -46,7 +45,7 @@ mod tests {
 
     #[test]
     fn only_the_names_of_the_jobs_change() {
-        for mut scenario in crate::scenario::built_in() {
+        for mut scenario in rehearse_scenario::scenario::built_in() {
             let before = format!("{:?}", scenario.steps);
             add_suffix(&mut scenario.steps, "-a1b2c3");
             let after = format!("{:?}", scenario.steps);

@@ -4,25 +4,25 @@
 use std::collections::BTreeSet;
 
 use rehearse_live::attach::Abilities;
+use rehearse_nomad::client::segment;
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentInfo, Capability};
+use rehearse_scenario::fault::Fault;
 use rehearse_scenario::guard::{Census, Limits, Shown, listed};
+use rehearse_scenario::runner::RunRequest;
+use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::Step;
 
 use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
 use super::reach::{Agents, Reach};
 use super::risk::{OnStop, Risk};
 use super::{Session, own_names, protected};
-use crate::escape;
 use crate::failure::Failure;
-use crate::fault::Fault;
-use crate::finding::Kind;
 use crate::jobs::{Watched, WithJobs};
-use crate::nomad::segment;
-use crate::runner::RunRequest;
 use crate::runs::ScenarioRun;
-use crate::scenario::Scenario;
-use crate::spec::{AgentName, Role};
-use crate::step::Step;
-use crate::target::{AgentInfo, Capability};
 
 /// What a run would do.
 pub struct PlannedRun {
@@ -45,7 +45,7 @@ pub struct PlannedRun {
 impl PlannedRun {
     /// Returns what it assumes, and how it differs from a local run.
     pub fn notes(&self) -> Vec<String> {
-        crate::finding::to_notes(&self.request.findings)
+        rehearse_nomad::finding::to_notes(&self.request.findings)
     }
 }
 

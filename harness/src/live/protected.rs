@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_live::cluster::names_production;
+use rehearse_nomad::spec::AgentName;
 use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
-
-use crate::spec::AgentName;
-use crate::target::aws::names_production;
 
 /// Returns the jobs whose namespace looks like production.
 pub(super) fn jobs(census: &Census) -> impl Iterator<Item = (&JobName, &CountedJob)> {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::fault::{AnyFault, Fault};
-use crate::pick::Pick;
-use crate::report::ranges;
-use crate::spec::{AgentName, Role};
-use crate::step::Step;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_scenario::fault::{AnyFault, Fault};
+use rehearse_scenario::pick::Pick;
+use rehearse_scenario::report::ranges;
+use rehearse_scenario::step::Step;
 
 /// The agents of a cluster.
 #[derive(Default)]
@@ -239,7 +239,7 @@ mod tests {
 
     #[test]
     fn a_scenario_is_judged_by_what_it_hits_at_once() {
-        let scenarios = crate::scenario::built_in();
+        let scenarios = rehearse_scenario::scenario::built_in();
         let names =
             |role, count| Vec::from_iter((1..=count).map(|number| AgentName::new(role, number)));
         for (name, servers, loses_majority, nodes) in [

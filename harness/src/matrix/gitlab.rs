@@ -1,9 +1,9 @@
 //! The cells as a child pipeline of GitLab.
 
+use rehearse_nomad::escape;
 use serde_json::{Value, json};
 
 use super::CellPlan;
-use crate::escape;
 
 const REPORTS: &str = "target/rehearsals";
 

@@ -2,18 +2,18 @@
 
 use std::path::Path;
 
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::timeline::Recorder;
+use rehearse_scenario::parity::Side;
+use rehearse_scenario::report::matrix::{CellReport, MatrixReport};
+use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::runner;
+use rehearse_scenario::scenario::Scenario;
 use serde::de::DeserializeOwned;
 
 use super::CellPlan;
 use super::run::{RECEIPT, Receipt};
 use crate::failure::Failure;
-use crate::finding::Kind;
-use crate::parity::Side;
-use crate::report::matrix::{CellReport, MatrixReport};
-use crate::report::{self, FullReport, Report, Verdict};
-use crate::runner;
-use crate::scenario::Scenario;
-use crate::timeline::Recorder;
 
 /// Writes the files about all cells. `if_missing` is the verdict of a cell without a report.
 pub fn merge(

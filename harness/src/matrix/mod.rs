@@ -12,10 +12,9 @@ pub mod run;
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::Serialize;
-
-use crate::spec::Arch;
 
 #[doc(hidden)]
 pub use read::read_plans;

@@ -8,12 +8,12 @@ use std::ops::Range;
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
+use rehearse_cluster::engine::release;
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use super::{CellPlan, Group, Matrix, Occasion, expand};
-use crate::engine::release;
-use crate::escape;
-use crate::spec::Arch;
 
 /// The keys of a block. Outside of the blocks, they are defaults.
 const KEYS: [&str; 8] = [
@@ -77,8 +77,8 @@ pub fn read_plans(
     scenarios: &[String],
     selects_scenarios: fn(&str) -> bool,
 ) -> Result<Vec<CellPlan>, MatrixError> {
-    let text = agent::without_mark(text);
-    let body = agent::hcl_text::parse_body(text).map_err(|error| MatrixError {
+    let text = rehearse_hcl::without_mark(text);
+    let body = rehearse_hcl::text::parse_body(text).map_err(|error| MatrixError {
         file: file.to_owned(),
         problems: vec![Problem {
             line: error.line,
@@ -131,7 +131,8 @@ impl<'a> Reader<'a> {
     }
 
     fn problem(&mut self, span: Option<Range<usize>>, message: impl fmt::Display) {
-        let placed = crate::scenario::Problem::at("", self.text, span, message.to_string());
+        let placed =
+            rehearse_scenario::scenario::Problem::at("", self.text, span, message.to_string());
         self.problems.push(Problem {
             line: placed.line,
             column: placed.column,
@@ -245,7 +246,7 @@ impl<'a> Reader<'a> {
             if all.iter().any(|name| name == word) || selects_scenarios(word) {
                 return Ok(word.to_owned());
             }
-            let hint = crate::grammar::suggest(word, all.iter().map(String::as_str));
+            let hint = rehearse_nomad::spelling::suggest(word, all.iter().map(String::as_str));
             Err(format!("unknown scenario `{word}`{hint}"))
         });
         if named.is_empty() {

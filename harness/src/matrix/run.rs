@@ -6,14 +6,15 @@ use std::process::Stdio;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use rehearse_nomad::escape;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_scenario::runner;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
 
 use super::CellPlan;
-use crate::escape;
 use crate::failure::Failure;
-use crate::runner::{self, Interrupt};
 use crate::runs::{self, CONFIRMATIONS};
 
 /// The file in a cell's folder that shows that it has run to its end.
@@ -155,7 +156,10 @@ impl CellPlan {
             has_passed,
             error,
         };
-        runner::write_whole(&folder.join(RECEIPT), &crate::report::to_json(&receipt))
-            .map_err(Failure::environment)
+        runner::write_whole(
+            &folder.join(RECEIPT),
+            &rehearse_scenario::report::to_json(&receipt),
+        )
+        .map_err(Failure::environment)
     }
 }

@@ -1,7 +1,8 @@
 //! Tests with the project's own matrix and with invalid ones.
 
+use rehearse_scenario::scenario;
+
 use super::*;
-use crate::scenario;
 
 const FILE: &str = include_str!("../../../ci/matrix.hcl");
 
@@ -45,7 +46,7 @@ fn the_projects_matrix_covers_each_architecture_on_every_change() {
 #[test]
 fn the_projects_matrix_runs_the_default_release_on_every_change() {
     let matrix = read("ci/matrix.hcl", FILE, &names()).expect("it is right");
-    let default = Some(crate::engine::DEFAULT_VERSION);
+    let default = Some(rehearse_cluster::engine::DEFAULT_VERSION);
     assert!(
         matrix
             .on(Occasion::Change)

@@ -16,19 +16,19 @@ use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Target as _;
 use reqwest::Body;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 
 use self::servers::Servers;
-use crate::causes::with_causes;
-use crate::directory::Directory;
 use crate::failure::Failure;
-use crate::poll;
 use crate::runs::nomad_variables;
-use crate::spec::Role;
-use crate::target::Target as _;
-use crate::target::docker::DockerCluster;
 
 /// The pause after a failed `accept`, e.g. for lack of file descriptors.
 const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);

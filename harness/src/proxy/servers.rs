@@ -6,9 +6,8 @@ use std::sync::Mutex;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
 use hyper::Uri;
-
-use crate::directory::{Directory, Entry};
-use crate::spec::AgentName;
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::spec::AgentName;
 
 type Watch = BoxFuture<'static, ()>;
 
@@ -40,7 +39,7 @@ impl Servers {
     /// Completes when a server reaches no leader any more, but another one does.
     pub fn given_up(&self, server: &Entry) -> Shared<Watch> {
         let name = &server.info.name;
-        let mut watches = crate::host::lock(&self.watches);
+        let mut watches = rehearse_scenario::mutex::lock(&self.watches);
         let running = watches.get(name).and_then(WeakShared::upgrade);
         if let Some(watch) = running.filter(|watch| watch.peek().is_none()) {
             return watch;

@@ -3,18 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::target::Target;
+use rehearse_scenario::own_job::{Application, JobsAtStart};
+use rehearse_scenario::report::{FullReport, Verdict};
+use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::Step;
 use serde_json::json;
 
 use super::Part;
-use crate::directory::Directory;
-use crate::finding::Finding;
-use crate::nomad::types::AllocStub;
-use crate::own_job::{Application, JobsAtStart};
-use crate::poll::{self, Look};
-use crate::report::{FullReport, Verdict};
-use crate::scenario::Scenario;
-use crate::step::Step;
-use crate::target::Target;
 
 const MOVES_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(200);

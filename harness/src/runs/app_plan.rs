@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::target::Target;
+use rehearse_scenario::adapt::Profile;
+use rehearse_scenario::own_job::{Application, Mode};
+use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
+
 use super::ScenarioRun;
-use crate::adapt::Profile;
 use crate::jobs::Watched;
-use crate::own_job::{Application, Mode};
-use crate::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
-use crate::target::Target;
 
 /// What a run is for, and the jobs that it disturbs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]

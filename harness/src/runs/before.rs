@@ -1,10 +1,11 @@
 //! `--since`: compares the jobs that have not passed with their versions before the change. Usually the first run has
 //! started those already. Only if that does not decide, they get a cluster of their own.
 
+use rehearse_scenario::report::FullReport;
+use rehearse_scenario::report::app::JobOutcomes;
+
 use super::{Part, Reporter, RunOptions, ScenarioRun, run_all, secrets};
 use crate::host::Printer;
-use crate::report::FullReport;
-use crate::report::app::JobOutcomes;
 
 /// The folder for the reports of the old jobs, among the others.
 const FOLDER: &str = "before";

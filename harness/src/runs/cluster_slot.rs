@@ -2,16 +2,16 @@
 //! was not fully restored or does not fit the next scenario.
 
 use futures::FutureExt as _;
+use rehearse_cluster::backend::as_written::FilesError;
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
+use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_nomad::target::Target as _;
 
 use super::app::RunningJobs;
 use super::history::History;
 use super::workers::{ClusterSource, RunOptions};
 use super::{NewClusters, Size};
 use crate::failure::Failure;
-use crate::target::Target as _;
-use crate::target::docker::as_written::FilesError;
-use crate::target::docker::companions::CompanionError;
-use crate::target::docker::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_first_boot::verdict::BootFinding as _;
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::spec::{Adoption, CloudJoin, Role, Substitution};
 use rehearse_plan::lists::joined;
-
-use crate::boot::from_terraform::Coverage;
-use crate::boot::verdict::BootFinding as _;
-use crate::escape;
-use crate::finding::Kind;
-use crate::spec::{Adoption, CloudJoin, Role, Substitution};
 
 const LINES_OF_A_KIND: usize = 3;
 const CHARS_MAX: usize = 180;

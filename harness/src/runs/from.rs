@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Once};
 
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::progress::Progress;
+use rehearse_first_boot::as_written::AsWritten;
+use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spec::ClusterSpec;
+use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::Step;
 
 use super::{NewClusters, differences};
-use crate::boot::as_written::AsWritten;
-use crate::boot::from_terraform::Coverage;
-use crate::boot::verdict::BootFinding as _;
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform};
 use crate::host::{Host, Printer};
-use crate::progress::Progress;
-use crate::runner::AgentFiles;
-use crate::scenario::Scenario;
-use crate::spec::ClusterSpec;
-use crate::step::Step;
-use crate::target::docker::DockerCluster;
 
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {

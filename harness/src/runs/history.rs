@@ -1,9 +1,10 @@
 //! The runs that a cluster has had. One of them may have left damage that only a later one shows.
 
+use rehearse_nomad::escape;
+use rehearse_scenario::scenario::Scenario;
+
 use super::ScenarioRun;
 use super::reporter::counted;
-use crate::escape;
-use crate::scenario::Scenario;
 
 /// The runs on one cluster, the oldest first.
 #[derive(Default)]

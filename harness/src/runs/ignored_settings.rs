@@ -1,9 +1,9 @@
 //! Warns about `--set` options that simulated agents ignore: the user expects that they have an effect.
 
-use crate::agent_config;
-use crate::spec::Role;
-use crate::target::Target as _;
-use crate::target::docker::DockerCluster;
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::agent_config;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Target as _;
 
 /// Returns a warning for each ignored setting. Empty if the agents are real Nomad, or do not answer.
 pub async fn warnings(cluster: &DockerCluster) -> Vec<String> {

@@ -30,19 +30,20 @@ pub use self::reporter::{Reporter, Summary};
 pub(crate) use self::schedule::Schedule;
 pub use self::selection::{Scripts, Selection};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
-use crate::companion::Product;
-use crate::directory::Directory;
-use crate::escape;
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::escape;
+use rehearse_nomad::target::{AgentInfo, Target};
+use rehearse_nomad::timeline::Listener;
+use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::runner::Folder;
+use rehearse_scenario::scenario::{self, Scenario};
+
 use crate::failure::Failure;
-use crate::fault::AnyFault;
-use crate::own_job::Mode;
-use crate::progress::Progress;
-use crate::report::{self, FullReport, Report, Verdict};
-use crate::runner::Folder;
-use crate::scenario::{self, Scenario};
-use crate::target::docker::DockerCluster;
-use crate::target::{AgentInfo, Target};
-use crate::timeline::Listener;
 
 /// The folder of the user's own scenarios.
 pub const SCENARIO_FOLDER: &str = "scenarios";
@@ -240,7 +241,7 @@ pub(crate) fn passed(report: &Report) -> bool {
 /// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
 /// written, success becomes a problem of this machine.
 fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
-    if !report::distinct(crate::finding::Kind::Worse, reports).is_empty() {
+    if !report::distinct(rehearse_nomad::finding::Kind::Worse, reports).is_empty() {
         return Exit::Failed;
     }
     let reports = reports.iter().map(|full| &full.report);

@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::backend::snapshot::Snapshot;
+use rehearse_cluster::engine::EngineKind;
+use rehearse_nomad::spec::{ClusterSpec, DataSize, Role};
+use rehearse_nomad::target::Capability;
+use rehearse_nomad::time_scale::TimeScale;
+use rehearse_scenario::scenario::Scenario;
+
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
-use crate::engine::EngineKind;
 use crate::jobs::Watched;
 use crate::newer_nomad;
-use crate::scenario::Scenario;
-use crate::spec::{ClusterSpec, DataSize, Role};
-use crate::target::Capability;
-use crate::target::docker::ClusterRequest;
-use crate::target::docker::snapshot::Snapshot;
-use crate::time_scale::TimeScale;
 
 /// The clusters that runs create, and what only some of them get.
 pub struct NewClusters {

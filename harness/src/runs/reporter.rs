@@ -7,20 +7,21 @@ use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::timeline::Recorder;
 use rehearse_plan::lists::{grouped, joined};
+use rehearse_scenario::mutex::lock;
+use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::report::app::{AppTable, JobOutcomes};
+use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::runner::{self, PAGE};
 
 use super::ScenarioRun;
-use crate::escape;
 use crate::failure::Failure;
-use crate::finding::{Finding, Kind};
-use crate::host::{Printer, lock};
-use crate::own_job::Mode;
-use crate::report::app::{AppTable, JobOutcomes};
-use crate::report::{self, FullReport, Report, Verdict};
-use crate::runner::{self, PAGE};
-use crate::timeline::Recorder;
+use crate::host::Printer;
 
 /// Returns the text of a file about all runs.
 type Text = fn(&Reporter, &[FullReport], Option<&AppTable<'_>>) -> String;
@@ -245,7 +246,7 @@ impl Reporter {
         let start = Instant::now();
         let (reports, jobs) = self.results(None);
         if let Err(error) = self.write(&reports, &jobs) {
-            let problem = crate::causes::with_causes(&error);
+            let problem = rehearse_nomad::causes::with_causes(&error);
             self.message(&format!("warning: {problem}"));
         }
         *written = Some((Instant::now(), start.elapsed()));

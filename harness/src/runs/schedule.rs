@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use rehearse_scenario::own_job::{Application, Mode};
+use rehearse_scenario::report::FullReport;
+use rehearse_scenario::report::app::JobOutcomes;
+
 use super::{Part, ScenarioRun};
 use crate::jobs::Watched;
-use crate::own_job::{Application, Mode};
-use crate::report::FullReport;
-use crate::report::app::JobOutcomes;
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
@@ -190,15 +191,16 @@ impl Schedule {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::finding::Kind;
+    use rehearse_scenario::report::{Report, Verdict};
+    use rehearse_scenario::scenario::JOB_START;
+
     use super::*;
-    use crate::finding::Kind;
-    use crate::report::{Report, Verdict};
-    use crate::scenario::JOB_START;
 
     /// Plays the runs of two jobs, of which each fails in the run that is named. Returns the runs that take place.
     fn played(failures: &[(&str, &str)]) -> String {
         let jobs = ["a", "b"].map(str::to_owned).to_vec();
-        let scenario = crate::scenario::built_in().remove(0);
+        let scenario = rehearse_scenario::scenario::built_in().remove(0);
         let parts = [
             ("start", Part::Start),
             ("rollout", Part::Rollout(jobs.clone())),
@@ -255,7 +257,11 @@ mod tests {
         ]
         .map(|part| ScenarioRun {
             part,
-            ..ScenarioRun::alone(crate::scenario::Scenario::new("a", ""), String::new(), 1)
+            ..ScenarioRun::alone(
+                rehearse_scenario::scenario::Scenario::new("a", ""),
+                String::new(),
+                1,
+            )
         });
         let mut schedule = Schedule::new(runs.to_vec(), None);
         schedule.services = ids;

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_cluster::backend::ClusterRequest;
 use rehearse_nomad::secrets::RunSecrets;
 pub use rehearse_nomad::secrets::is_secret_name;
+use rehearse_scenario::adapt::json::list;
 use serde_json::{Value, json};
-
-use crate::adapt::json::list;
-use crate::target::docker::ClusterRequest;
 
 /// Adds all texts and numbers of a value.
 pub(crate) fn add_texts(secrets: &mut RunSecrets, value: &Value) {

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::escape;
+use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::scenario::{self, ParsedScript, Problem, Scenario, Script};
+
 use super::SCENARIO_FOLDER;
-use crate::causes::with_causes;
-use crate::escape;
 use crate::failure::Failure;
 use crate::jobs::Watched;
-use crate::own_job::Mode;
-use crate::scenario::{self, ParsedScript, Problem, Scenario, Script};
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
 #[derive(Clone, Default)]
@@ -100,8 +101,10 @@ impl Selection {
                 }
             } else if !of_jobs.contains(&name) && !may_have_others {
                 let known = of_scenarios.iter().chain(of_jobs.iter().copied());
-                let hint =
-                    crate::grammar::suggest(&name, BTreeSet::from_iter(known.map(String::as_str)));
+                let hint = rehearse_nomad::spelling::suggest(
+                    &name,
+                    BTreeSet::from_iter(known.map(String::as_str)),
+                );
                 unknown.push(format!(
                     "`--var {name}=...`: no job declares this variable{hint}"
                 ));
@@ -201,7 +204,7 @@ impl Selection {
         let mut unknown = Vec::new();
         for name in self.values.keys() {
             if !known.contains(&name.as_str()) {
-                let hint = crate::grammar::suggest(name, known.iter().copied());
+                let hint = rehearse_nomad::spelling::suggest(name, known.iter().copied());
                 unknown.push(format!("{owners} has a variable `{name}`{hint}"));
             }
         }

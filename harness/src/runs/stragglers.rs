@@ -5,16 +5,16 @@ use std::sync::Mutex;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_scenario::mutex::lock;
+use rehearse_scenario::report::FullReport;
+use rehearse_scenario::runner::{self, RunRequest};
+use rehearse_scenario::scenario::Scenario;
 use tokio::sync::{mpsc, oneshot};
 
 use super::workers::{Queue, work};
 use super::{Part, RunOptions, ScenarioRun};
 use crate::failure::Failure;
-use crate::host::lock;
-use crate::report::FullReport;
-use crate::runner::{self, RunRequest};
-use crate::scenario::Scenario;
-use crate::target::docker::DockerCluster;
 
 /// Runs a scenario, and beside it the later runs that it would hold up.
 pub(super) async fn run(

@@ -4,7 +4,18 @@
 use std::sync::{Arc, Mutex};
 
 use futures::future::join_all;
+use rehearse_cluster::backend::{DockerCluster, Lock};
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::probe::EngineReport;
+use rehearse_cluster::process;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::target::{Capability, Target as _};
+use rehearse_scenario::mutex::lock;
+use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::runner::{self, Folder, RunRequest};
+use rehearse_scenario::scenario::Scenario;
 
 use super::app::{self, RunningJobs};
 use super::cluster_slot::ClusterSlot;
@@ -13,18 +24,9 @@ use super::{
     NewClusters, Part, Reporter, ScenarioRun, Schedule, Size, before, ignored_settings, passed,
     stragglers,
 };
-use crate::docker::DockerEngine;
-use crate::docker::probe::EngineReport;
 use crate::failure::Failure;
-use crate::finding::Kind;
-use crate::host::{Host, lock};
+use crate::host::Host;
 use crate::jobs::{Watched, WithJobs};
-use crate::own_job::Mode;
-use crate::process;
-use crate::runner::{self, Folder, Interrupt, RunRequest};
-use crate::scenario::Scenario;
-use crate::target::docker::{DockerCluster, Lock};
-use crate::target::{Capability, Target as _};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -197,7 +199,11 @@ pub(super) async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), 
 /// Returns why it is no use to create a cluster for a scenario.
 fn why_skipped(options: &RunOptions<'_>, scenario: &Scenario, size: &Size) -> Option<String> {
     let ClusterSource::New { new, engine } = options.clusters else {
-        if !scenario.steps.iter().any(crate::step::Step::configures) {
+        if !scenario
+            .steps
+            .iter()
+            .any(rehearse_scenario::step::Step::configures)
+        {
             return None;
         }
         return Some(format!(
@@ -256,7 +262,11 @@ async fn run_one(
     let shares_jobs = run.part != Part::Alone && run.is_built_in() && options.clusters.is_new();
     if slot.jobs.is_some()
         && (!shares_jobs || run.part == Part::Start || slot.size() != Some(&size))
-        || run.scenario.steps.iter().any(crate::step::Step::reads_logs)
+        || run
+            .scenario
+            .steps
+            .iter()
+            .any(rehearse_scenario::step::Step::reads_logs)
     {
         slot.remove().await?;
     }
@@ -291,7 +301,8 @@ async fn run_one(
     if options.clusters.is_new() {
         let mut secrets = run.scenario.secrets();
         secrets.add_all(&request.secrets);
-        crate::cluster::store_secrets(cluster, &secrets).map_err(Failure::environment)?;
+        rehearse_cluster::cluster::store_secrets(cluster, &secrets)
+            .map_err(Failure::environment)?;
     }
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
@@ -448,7 +459,8 @@ async fn with_jobs(
     request.test = options.host.test.clone();
     request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
-        request.unsupported = crate::engine::unsupported_upgrade(&cluster.record().version, &next);
+        request.unsupported =
+            rehearse_cluster::engine::unsupported_upgrade(&cluster.record().version, &next);
     }
     request.secrets.add_all(options.reporter.secrets());
     for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {

@@ -1,7 +1,8 @@
 //! Checks the types and words of the arguments that a rehearsal reads. This is not the provider's schema: only
 //! `terraform validate` knows the other arguments.
 
-use super::value::{Cause, Value, Why};
+use rehearse_hcl::value::{Cause, Value, Why};
+
 use super::{Resource, Unevaluated};
 
 const MACHINES: &str =

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::eval::{EvalError, fault};
-use super::source::Site;
-use super::value::Value;
+use rehearse_hcl::eval::{EvalError, fault};
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+
 use super::variables;
 
 /// Parses `ADDRESS.ATTRIBUTE=VALUE` assumptions.

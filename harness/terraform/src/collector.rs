@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use crate::eval::{EvalError, fault};
+use rehearse_hcl::eval::{EvalError, fault};
+use rehearse_hcl::source::{Site, Source};
+use rehearse_hcl::value::{Cause, Unknown, Why};
+
 use crate::instance::{CalledModule, Expanded, ModuleInstance};
 use crate::resource::{self, Resource};
-use crate::source::{Site, Source};
-use crate::value::{Cause, Unknown, Why};
 use crate::variables::VariableError;
 use crate::{Provider, Remark, Unevaluated, provider};
 

@@ -5,14 +5,13 @@ use std::path::Path;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_hcl::eval::Scope;
+use rehearse_hcl::functions::cleaned;
+use rehearse_hcl::provenance::Provenance;
 use rehearse_hcl::render;
+use rehearse_hcl::source::{Origin, Site};
 use rehearse_hcl::template::Style;
-
-use super::eval::Scope;
-use super::functions::cleaned;
-use super::provenance::Provenance;
-use super::source::{Origin, Site};
-use super::value::{Unknown, Value, Why};
+use rehearse_hcl::value::{Unknown, Value, Why};
 
 /// Returns whether a resource only computes a text, like the data source of the same type.
 pub(super) fn is_template(kind: &str) -> bool {
@@ -119,7 +118,7 @@ fn cloudinit_config(
 
 fn encode(text: String, gzip: bool, base64: bool, site: &Site) -> Value {
     match (gzip, base64) {
-        (true, true) => match super::functions::gzip(&text) {
+        (true, true) => match rehearse_hcl::functions::gzip(&text) {
             Ok(bytes) => Value::String(STANDARD.encode(bytes)),
             Err(error) => Value::Unknown(Unknown::of(Why::Error, error.to_string(), site.clone())),
         },

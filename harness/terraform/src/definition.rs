@@ -7,11 +7,10 @@ use std::sync::Arc;
 use hcl_edit::Span;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Block, Body};
-
 use rehearse_hcl::outdated::{self, is_outdated};
+use rehearse_hcl::source::{Origin, Site, Source, SyntaxError, parse_body};
 
 use super::provider::name_of;
-use super::source::{Origin, Site, Source, SyntaxError, parse_body};
 use super::{files, json};
 
 /// A block or attribute, with its place.

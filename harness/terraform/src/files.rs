@@ -56,7 +56,7 @@ pub(super) fn find(dir: &Path) -> std::io::Result<Files> {
     let mut paths = Vec::new();
     for entry in std::fs::read_dir(dir)? {
         // Remove the `./` of the folder `.`, for shorter messages.
-        paths.push(super::functions::cleaned(&entry?.path()));
+        paths.push(rehearse_hcl::functions::cleaned(&entry?.path()));
     }
     paths.sort();
     let names: Vec<String> = paths.iter().map(|path| file_name(path)).collect();

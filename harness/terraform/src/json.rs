@@ -7,9 +7,8 @@ use std::sync::Arc;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use hcl_edit::{Ident, Span};
+use rehearse_hcl::source::{Origin, Site, Source, SyntaxError, parse_value};
 use rehearse_hcl::{duplicates, text as hcl_text};
-
-use super::source::{Origin, Site, Source, SyntaxError, parse_value};
 
 /// Types of top-level blocks, with the number of their labels.
 const LABEL_COUNTS: &[(&str, usize)] = &[

@@ -35,11 +35,10 @@ pub mod workspace;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_hcl::provenance::Provenance;
+use rehearse_hcl::source::{Site, Source};
+use rehearse_hcl::value::{Cause, Value, Why};
 use serde::Serialize;
-
-use self::provenance::Provenance;
-use self::source::{Site, Source};
-use self::value::{Cause, Value, Why};
 
 pub use rehearse_hcl::{Field, Number, Type, eval, source, value};
 #[doc(hidden)]
@@ -47,7 +46,6 @@ pub use rehearse_hcl::{detail, functions, provenance};
 
 #[doc(hidden)]
 pub use self::address::without_keys;
-pub use self::eval::EvalError;
 #[expect(deprecated, reason = "the old name stays available")]
 pub use self::former_names::read_told;
 pub use self::plan_json::{PlanJsonError, STANDARD_INPUT, read_plan_json, read_stream, read_text};
@@ -55,6 +53,7 @@ pub use self::private_files::is_private as is_private_file;
 pub use self::read::{ReadError, read};
 pub use self::resource::{Key, Resource};
 pub use self::variables::{Inputs, Variable, VariableError, VariableOption};
+pub use rehearse_hcl::eval::EvalError;
 
 /// The old name of [`PlanJsonError`].
 #[deprecated(note = "use `PlanJsonError`")]

@@ -1,6 +1,5 @@
 //! The parts of a module that are computed once, and the other parts that they need.
 
-use super::resource::provisions_others;
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -9,12 +8,13 @@ use std::rc::Rc;
 use hcl_edit::expr::{Expression, ForExpr, Traversal, TraversalOperator};
 use hcl_edit::structure::Block;
 use hcl_edit::visit::{Visit, visit_block, visit_for_expr, visit_traversal};
+use rehearse_hcl::detail;
+use rehearse_hcl::eval::{EvalError, unsupported_error};
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 
 use super::definition::{Declared, Definition, ResourceId};
-use super::detail;
-use super::eval::{EvalError, unsupported_error};
-use super::source::Site;
-use super::value::Value;
+use super::resource::provisions_others;
 
 /// Values that were needed before they were computed, by the module's prefix and the part.
 pub(super) type EarlyValues = HashMap<(String, Part), Rc<Value>>;

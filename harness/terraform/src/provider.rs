@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::Block;
+use rehearse_hcl::eval::text_of;
+use rehearse_hcl::source::Origin;
+use rehearse_hcl::value::Value;
 
 use super::definition::{Declared, Definition};
-use super::eval::text_of;
 use super::instance::ModuleInstance;
-use super::source::Origin;
-use super::value::Value;
 
 /// The providers of a module. The keys are their names in the module: `aws`, or `aws.eu` with an alias.
 #[derive(Clone, Debug, Default)]

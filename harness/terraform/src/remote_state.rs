@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 
 use hcl_edit::structure::{Block, Body};
+use rehearse_hcl::functions::cleaned;
+use rehearse_hcl::source::{Source, parse_body};
+use rehearse_hcl::value::Value;
 use serde::Deserialize;
 
 use super::Inputs;
-use super::functions::cleaned;
 use super::read::read_nested;
-use super::source::{Source, parse_body};
-use super::value::Value;
 
 /// How many folders are searched for a configuration with the same backend, and how many levels above and below.
 const FOLDERS_MAX: usize = 300;
@@ -153,7 +153,7 @@ fn from_json(json: serde_json::Value) -> Value {
         Json::Bool(flag) => Value::Bool(flag),
         Json::Number(number) => {
             let number = number.to_string();
-            super::Number::parse(&number).map_or(Value::String(number), Value::Number)
+            rehearse_hcl::Number::parse(&number).map_or(Value::String(number), Value::Number)
         }
         Json::String(text) => Value::String(text),
         Json::Array(all) => Value::Tuple(all.into_iter().map(from_json).collect()),

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use hcl_edit::Span as _;
+use rehearse_hcl::source::{self, Site, Source};
+use rehearse_hcl::value::Value;
 
 use crate::definition::Definition;
 use crate::instance::ModuleInstance;
-use crate::source::{self, Site, Source};
-use crate::value::Value;
 use crate::{Requirements, resource};
 
 /// Returns the providers' versions in `.terraform.lock.hcl`, which `terraform init` keeps.

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use hcl_edit::Span;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Body};
+use rehearse_hcl::eval::{Scope, eval, text_of};
+use rehearse_hcl::source::{Origin, Site};
+use rehearse_hcl::value::{ResourceValue, Unknown, Value};
 
 use super::definition::{Declared, ResourceId};
-use super::eval::{Scope, eval, text_of};
 use super::json;
-use super::source::{Origin, Site};
-use super::value::{ResourceValue, Unknown, Value};
 
 /// One instance of a resource or data source.
 #[derive(Clone, Debug)]
@@ -504,7 +504,8 @@ fn lifecycle(body: &Body, origin: &Origin, scope: &Scope<'_>) -> Lifecycle {
 
 #[cfg(test)]
 mod tests {
-    use crate::value::Why;
+    use rehearse_hcl::value::Why;
+
     use crate::{Configuration, Inputs, read};
 
     const BLOCKS: &str = r#"

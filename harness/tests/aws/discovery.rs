@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-use agent::cloud::{AwsRequest, Cloud, Machine, Responder, sign};
+use rehearse_tools::cloud::{AwsRequest, Cloud, Machine, Responder, sign};
 use roxmltree::{Document, Node};
 
 use crate::moto::Moto;

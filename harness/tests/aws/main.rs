@@ -15,7 +15,7 @@ mod test_ports;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
-use nomad_harness::poll::{self, Look};
+use rehearse_nomad::poll::{self, Look};
 
 use fake_aws::FakeAws;
 use moto::Moto;

@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use nomad_harness::poll::{self, Look};
-use nomad_harness::target::aws::Journal;
+use rehearse_live::cluster::Journal;
+use rehearse_nomad::poll::{self, Look};
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 

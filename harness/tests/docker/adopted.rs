@@ -1,7 +1,7 @@
 //! `rehearse up --from`: a local cluster with the agents of a configuration for AWS.
 
 use futures::StreamExt as _;
-use nomad_harness::docker::ContainerState;
+use rehearse_cluster::docker::ContainerState;
 
 use super::Sandbox;
 
@@ -105,7 +105,7 @@ fn up<'a>(name: &'a str, dir: &'a str) -> [&'a str; 9] {
 
 async fn agents_for_aws_start_with_their_configuration_except_for_known_differences() {
     let sandbox = Sandbox::new().await;
-    let arch = nomad_harness::spec::Arch::host().unwrap();
+    let arch = rehearse_nomad::spec::Arch::host().unwrap();
     let out = sandbox.run_ok(&up("adopted", OURS)).await;
     for declared in [
         "`provider=aws` is not changed: rehearse responds to requests to EC2 (eu-central-1) and the metadata \

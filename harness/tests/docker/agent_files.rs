@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use nomad_harness::lint;
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{Inputs, read};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::lint;
+use rehearse_terraform::{Inputs, read};
 
 use super::needs;
 

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use nomad_harness::docker::labels;
+use rehearse_cluster::docker::labels;
 use tokio::io::AsyncBufReadExt as _;
 
 use super::Sandbox;

@@ -2,8 +2,8 @@
 
 use std::process::Stdio;
 
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::{DockerCluster, StateRoot};
+use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{Sandbox, needs};

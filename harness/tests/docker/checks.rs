@@ -10,12 +10,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use nomad_harness::probe::probe_words;
-use nomad_harness::process;
-use nomad_harness::report::Report;
-use nomad_harness::scenario::{self, ENDING, Scenario};
-use nomad_harness::target::Capability;
-use nomad_harness::workload::WORKLOADS;
+use rehearse_cluster::process;
+use rehearse_nomad::target::Capability;
+use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::report::Report;
+use rehearse_scenario::scenario::{self, ENDING, Scenario};
+use rehearse_scenario::workload::WORKLOADS;
 
 use crate::Sandbox;
 use crate::needs::{Need, Test, find};

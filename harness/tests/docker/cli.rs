@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use nomad_harness::poll::{Look, eventually};
+use rehearse_nomad::poll::{Look, eventually};
 
 use super::Sandbox;
 use crate::needs::find;

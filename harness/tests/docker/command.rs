@@ -37,7 +37,7 @@ async fn up_status_env_stop_start_down() {
     let up = up.await.expect("it ends").unwrap();
     let out = String::from_utf8_lossy(&up.stdout);
     assert!(out.starts_with("cluster `walk` is ready after "), "{out}");
-    let arch = nomad_harness::spec::Arch::host().expect("Docker is here");
+    let arch = rehearse_nomad::spec::Arch::host().expect("Docker is here");
     let engine = format!("3 servers on {arch}, 2 clients on {arch}, SIMULATED agent");
     assert!(out.contains(&engine), "{out}");
 

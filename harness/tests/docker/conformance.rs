@@ -1,7 +1,7 @@
 //! The conformance suite on the simulated agent, and on real Nomad.
 
-use nomad_harness::conformance::{self, Kept, Options};
-use nomad_harness::target::Target as _;
+use rehearse_conformance::{self, Kept, Options};
+use rehearse_nomad::target::Target as _;
 
 use super::Sandbox;
 use crate::needs::find;
@@ -39,8 +39,8 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
         ..Options::default()
     };
     let version = target.engine().version.parse().unwrap();
-    let cases = conformance::cases();
-    let score = conformance::run(target, &cases, &version, &options, |_| {}).await;
+    let cases = rehearse_conformance::cases();
+    let score = rehearse_conformance::run(target, &cases, &version, &options, |_| {}).await;
     cluster.tear_down().await.unwrap();
     eprintln!("{}", score.sentence());
     let documented = documented();
@@ -68,7 +68,7 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
 }
 
 fn every_documented_law_exists() {
-    let cases = conformance::cases();
+    let cases = rehearse_conformance::cases();
     for name in documented() {
         let known = cases.iter().any(|case| case.name == name);
         assert!(
@@ -103,7 +103,7 @@ async fn every_law_holds_on_nomad_itself() {
         "{broken:#?}\n{score:#}"
     );
     assert_eq!(score["engine"]["simulated"], false);
-    assert_eq!(outcomes.len(), conformance::cases().len());
+    assert_eq!(outcomes.len(), rehearse_conformance::cases().len());
     // Only a few laws may be for other versions.
     assert!(kept.len() > 4 * others.len(), "{others:#?}");
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use agent::docker::{CLIENT, CLIENT_DIR, SOCKET};
 use futures::StreamExt as _;
-use nomad_harness::docker::archive::{Content, ImageRecipe};
-use nomad_harness::docker::{ContainerFacts, ContainerState, LayerPlan, labels};
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::spec::Arch;
+use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::{ContainerFacts, ContainerState, LayerPlan, labels};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::Arch;
+use rehearse_tools::docker::{CLIENT, CLIENT_DIR, SOCKET};
 
 use super::Sandbox;
 use crate::needs::find;

@@ -1,6 +1,6 @@
 //! A small cluster of s390x agents, under QEMU unless this machine is s390x.
 
-use nomad_harness::spec::Arch;
+use rehearse_nomad::spec::Arch;
 use serde_json::Value;
 
 use super::Sandbox;

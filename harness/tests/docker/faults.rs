@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use nomad_harness::Cluster;
-use nomad_harness::fault::Fault;
-use nomad_harness::nomad::Query;
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::spec::AgentName;
-use nomad_harness::target::{AgentState, Capability, Line, Target as _};
+use rehearse_nomad::client::Query;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Capability, Line, Target as _};
+use rehearse_scenario::fault::Fault;
 
 use super::Sandbox;
 

@@ -5,14 +5,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures::future::join_all;
-use nomad_harness::directory::Directory;
-use nomad_harness::fault::Fault;
-use nomad_harness::grammar::Type;
-use nomad_harness::probe::probe_words;
-use nomad_harness::scenario;
-use nomad_harness::step::{Ledger, Scene, Step, StepError, StepPosition};
-use nomad_harness::timeline::Recorder;
 use nomad_harness::{Agent, Cluster, ClusterBuilder, ClusterExt as _, Job, Source};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::timeline::Recorder;
+use rehearse_scenario::fault::Fault;
+use rehearse_scenario::grammar::Type;
+use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::scenario;
+use rehearse_scenario::step::{Ledger, Scene, Step, StepError, StepPosition};
 
 use crate::Sandbox;
 use crate::needs::find;

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use futures::StreamExt as _;
-use nomad_harness::docker::archive::{Content, ImageRecipe};
-use nomad_harness::docker::{ContainerPlan, Labels, LayerPlan, labels};
-use nomad_harness::spec::Arch;
+use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::{ContainerPlan, Labels, LayerPlan, labels};
+use rehearse_nomad::spec::Arch;
 
 use super::Sandbox;
 

@@ -5,9 +5,9 @@ use std::io::ErrorKind;
 use std::process::Stdio;
 use std::time::Duration;
 
-use nomad_harness::nomad::Api;
-use nomad_harness::poll::{Look, eventually};
 use nomad_harness::{ClusterExt as _, TestResult};
+use rehearse_nomad::client::Api;
+use rehearse_nomad::poll::{Look, eventually};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream, UnixStream};
 use tokio::process::Command;

@@ -4,10 +4,10 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use nomad_harness::Cluster;
-use nomad_harness::engine::provide;
-use nomad_harness::progress::Progress;
-use nomad_harness::spec::Arch;
-use nomad_harness::target::{Target as _, Traffic, Way};
+use rehearse_cluster::engine::provide;
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::spec::Arch;
+use rehearse_nomad::target::{Target as _, Traffic, Way};
 use tokio::process::Command;
 
 use super::{Sandbox, needs};
@@ -118,7 +118,7 @@ async fn a_fault_that_the_kernel_ignores_is_an_error() {
         .isolate()
         .await
         .unwrap_err();
-    let text = nomad_harness::causes::with_causes(&error);
+    let text = rehearse_nomad::causes::with_causes(&error);
     assert!(
         text.contains("no effect: the kernel still accepts packets"),
         "{text}"

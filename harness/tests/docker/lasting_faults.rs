@@ -4,14 +4,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use nomad_harness::engine::EngineRequest;
-use nomad_harness::fault::{ALL_FAULTS, AnyFault, Fault};
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::scenario;
-use nomad_harness::step::{Ledger, Scene, StepError, StepPosition};
-use nomad_harness::target::{AgentState, Capability, Target as _};
-use nomad_harness::timeline::Recorder;
 use nomad_harness::{Agent, Cluster, ClusterExt as _};
+use rehearse_cluster::engine::EngineRequest;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::target::{AgentState, Capability, Target as _};
+use rehearse_nomad::timeline::Recorder;
+use rehearse_scenario::fault::{ALL_FAULTS, AnyFault, Fault};
+use rehearse_scenario::scenario;
+use rehearse_scenario::step::{Ledger, Scene, StepError, StepPosition};
 
 use crate::Sandbox;
 use crate::needs::{Need, Test, find};
@@ -252,7 +252,7 @@ async fn wait_until_it_listens(agent: Agent<'_>) {
     let look = || async {
         assert_eq!(agent.state().await.unwrap(), AgentState::Running);
         match api.get_value("none", &Default::default()).await {
-            Ok(_) | Err(nomad_harness::nomad::ApiError::Status { .. }) => Look::Done(()),
+            Ok(_) | Err(rehearse_nomad::client::ApiError::Status { .. }) => Look::Done(()),
             Err(error) => Look::NotYet(error.to_string()),
         }
     };

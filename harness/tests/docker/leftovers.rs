@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
-use nomad_harness::docker::labels;
-use nomad_harness::poll::{Look, eventually};
+use rehearse_cluster::docker::labels;
+use rehearse_nomad::poll::{Look, eventually};
 use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::process::{ChildStderr, Command};
 

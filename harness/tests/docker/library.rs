@@ -1,9 +1,10 @@
 //! The library, as used in `cargo test`.
 
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::spec::Role;
-use nomad_harness::target::{AgentState, Target as _};
 use std::time::Duration;
+
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::{AgentState, Target as _};
 
 use super::Sandbox;
 
@@ -46,7 +47,7 @@ async fn a_cluster_is_secured_and_leaves_nothing_behind() {
     // Requests without a certificate of the cluster's authority are refused.
     let port = cluster.agents().next().unwrap().info().api_addr.clone();
     let plain = port.replace("https://", "http://");
-    let stranger = nomad_harness::nomad::Api::new(nomad_harness::nomad::ApiConfig {
+    let stranger = rehearse_nomad::client::Api::new(rehearse_nomad::client::ApiConfig {
         addr: plain,
         ca_pem: String::new(),
         cert_pem: String::new(),
@@ -65,7 +66,7 @@ async fn a_killed_leader_is_replaced_and_keeps_its_identity() {
     let old = cluster.leader().await.unwrap();
     let raft = old.api().raft_configuration().await.unwrap();
     let address = format!("{}:4647", old.info().address);
-    let id = |raft: &nomad_harness::nomad::types::RaftConfiguration| {
+    let id = |raft: &rehearse_nomad::client::types::RaftConfiguration| {
         let peer = raft.servers.iter().find(|peer| peer.address == address);
         peer.map(|peer| peer.id.clone())
     };

@@ -52,10 +52,11 @@ use std::process::{Output, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use nomad_harness::docker::{self, DockerEngine, labels};
-use nomad_harness::environment::Environment;
-use nomad_harness::process::Processes;
-use nomad_harness::{Cluster, ClusterBuilder, engine::EngineKind};
+use nomad_harness::{Cluster, ClusterBuilder};
+use rehearse_cluster::docker::{self, DockerEngine, labels};
+use rehearse_cluster::engine::EngineKind;
+use rehearse_cluster::process::Processes;
+use rehearse_nomad::environment::Environment;
 use tokio::io::AsyncReadExt as _;
 
 /// Runs one test at a time with `cargo test`. For nextest, `.config/nextest.toml` says which may run side by side.

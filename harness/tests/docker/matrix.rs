@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use nomad_harness::spec::Arch;
+use rehearse_nomad::spec::Arch;
 
 use super::Sandbox;
 use crate::needs::find;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use nomad_harness::report::{Report, Verdict};
+use rehearse_scenario::report::{Report, Verdict};
 
 use crate::Sandbox;
 use crate::needs::find;

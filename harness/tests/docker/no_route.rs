@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use nomad_harness::poll::rest;
 use nomad_harness::{ClusterExt as _, TestResult};
+use rehearse_nomad::poll::rest;
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
 

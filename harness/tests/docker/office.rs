@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use axum::http::StatusCode;
-use nomad_harness::engine::{DEFAULT_VERSION, release};
-use nomad_harness::spec::Arch;
+use rehearse_cluster::engine::{DEFAULT_VERSION, release};
+use rehearse_nomad::spec::Arch;
 use tokio::process::Command;
 
 use crate::Sandbox;

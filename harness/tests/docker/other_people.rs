@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use nomad_harness::docker::archive::{Content, ImageRecipe};
-use nomad_harness::docker::{LayerPlan, labels};
-use nomad_harness::engine::workbench;
-use nomad_harness::progress::Progress;
-use nomad_harness::spec::Arch;
+use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::{LayerPlan, labels};
+use rehearse_cluster::engine::workbench;
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::spec::Arch;
 
 use super::Sandbox;
 

@@ -5,16 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use agent::plant::Plant;
 use futures::{StreamExt as _, stream};
 use nomad_harness::Cluster;
-use nomad_harness::conformance::{self, Case, Kept, Options};
-use nomad_harness::process;
-use nomad_harness::report::Verdict;
-use nomad_harness::runner;
-use nomad_harness::scenario;
-use nomad_harness::target::Target as _;
-use nomad_harness::time_scale::TimeScale;
+use rehearse_cluster::process;
+use rehearse_conformance::{self, Case, Kept, Options};
+use rehearse_nomad::target::Target as _;
+use rehearse_nomad::time_scale::TimeScale;
+use rehearse_scenario::report::Verdict;
+use rehearse_scenario::{runner, scenario};
+use rehearse_tools::plant::Plant;
 
 use super::Sandbox;
 
@@ -191,7 +190,7 @@ const PARALLEL: usize = 3;
 
 /// Returns the case with this name.
 fn law(name: &str) -> Case {
-    let mut all = conformance::cases().into_iter();
+    let mut all = rehearse_conformance::cases().into_iter();
     let case = all.find(|case| case.name == name);
     case.unwrap_or_else(|| panic!("no law `{name}`"))
 }
@@ -265,8 +264,8 @@ async fn broken(cluster: &Cluster, cases: &[Case]) -> Vec<(&'static str, String)
         ..Options::default()
     };
     let version = target.engine().version.parse().unwrap();
-    let score = conformance::run(target, cases, &version, &options, |_| {}).await;
-    let seen = |outcome: conformance::Outcome| match outcome.kept {
+    let score = rehearse_conformance::run(target, cases, &version, &options, |_| {}).await;
+    let seen = |outcome: rehearse_conformance::Outcome| match outcome.kept {
         Kept::Yes => None,
         Kept::No { seen } => Some((outcome.name, seen)),
         // Neither of these shows that the law finds the defect.
@@ -372,7 +371,7 @@ async fn verdict(
         .await
         .report;
     cluster.tear_down().await.unwrap();
-    let summary = nomad_harness::report::summary(std::slice::from_ref(&report));
+    let summary = rehearse_scenario::report::summary(std::slice::from_ref(&report));
     (report.verdict, summary)
 }
 

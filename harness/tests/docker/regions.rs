@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use nomad_harness::ClusterBuilder;
-use nomad_harness::cluster::StartError;
-use nomad_harness::target::docker::UpError;
+use rehearse_cluster::backend::UpError;
+use rehearse_cluster::cluster::StartError;
 
 use super::Sandbox;
 use crate::needs::find;

@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 
 use bollard::query_parameters::StatsOptionsBuilder;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use nomad_harness::docker::labels;
-use nomad_harness::nomad::{Api, Query};
-use nomad_harness::poll::{Look, eventually, throughout};
+use rehearse_cluster::docker::labels;
+use rehearse_nomad::client::{Api, Query};
+use rehearse_nomad::poll::{Look, eventually, throughout};
 use serde_json::{Value, json};
 
 use super::Sandbox;

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::docker::archive::ImageRecipe;
-use nomad_harness::docker::{LayerPlan, labels};
-use nomad_harness::spec::Arch;
+use rehearse_cluster::docker::archive::ImageRecipe;
+use rehearse_cluster::docker::{LayerPlan, labels};
+use rehearse_nomad::spec::Arch;
 
 use super::Sandbox;
 

@@ -9,9 +9,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{self, Inputs};
-use nomad_harness::{job_check, lint, scenario};
+use nomad_harness::terraform;
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::{job_check, lint};
+use rehearse_scenario::scenario;
+use rehearse_terraform::Inputs;
 
 crate::tests! {
     ten_times_the_blocks_take_at_most_twelve_times_as_long: [Long],
@@ -168,7 +170,7 @@ const fn terraform(name: &'static str, text: fn(usize) -> String) -> Kind {
         read: |text| {
             let dir = tempfile::tempdir().expect("a folder");
             std::fs::write(dir.path().join("main.tf"), text).expect("a file");
-            let configuration = terraform::read(dir.path(), &Inputs::default());
+            let configuration = rehearse_terraform::read(dir.path(), &Inputs::default());
             let configuration = configuration.expect("a configuration");
             let cluster = AwsCluster::of(&configuration, Path::new("."));
             drop(lint::check(&configuration, &cluster, &[]));

@@ -4,9 +4,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use nomad_harness::parity::{self, Side, Tolerances};
-use nomad_harness::report::{self, Report};
-use nomad_harness::timeline::Timeline;
+use rehearse_nomad::timeline::Timeline;
+use rehearse_scenario::parity::{self, Side, Tolerances};
+use rehearse_scenario::report::{self, Report};
 use serde_json::Value;
 
 crate::tests! {

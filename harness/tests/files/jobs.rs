@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::job_check::{self, CheckOptions};
-use nomad_harness::scenario;
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{self, Inputs};
+use nomad_harness::terraform;
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::job_check::{self, CheckOptions};
+use rehearse_scenario::scenario;
+use rehearse_terraform::Inputs;
 use semver::Version;
 
 crate::tests! {
@@ -64,7 +65,7 @@ fn every_job_is_formatted() {
 
 /// Returns a job without its driver and the settings for that driver.
 fn without_driver(text: &str) -> serde_json::Value {
-    let job = agent::jobspec::parse(text, &std::collections::BTreeMap::new());
+    let job = rehearse_jobspec::jobspec::parse(text, &std::collections::BTreeMap::new());
     let mut job = job.expect("the sample jobs are valid");
     job.id = "whoami".to_owned();
     job.name = "whoami".to_owned();
@@ -115,7 +116,7 @@ fn a_driver_that_is_not_installed_on_aws_is_reported() {
         missing_is_unknown: true,
         ..Inputs::default()
     };
-    let configuration = terraform::read(&ours, &inputs).expect("it is read");
+    let configuration = rehearse_terraform::read(&ours, &inputs).expect("it is read");
     let mut aws = AwsCluster::of(&configuration, &ours);
     let missing = |driver: &str, aws: &AwsCluster| {
         let file = format!("whoami-{driver}.nomad.hcl");

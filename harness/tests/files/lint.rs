@@ -9,9 +9,9 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::lint::{self, Finding, JobFile, Severity};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{Inputs, read, read_plan_json};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::lint::{self, Finding, JobFile, Severity};
+use rehearse_terraform::{Inputs, read, read_plan_json};
 
 crate::tests! {
     the_base_cluster_has_no_findings: [],
@@ -470,8 +470,7 @@ fn null_for_raw_exec_means_the_default() {
         };
         let configuration = read(&ours, &inputs).unwrap();
         let cluster = AwsCluster::of(&configuration, &ours);
-        let known =
-            |machine: &nomad_harness::terraform::aws::Machine| machine.user_data.text.is_some();
+        let known = |machine: &rehearse_plan::aws::Machine| machine.user_data.text.is_some();
         assert!(cluster.machines.iter().all(known), "{more}");
         lint::check(&configuration, &cluster, &[])
     };

@@ -1,8 +1,8 @@
 //! `lint` judges what a script does, however it is written.
 
-use nomad_harness::lint::{self, Finding};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{Inputs, read};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::lint::{self, Finding};
+use rehearse_terraform::{Inputs, read};
 
 crate::tests! {
     text_that_does_nothing_changes_no_finding: [],

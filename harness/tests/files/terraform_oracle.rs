@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use nomad_harness::terraform::{Inputs, read};
+use rehearse_terraform::{Inputs, read};
 use serde_json::Value as Json;
 
 use crate::needs::find;

@@ -6,9 +6,9 @@ use nix::unistd::{AccessFlags, access, geteuid};
 use rehearse_cluster::docker::{self, DockerEngine, labels};
 use rehearse_cluster::emulation;
 use rehearse_cluster::engine::{EngineKind, EngineRequest};
-use rehearse_cluster::environment::Environment;
 use rehearse_cluster::process::Processes;
-use rehearse_cluster::spec::Arch;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
 
 use super::Need;
 

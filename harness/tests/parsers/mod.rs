@@ -10,11 +10,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use nomad_harness::job_check::{self, CheckOptions};
-use nomad_harness::parity::{Side, Tolerances, compare};
-use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
-use nomad_harness::terraform::{self, Inputs};
-use nomad_harness::{lint, matrix, scenario, settings};
+use nomad_harness::{matrix, settings, terraform};
+use rehearse_plan::aws::{AgentFiles, AwsCluster};
+use rehearse_plan::job_check::{self, CheckOptions};
+use rehearse_plan::lint;
+use rehearse_scenario::parity::{Side, Tolerances, compare};
+use rehearse_scenario::scenario;
+use rehearse_terraform::Inputs;
 
 pub struct Parser {
     /// The name, also of its fuzz target.
@@ -95,7 +97,7 @@ fn read_job(text: &str, _: &Path) {
         text,
         &CheckOptions::default(),
     ));
-    drop(agent::jobspec::parse(text, &BTreeMap::new()));
+    drop(rehearse_jobspec::jobspec::parse(text, &BTreeMap::new()));
 }
 
 fn read_terraform(text: &str, folder: &Path) {
@@ -104,7 +106,7 @@ fn read_terraform(text: &str, folder: &Path) {
         missing_is_unknown: true,
         ..Inputs::default()
     };
-    if let Ok(configuration) = terraform::read(folder, &inputs) {
+    if let Ok(configuration) = rehearse_terraform::read(folder, &inputs) {
         let cluster = AwsCluster::of(&configuration, folder);
         drop(cluster.to_text(true));
         drop(lint::check(&configuration, &cluster, &[]));
@@ -113,7 +115,7 @@ fn read_terraform(text: &str, folder: &Path) {
 
 fn read_plan_json(text: &str, folder: &Path) {
     let path = write(folder, "plan.json", text);
-    if let Ok(configuration) = terraform::read_plan_json(&path) {
+    if let Ok(configuration) = rehearse_terraform::read_plan_json(&path) {
         drop(AwsCluster::of(&configuration, folder).to_text(true));
     }
 }
@@ -128,7 +130,7 @@ fn read_report(text: &str, folder: &Path) {
     write(folder, "result.json", text);
     if let Ok(side) = Side::read(folder) {
         let other = side.clone();
-        drop(nomad_harness::parity::to_text(&compare(
+        drop(rehearse_scenario::parity::to_text(&compare(
             &[side, other],
             &Tolerances::default(),
         )));

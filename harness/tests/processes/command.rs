@@ -1,8 +1,8 @@
 //! The command `rehearse` and the library on clusters of plain processes.
 
-use nomad_harness::process::Processes;
-use nomad_harness::spec::Role;
-use nomad_harness::target::AgentState;
+use rehearse_cluster::process::Processes;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::AgentState;
 
 use super::Sandbox;
 

@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::Cluster;
-use nomad_harness::fault::Fault;
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::spec::AgentName;
-use nomad_harness::target::{AgentState, Capability, Target as _};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Capability, Target as _};
+use rehearse_scenario::fault::Fault;
 
 use super::{Sandbox, TICK};
 

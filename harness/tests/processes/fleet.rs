@@ -1,6 +1,6 @@
 //! Runs that are spread over a Nomad cluster: here, one of processes.
 
-use nomad_harness::poll::{Look, eventually};
+use rehearse_nomad::poll::{Look, eventually};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{COMMAND_MAX, Sandbox, TICK};

@@ -1,8 +1,8 @@
 //! `rehearse inventory` on a local cluster, beside a dry run.
 
-use nomad_harness::nomad::Query;
 use nomad_harness::runs::nomad_variables;
-use nomad_harness::target::Target as _;
+use rehearse_nomad::client::Query;
+use rehearse_nomad::target::Target as _;
 use serde_json::{Value, json};
 
 use super::Sandbox;

@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use nomad_harness::poll::{Look, eventually};
 use nomad_harness::{Cluster, ClusterBuilder, ClusterExt as _, Job};
+use rehearse_nomad::poll::{Look, eventually};
 
 use super::needs::find;
 use super::{SOON, Sandbox, TICK};
@@ -117,7 +117,7 @@ async fn a_task_that_nomad_has_killed_is_no_success_on_nomad_itself() {
     let sandbox = Sandbox::new();
     let builder = Cluster::builder()
         .nomad_binary(find::nomad().unwrap())
-        .engine(nomad_harness::engine::EngineKind::Binary)
+        .engine(rehearse_cluster::engine::EngineKind::Binary)
         .environment(sandbox.environment())
         .as_processes();
     killed_tasks_fail(&sandbox, builder).await;

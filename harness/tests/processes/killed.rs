@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 use std::process::Stdio;
 
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::target::Target as _;
-
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
 

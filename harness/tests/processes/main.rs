@@ -20,9 +20,10 @@ use std::path::PathBuf;
 use std::process::{Output, Stdio};
 use std::time::Duration;
 
-use nomad_harness::environment::Environment;
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::{Cluster, ClusterBuilder, engine::EngineKind};
+use nomad_harness::{Cluster, ClusterBuilder};
+use rehearse_cluster::engine::EngineKind;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::poll::{Look, eventually};
 
 /// Time limit for a command on a slow machine.
 const COMMAND_MAX: Duration = Duration::from_secs(120);

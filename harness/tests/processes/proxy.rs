@@ -6,7 +6,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use nomad_harness::ClusterExt as _;
-use nomad_harness::poll::{Look, eventually};
+use rehearse_nomad::poll::{Look, eventually};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;

@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use nomad_harness::scenario;
+use rehearse_scenario::scenario;
 
 use super::Sandbox;
 

@@ -2,9 +2,9 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use nomad_harness::report::{Report, Verdict};
-use nomad_harness::target::aws::{Done, Journal};
-use nomad_harness::target::docker::StateRoot;
+use rehearse_cluster::backend::StateRoot;
+use rehearse_live::cluster::{Done, Journal};
+use rehearse_scenario::report::{Report, Verdict};
 
 crate::tests! {
     a_cluster_folder_opens: [],

@@ -5,21 +5,21 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use rehearse_jobspec::version::{self, CannotFollow};
+use rehearse_jobspec::{TIME_SCALE, clock};
+use rehearse_tools::connection::{Tls, TlsError};
+use rehearse_tools::plant::{self, Plant, UnknownPlant};
 use semver::Version;
 use serde_json::json;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::TIME_SCALE;
 use crate::client_agent::{ClientAgent, ClientAgentError};
-use crate::clock;
 use crate::config::{self, AgentConfig, ClientOptions, ConfigError, ServerOptions};
 use crate::http::AgentInfo;
 use crate::logging::{self, Levels};
-use crate::plant::{self, Plant, UnknownPlant};
-use crate::rpc::{Pool, Tls, TlsError};
+use crate::rpc::Pool;
 use crate::server::{Server, ServerError};
 use crate::startup::{self, CannotStart};
-use crate::version::{self, CannotFollow};
 
 /// From this version on, an agent exits if it reloads an authority file that it cannot use (`handleReload` in
 /// `command/agent/command.go`). An unusable certificate is ignored.

@@ -6,17 +6,17 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+use rehearse_tools::cloud::{self, Discovery};
+use rehearse_tools::connection::{Kind, Listener, ListenerError, Tls};
+use rehearse_tools::{docker, task};
 use tokio::task::JoinSet;
 
 use crate::client::{Client, ClientConfig, StartError};
-use crate::clock;
-use crate::cloud::{self, Discovery};
 use crate::config::{self, AgentConfig, ClientOptions, ConfigError};
-use crate::docker;
 use crate::drivers::docker::Docker;
 use crate::http::{self, AgentInfo, ClientContext};
-use crate::rpc::{Callee, Kind, Listener, ListenerError, Pool, ServerClient, Tls};
-use crate::task;
+use crate::rpc::{Callee, Pool, ServerClient};
 
 /// How often a cloud is asked again if it has not returned any servers. Nomad's `retry_interval` is 30
 /// s.
@@ -188,6 +188,6 @@ fn client_config(
         tls_enabled: config.tls.http,
         raw_exec: config.raw_exec,
         docker: None,
-        version: crate::version::announced(),
+        version: rehearse_jobspec::version::announced(),
     })
 }

@@ -18,13 +18,14 @@ use axum::extract::State;
 use axum::http::{HeaderMap, Request, Response, StatusCode, header};
 use axum::response::IntoResponse as _;
 use bytes::Bytes;
+use rehearse_jobspec::clock;
+use rehearse_tools::connection::{Tls, TlsSettings};
+use rehearse_tools::task;
+use rehearse_tools::workload::{asked_to_end, listen, run_task, say};
 use serde::Deserialize;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::clock;
-use crate::rpc::{Pool, RpcError, Tls, TlsSettings};
-use crate::task;
-use crate::workload::{asked_to_end, listen, run_task, say};
+use crate::rpc::{Pool, RpcError};
 
 /// How long the agent may block a query for the service's instances.
 const WAIT: &str = "60s";

@@ -43,7 +43,6 @@ pub use rehearse_jobspec::{BUILT_IN, TIME_SCALE, clock, jobspec, periodic, types
 pub use rehearse_tools::{
     cloud, docker, grants, plant, processes, selftest, stand_in, tools, workload,
 };
-use rehearse_tools::{stream, task};
 
 /// Converts a count of `statvfs`, which has 32 bits on macOS.
 fn wide(count: impl Into<u64>) -> u64 {

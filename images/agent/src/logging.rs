@@ -4,6 +4,7 @@
 use std::fmt::{self, Write as _};
 use std::io::Write as _;
 
+use rehearse_jobspec::clock;
 use tracing::field::{Field, Visit};
 use tracing::level_filters::LevelFilter;
 use tracing::{Event, Level, Subscriber};
@@ -14,8 +15,6 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::reload;
 use tracing_subscriber::util::SubscriberInitExt;
-
-use crate::clock;
 
 /// Crates with log messages that Nomad does not have. They are only included at level TRACE.
 const FOREIGN: [&str; 6] = ["openraft", "foca", "hyper", "hyper_util", "rustls", "axum"];

@@ -1,5 +1,5 @@
 //! The agent program as a separate binary, for architectures that the harness is not built for.
 
 fn main() -> std::process::ExitCode {
-    agent::main(&agent::tools::arguments())
+    agent::main(&rehearse_tools::tools::arguments())
 }

@@ -1,13 +1,13 @@
 //! Tests that each defect has its effect. The defects of gossip, Raft, TLS and clients are tested
 //! together with these parts.
 
+use rehearse_jobspec::types::{AllocClientStatus, DeploymentStatus, NodeStatus, SECOND};
+use rehearse_tools::plant::Plant;
+use rehearse_tools::plant::trial::plant;
 use serde_json::{Value, json};
 
-use crate::plant::Plant;
-use crate::plant::trial::plant;
 use crate::scheduler::world::{World, job};
 use crate::solo::{Server, service};
-use crate::types::{AllocClientStatus, DeploymentStatus, NodeStatus, SECOND};
 
 #[tokio::test]
 async fn acl_open_allows_requests_without_a_token() {
@@ -107,7 +107,7 @@ fn on_living_nodes() -> usize {
     world.evaluate(&job);
     world.settle();
     let wanted = world.wanted();
-    let runs = |a: &&std::sync::Arc<crate::types::Allocation>| {
+    let runs = |a: &&std::sync::Arc<rehearse_jobspec::types::Allocation>| {
         a.client_status == AllocClientStatus::Running && a.node_id != lost
     };
     wanted.iter().filter(runs).count()

@@ -12,6 +12,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode};
 use bytes::Bytes;
 use http_body_util::BodyExt;
+use rehearse_jobspec::types::{DriverInfo, Node, NodeResources, NodeStatus};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -21,7 +22,6 @@ use crate::consensus::{Consensus, ConsensusError, Leadership, Member, Peer, Peer
 use crate::events::{self, EventLog};
 use crate::http::{AgentInfo, Context, Forward, ForwardError, Settings};
 use crate::state::{Applied, Command, State};
-use crate::types::{DriverInfo, Node, NodeResources, NodeStatus};
 
 /// The address of this server.
 pub const OWN: &str = "10.0.0.1:4647";
@@ -297,7 +297,7 @@ impl Server {
             name: "server-1".to_owned(),
             region: "global".to_owned(),
             datacenter: "dc1".to_owned(),
-            version: crate::version::followed().to_string(),
+            version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: OWN.parse().unwrap(),
             http_addr: "10.0.0.1:4646".parse().unwrap(),
             bootstrap_expect: 1,

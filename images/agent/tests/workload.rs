@@ -89,7 +89,7 @@ fn the_reply_identifies_the_instance() {
     let workload = start(&["-version", "7"]);
     let text = workload.get("/");
     let (_, body) = text.split_once("\r\n\r\n").expect("headers and body");
-    let who: agent::workload::Whoami = serde_json::from_str(body).expect("JSON");
+    let who: rehearse_tools::workload::Whoami = serde_json::from_str(body).expect("JSON");
     assert_eq!((who.version.as_str(), who.alloc.as_str()), ("7", "a1"));
     assert_eq!(
         (who.node.as_str(), who.alloc_index.as_str()),

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::types::Nanos;
+use rehearse_hcl::duration::Nanos;
 
 static SCALE: OnceLock<f64> = OnceLock::new();
 

@@ -29,8 +29,6 @@ pub mod workload;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use rehearse_jobspec::{BUILT_IN, clock, jobspec, types, version};
-
 /// Prints what is wrong with the arguments, and the help. Returns the exit code for that.
 #[doc(hidden)]
 pub fn usage(problem: &str, help: &str) -> ExitCode {

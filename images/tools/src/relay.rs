@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ipnet::Ipv4Net;
+use rehearse_jobspec::clock;
 use rehearse_jobspec::relay::{CONNECTED, FAILED, HELLO, REFUSED};
 use sha2::{Digest as _, Sha256};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -20,7 +21,7 @@ use tokio::net::unix::pipe;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use crate::{clock, task, tunnel};
+use crate::{task, tunnel};
 
 /// The port in its container.
 pub const PORT: u16 = 1080;

@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use axum::{Json, Router};
 use nix::sys::signal::Signal;
+use rehearse_jobspec::clock;
 use tokio::net::UdpSocket;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 
-use crate::clock;
 use crate::task;
 use crate::upstreams::{self, Upstream};
 use crate::workload::{Whoami, listen, run_task, say, whoami};

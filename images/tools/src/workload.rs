@@ -16,12 +16,11 @@ use axum::http::StatusCode;
 use axum::response::IntoResponse;
 use axum::routing::get;
 use axum::{Json, Router};
+use rehearse_hcl::duration;
+use rehearse_jobspec::clock;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
-
-use crate::clock;
-use crate::jobspec::duration;
 
 /// The maximum time for `/wait`.
 const LONGEST_WAIT: Duration = Duration::from_secs(60);
@@ -147,7 +146,7 @@ fn parse(args: &[String]) -> Result<Options, String> {
     Ok(options)
 }
 
-fn nanos(n: crate::types::Nanos) -> Duration {
+fn nanos(n: rehearse_hcl::duration::Nanos) -> Duration {
     Duration::from_nanos(u64::try_from(n).unwrap_or(0))
 }
 

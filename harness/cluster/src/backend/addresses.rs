@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use rehearse_nomad::agent_config::{self, DATA_DIR, Secrets};
+use rehearse_nomad::spec::{AgentName, AgentPlan, RPC_PORT, Role, other_address};
 use rehearse_tools::cloud::Endpoint;
 use semver::Version;
 use serde_json::{Value, json};
@@ -13,9 +15,7 @@ use serde_json::{Value, json};
 use super::DockerCluster;
 use super::certificates::PaperError;
 use super::plan::{FilesError, config_path};
-use crate::agent_config::{self, DATA_DIR, Secrets};
 use crate::docker::DockerErrorKind;
-use crate::spec::{AgentName, AgentPlan, RPC_PORT, Role, other_address};
 
 /// What this process has changed since the cluster was created.
 #[derive(Debug, Default)]

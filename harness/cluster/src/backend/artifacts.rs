@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll::{Look, eventually};
 use rehearse_tools::artifacts::{FOLDER, PORT, READY};
 use reqwest::Url;
 use reqwest::redirect::Policy;
@@ -13,7 +14,6 @@ use super::tool::log_end;
 use crate::docker::{Attachment, ContainerPlan, archive, labels};
 use crate::engine::AGENT_USER;
 use crate::engine::release::Fetcher;
-use crate::poll::{Look, eventually};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 

@@ -7,6 +7,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
+use rehearse_nomad::client::{Api, ApiConfig, ApiError, SharedAddress};
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::poll::rest;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentInfo, ExecOutput, Target as _};
+use rehearse_nomad::tls::{Authority, Pair};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde::{Deserialize, Serialize};
@@ -15,14 +21,8 @@ use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 use super::companions::container_of;
 use super::tool::last_lines;
 use super::{DockerCluster, Record, UpError};
-use crate::companion::Product;
 use crate::docker::{DockerEngine, DockerError};
 use crate::engine::companion::path_of;
-use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress};
-use crate::poll::rest;
-use crate::spec::{AgentName, Role};
-use crate::target::{AgentInfo, ExecOutput, Target as _};
-use crate::tls::{Authority, Pair};
 
 pub use super::bring_up::error::blocking_rule;
 pub use super::plan::FilesError;

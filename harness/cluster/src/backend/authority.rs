@@ -1,14 +1,14 @@
 //! Replaces the authority of a running cluster, and sets the clocks of simulated agents.
 
+use rehearse_nomad::agent_config::{CONFIG_DIR, TLS_DIR};
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, CertificateKind, Signer, Target as _};
+use rehearse_nomad::tls::{Authority, CA_FILE};
 use time::OffsetDateTime;
 
 use super::DockerCluster;
 use super::certificates::PaperError;
-use crate::agent_config::{CONFIG_DIR, TLS_DIR};
-use crate::nomad::ApiError;
-use crate::spec::AgentName;
-use crate::target::{Capability, CertificateKind, Signer, Target as _};
-use crate::tls::{Authority, CA_FILE};
 
 /// The authority could not be replaced.
 #[derive(Debug, thiserror::Error)]

@@ -3,18 +3,18 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::agent_config::{self, DATA_DIR, Secrets};
+use rehearse_nomad::client::Token;
+use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
+use rehearse_nomad::target::CertificateKind;
+use rehearse_nomad::tls::{self, Authority, Pair};
 use time::{Duration, OffsetDateTime};
 
 use super::DockerCluster;
 use super::folder::FolderError;
 use super::plan::{FilesError, config_path, leaf_files};
-use crate::agent_config::{self, DATA_DIR, Secrets};
 use crate::docker::{DockerError, archive};
 use crate::engine::AGENT_USER;
-use crate::nomad::Token;
-use crate::spec::{AgentName, AgentPlan, Role};
-use crate::target::CertificateKind;
-use crate::tls::{self, Authority, Pair};
 
 /// How long ago an expired certificate became valid: its life of one year, and a day.
 const EXPIRED_SINCE: Duration = Duration::days(366);

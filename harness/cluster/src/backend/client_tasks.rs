@@ -4,15 +4,15 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::agent_config::DATA_DIR;
+use rehearse_nomad::client::types::TaskEvent;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::ClientTask;
 use serde::Deserialize;
 
 use super::DockerCluster;
-use crate::agent_config::DATA_DIR;
 use crate::docker::{ContainerState, DockerError, DockerErrorKind};
 use crate::engine::{BUILT_IN, NOMAD};
-use crate::nomad::types::TaskEvent;
-use crate::spec::AgentName;
-use crate::target::ClientTask;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -97,7 +97,7 @@ struct DriverState {
 }
 
 impl DockerCluster {
-    /// See [`Target::client_tasks`](crate::target::Target::client_tasks).
+    /// See [`Target::client_tasks`](rehearse_nomad::target::Target::client_tasks).
     pub(super) async fn read_client_tasks(
         &self,
         client: &AgentName,

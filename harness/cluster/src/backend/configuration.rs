@@ -1,8 +1,9 @@
 //! Reads files of an agent from its container.
 
+use rehearse_nomad::spec::AgentName;
+
 use super::DockerCluster;
 use crate::docker::{DockerError, DockerErrorKind, archive};
-use crate::spec::AgentName;
 
 impl DockerCluster {
     /// Returns the text of the agent's configuration file, which contains the gossip key. The agent

@@ -5,22 +5,22 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::finding::{Finding, Kind, to_notes};
+use rehearse_nomad::poll::rest;
+use rehearse_nomad::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
+use rehearse_nomad::target::{
+    AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
+    ExecOutput, Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
+};
 use semver::Version;
 use tokio::time::Instant;
 
 use super::DockerCluster;
 use super::tool::ToolError;
-use crate::companion::{Companion, Product};
 use crate::docker::{ContainerState, DockerError, DockerErrorKind, read_log};
 use crate::engine::AGENT_USER;
-use crate::nomad::Api;
-use crate::poll::rest;
-use crate::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
-use crate::target::{
-    AgentInfo, AgentState, Capability, CertificateKind, ClientTask, ControlError, EngineInfo,
-    ExecOutput, Killed, Line, STOP_WITHIN, Signer, Target, Traffic, Unsupported, Way, all_agents,
-};
 
 /// The exit code of a program that SIGKILL ended.
 const SIGKILL_CODE: i64 = 137;
@@ -307,7 +307,7 @@ impl Target for DockerCluster {
             } else {
                 findings.push(Kind::Note.with(adoption.note()));
                 let products = Vec::from_iter(self.companions().iter().map(|own| own.product));
-                findings.extend(crate::agent_config::originals::findings(
+                findings.extend(rehearse_nomad::agent_config::originals::findings(
                     &adoption.agents,
                     &products,
                 ));

@@ -5,11 +5,11 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::target::Capability;
 
 use super::DockerCluster;
 use crate::docker::labels;
-use crate::poll::{self, Look, PollError};
-use crate::target::Capability;
 
 /// How long the command may take. An engine gives containers 15 s to end (`--shutdown-timeout`), and
 /// systemd gives the engine 90 s.

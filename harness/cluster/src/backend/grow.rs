@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
+use rehearse_nomad::target::{Capability, Target as _};
+
 use super::folder::{AgentRecord, Record};
 use super::{DockerCluster, plan, proxy};
 use crate::docker::labels;
-use crate::spec::{AgentName, AgentPlan, Role};
-use crate::target::{Capability, Target as _};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 

@@ -1,11 +1,12 @@
 //! Holds an agent back while its container already runs: until it is the agent's turn, or until the container's new
 //! network has the faults of the old one.
 
+use rehearse_nomad::agent_config::CONFIG_DIR;
+use rehearse_nomad::spec::AgentName;
+
 use super::DockerCluster;
-use crate::agent_config::CONFIG_DIR;
 use crate::docker::{ContainerPlan, DockerError, labels};
 use crate::engine::BUILT_IN;
-use crate::spec::AgentName;
 
 /// Returns the file that holds the agent back while it has content. Nomad ignores it among its configuration files.
 fn hold_file() -> String {

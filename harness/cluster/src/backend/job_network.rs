@@ -5,6 +5,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::StreamExt as _;
+use rehearse_nomad::spec::{AgentName, FIRST_CLOSED_PORT};
 use rehearse_tools::docker::{BlockedEgress, CLIENT, CLOSED, WATCHES_EGRESS};
 
 use super::DockerCluster;
@@ -13,7 +14,6 @@ use crate::docker::{
     Attachment, ContainerPlan, ContainerState, DockerError, Labels, labels, read_log,
 };
 use crate::engine::BUILT_IN;
-use crate::spec::{AgentName, FIRST_CLOSED_PORT};
 
 /// Label of a cluster whose user has asked for an open network.
 const OPEN: &str = "rehearse.open";
@@ -173,7 +173,7 @@ impl DockerCluster {
         Ok(())
     }
 
-    /// See [`Target::blocked_egress`](crate::target::Target::blocked_egress).
+    /// See [`Target::blocked_egress`](rehearse_nomad::target::Target::blocked_egress).
     pub(super) async fn read_egress_logs(
         &self,
     ) -> Result<Vec<(String, Option<String>)>, DockerError> {

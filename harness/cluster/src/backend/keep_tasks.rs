@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::agent_config::CONFIG_DIR;
+use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Killed, STOP_WITHIN};
 use rehearse_tools::tools::unit::STOPPED;
 
 use super::DockerCluster;
 use super::tool::ToolError;
-use crate::agent_config::CONFIG_DIR;
-use crate::poll::{Look, PollError, eventually};
-use crate::spec::AgentName;
-use crate::target::{Killed, STOP_WITHIN};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 

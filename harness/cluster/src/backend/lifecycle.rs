@@ -4,6 +4,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
+use rehearse_nomad::cause_of_end::{LINES_READ, since_last_start};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::emulation::NotWorking;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::target::{Killed, STOP_WITHIN, Target as _};
 
 use super::DockerCluster;
 use super::bring_up::{end_text, signal};
@@ -11,16 +18,10 @@ use super::conditions::{self, Unready};
 use super::folder::{FolderError, StateRoot};
 use super::sweep::{self, Health, SweepError, Swept};
 use super::tool::{ToolError, last_lines};
-use crate::cause_of_end::{LINES_READ, since_last_start};
-use crate::causes::with_causes;
 use crate::docker::{ContainerState, DockerEngine, DockerError, DockerErrorKind, labels};
-use crate::emulation::{self, NotWorking, ProbeError};
+use crate::emulation::{self, ProbeError};
 use crate::log_excerpt::last_text;
-use crate::nomad::{Api, ApiError};
-use crate::poll::{Look, eventually};
 use crate::progress::{Event, Progress};
-use crate::spec::{AgentName, Arch, Role};
-use crate::target::{Killed, STOP_WITHIN, Target as _};
 
 /// How long an agent without emulation may take from its start to its first answer. Real Nomad takes
 /// one or two seconds.
@@ -133,7 +134,10 @@ pub enum LifecycleError {
 
 impl std::fmt::Debug for LifecycleError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&crate::causes::in_lines(self, self.hint().as_deref()))
+        f.write_str(&rehearse_nomad::causes::in_lines(
+            self,
+            self.hint().as_deref(),
+        ))
     }
 }
 
@@ -475,7 +479,8 @@ impl DockerCluster {
         why.is_some_and(|why| {
             matches!(
                 why.fault,
-                emulation::Fault::NotRegistered | emulation::Fault::WithoutF
+                rehearse_nomad::emulation::Fault::NotRegistered
+                    | rehearse_nomad::emulation::Fault::WithoutF
             )
         })
     }

@@ -5,14 +5,13 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use rehearse_nomad::target::FaultInterrupted;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{ControlError, FaultInterrupted};
 use serde::{Deserialize, Serialize};
 
 use super::tool::ToolError;
 use super::{DockerCluster, FolderError};
 use crate::docker::{ContainerState, DockerError};
-use crate::spec::AgentName;
-use crate::target::ControlError;
 
 /// Steps may change the faults of one agent at the same time.
 static RECORDING: Mutex<()> = Mutex::new(());

@@ -50,11 +50,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
-use crate::docker::{DockerEngine, DockerError};
-use crate::nomad::{Api, ApiConfig, ApiError, Token};
-use crate::spec::AgentName;
-use crate::target::{AgentInfo, Capability, EngineInfo, Target as _};
+use rehearse_nomad::client::{Api, ApiConfig, ApiError, Token};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentInfo, Capability, EngineInfo, Target as _};
 
+use crate::docker::{DockerEngine, DockerError};
 use addresses::Moved;
 use reach::Reach;
 use relay::RelayContainer;
@@ -66,7 +66,7 @@ pub use engine_restart::RestartError;
 pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record, StateRoot};
 #[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
-pub use lifecycle::{LifecycleError, anew, check, recreate_hint, tear_down};
+pub use lifecycle::{LifecycleError, check, recreate_hint as anew, recreate_hint, tear_down};
 #[doc(hidden)]
 pub use reach::ReachError;
 pub use request::ClusterRequest;

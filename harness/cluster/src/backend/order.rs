@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, Shared, ready, try_join_all};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Target as _;
 use semver::Version;
 use serde_json::Value;
 
 use super::{AgentRecord, DockerCluster, UpError};
-use crate::nomad::Exchange;
-use crate::poll::{Look, eventually};
-use crate::spec::Role;
-use crate::target::Target as _;
 
 /// How many clients start at the same time. More would take processor time from the servers, so that
 /// they lose their leader repeatedly.

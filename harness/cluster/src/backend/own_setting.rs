@@ -4,17 +4,17 @@
 use std::collections::BTreeSet;
 
 use rehearse_jobspec::config::{hcl, values};
+use rehearse_nomad::agent_config::companions;
+use rehearse_nomad::cause_of_end::{self, LINES_READ};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target as _};
 use semver::Version;
 
 use super::folder::{AgentRecord, Record};
 use super::tool::last_lines;
 use super::{DockerCluster, plan};
-use crate::agent_config::companions;
-use crate::cause_of_end::{self, LINES_READ};
 use crate::docker::{DockerEngine, archive};
 use crate::engine::tested_instead_of;
-use crate::spec::AgentName;
-use crate::target::{AgentState, Target as _};
 
 /// An agent refuses a setting that the user has not asked for.
 #[derive(Debug, thiserror::Error)]

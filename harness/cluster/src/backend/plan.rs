@@ -4,19 +4,21 @@ use std::collections::BTreeMap;
 use std::net::TcpListener;
 
 use rand::seq::SliceRandom as _;
+use rehearse_nomad::agent_config::{
+    self, CONFIG_DIR, CONFIG_FILE, ConfigError, DATA_DIR, Secrets, TLS_DIR,
+};
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{AgentPlan, ClusterSpec, DataSize, HTTP_PORT, RPC_PORT, Role};
+use rehearse_nomad::tls::{self, Authority, TlsError};
 use sha2::{Digest as _, Sha256};
 
 use super::as_written::{OwnAgent, START_FILE};
 use super::folder::{AgentRecord, Record, ToolImage};
 use super::{proxy, responder};
-use crate::agent_config::{self, CONFIG_DIR, CONFIG_FILE, ConfigError, DATA_DIR, Secrets, TLS_DIR};
 use crate::docker::{
     Attachment, ContainerPlan, Labels, PublishedPort, VolumePlan, archive, labels,
 };
 use crate::engine::{AGENT_USER, BUILT_IN, Program};
-use crate::owner::Owner;
-use crate::spec::{AgentPlan, ClusterSpec, DataSize, HTTP_PORT, RPC_PORT, Role};
-use crate::tls::{self, Authority, TlsError};
 
 /// Ports for the agents' APIs. They are below the range that the kernel uses for outgoing connections
 /// (32768 and above), so that the ports of a stopped cluster are rarely in use when it starts again.
@@ -125,7 +127,7 @@ pub(super) fn free_ports(count: usize) -> Vec<u16> {
         .collect()
 }
 
-/// See [`Target::runs_tasks`](crate::target::Target::runs_tasks).
+/// See [`Target::runs_tasks`](rehearse_nomad::target::Target::runs_tasks).
 pub(super) fn runs_tasks(record: &Record, agent: &AgentRecord) -> bool {
     let adoption = record.spec.adoption.as_ref();
     agent.plan.role == Role::Client
@@ -431,7 +433,7 @@ mod tests {
 
     #[test]
     fn emulated_servers_get_longer_timeouts_unless_the_user_set_them() {
-        let mut spec = ClusterSpec::new("demo", crate::spec::Arch::S390x);
+        let mut spec = ClusterSpec::new("demo", rehearse_nomad::spec::Arch::S390x);
         slow_down(&mut spec);
         assert_eq!(spec.set[RAFT_MULTIPLIER], "3");
         spec.set.insert(RAFT_MULTIPLIER.to_owned(), "8".to_owned());

@@ -5,7 +5,11 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::{directory::Directory, escape};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::environment::DOCKER_SOCKET;
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::{AgentPlan, Arch, Pull, Subnet};
+use rehearse_nomad::target::Target as _;
 use rehearse_tools::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
 use semver::Version;
 
@@ -15,9 +19,6 @@ use super::plan::{Common, runs_tasks};
 use super::tool::last_lines;
 use crate::docker::{ContainerPlan, ContainerState, DockerEngine, DockerError, VolumePlan, labels};
 use crate::engine::{BUILT_IN, Program};
-use crate::environment::DOCKER_SOCKET;
-use crate::spec::{AgentPlan, Arch, Pull, Subnet};
-use crate::target::Target as _;
 
 /// Versions of Nomad whose Docker driver only works for root (`drivers/docker/fingerprint.go`). Agents
 /// here do not run as root.
@@ -229,8 +230,9 @@ impl DockerCluster {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::ClusterSpec;
+
     use super::*;
-    use crate::spec::ClusterSpec;
 
     #[test]
     fn the_addresses_for_tasks_contain_no_agent() {

@@ -5,18 +5,18 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::poll::{Look, eventually, rest};
 use rehearse_nomad::relay::Relay;
+use rehearse_nomad::spec::HTTP_PORT;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::relay::{self, Error, RelayContainer};
 use super::tunnel::Tunnel;
 use super::{AgentRecord, DockerCluster, Record};
-use crate::causes::with_causes;
 use crate::docker::{ContainerState, DockerEngine};
-use crate::nomad::ApiError;
-use crate::poll::{Look, eventually, rest};
-use crate::spec::HTTP_PORT;
 
 /// How long the relay may take to start.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);

@@ -5,15 +5,15 @@ use std::fmt;
 use std::sync::Arc;
 
 use rehearse_jobspec::config::keys::Key;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, Role, Subnet};
 
 use super::as_written::Machines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
 use super::{JobNetwork, Options, UpError};
 use crate::engine::{DEFAULT_VERSION, EngineRequest, release};
-use crate::owner::Owner;
 use crate::process::Runtime;
-use crate::spec::{AgentName, Arch, ClusterSpec, Role, Subnet};
 
 /// A cluster to start. Unlike the released types in it, it may get more fields.
 #[derive(Clone)]

@@ -5,6 +5,8 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::spec::{Adoption, Arch, CloudMachine};
+use rehearse_nomad::tls::{Authority, TlsError};
 use rehearse_tools::cloud::{
     AUTHORITY_FILE, CERTIFICATE_FILE, Cloud, KEY_FILE, MACHINES_FILE, METADATA, Machine,
 };
@@ -15,8 +17,6 @@ use super::plan::Common;
 use super::tool::ToolError;
 use crate::docker::{Attachment, ContainerPlan, archive, labels, read_log};
 use crate::engine::{AGENT_USER, BUILT_IN};
-use crate::spec::{Adoption, Arch, CloudMachine};
-use crate::tls::{Authority, TlsError};
 
 /// The folder for its files, in its container.
 const FOLDER: &str = "/etc/rehearse";
@@ -26,7 +26,7 @@ pub(super) const TRUST_FILE: &str = "/etc/ssl/certs/rehearse-aws.pem";
 const LOG_LINES: usize = 50;
 
 /// Returns the data for its answers; `None` if the agents do not use AWS.
-pub(super) fn cloud(record: &Record) -> Option<&crate::spec::Cloud> {
+pub(super) fn cloud(record: &Record) -> Option<&rehearse_nomad::spec::Cloud> {
     record.spec.adoption.as_ref().and_then(Adoption::answered)
 }
 
@@ -60,7 +60,7 @@ pub(super) fn container(
 /// cluster's own authority.
 pub(super) fn files(
     record: &Record,
-    cloud: &crate::spec::Cloud,
+    cloud: &rehearse_nomad::spec::Cloud,
     authority: &Authority,
 ) -> Result<bytes::Bytes, TlsError> {
     let answered = Cloud {

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::spec::{Adopted, ClusterSpec, Role};
 use serde_json::{Value, json};
-
-use crate::spec::{Adopted, ClusterSpec, Role};
 
 const DEFAULT_POOL: &str = "default";
 

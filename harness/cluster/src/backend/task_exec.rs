@@ -1,11 +1,11 @@
 //! Runs a command beside a task. It asks Docker, because simulated agents have no `nomad alloc exec`.
 
 use futures::TryStreamExt as _;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::ExecOutput;
 
 use super::DockerCluster;
 use crate::docker::{DockerError, Output};
-use crate::spec::AgentName;
-use crate::target::ExecOutput;
 
 /// Takes over the folder and the variables of a task without a container.
 const LIKE_TASK: &str = r#"for process in /proc/[0-9]*; do

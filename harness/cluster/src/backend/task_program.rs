@@ -3,14 +3,15 @@
 use std::fs;
 use std::path::Path;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
+
 use super::DockerCluster;
 use super::folder::disk;
 use super::upgrade::UpgradeError;
-use crate::causes::with_causes;
 use crate::engine::{EngineError, Supply};
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 

@@ -5,21 +5,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec};
+use rehearse_nomad::target::{AgentState, Capability, ControlError, Target as _};
 use semver::Version;
 
 use super::folder::Folder;
 use super::*;
-use crate::causes::with_causes;
 use crate::docker::fake::{FakeContainer, FakeDocker, NOMAD_IMAGE};
 use crate::docker::{
     ContainerPlan, DockerEngine as _, DockerErrorKind, Labels, NetworkFacts, NetworkPlan, labels,
 };
 use crate::engine::{EngineKind, EngineRequest, Next, Program};
-use crate::environment::Environment;
-use crate::owner::Owner;
 use crate::progress::{Event, Progress};
-use crate::spec::{AgentName, Arch, ClusterSpec};
-use crate::target::{AgentState, Capability, ControlError, Target as _};
 
 struct TestEngine {
     docker: Arc<FakeDocker>,
@@ -672,7 +672,7 @@ async fn a_subnet_in_use_is_skipped() {
         .unwrap_err();
     assert!(matches!(error, UpError::NotReady { .. }), "{error}");
     let record = engine.root().cluster("demo").read().unwrap();
-    let taken: crate::spec::Subnet = "10.208.0.0/13".parse().unwrap();
+    let taken: rehearse_nomad::spec::Subnet = "10.208.0.0/13".parse().unwrap();
     assert!(!taken.overlaps(record.subnet), "{}", record.subnet);
     let addresses = engine.docker.with(|state| {
         let of = |c: &crate::docker::fake::FakeContainer| c.plan.network.clone();
@@ -682,7 +682,7 @@ async fn a_subnet_in_use_is_skipped() {
         let crate::docker::Attachment::Network { address, .. } = attachment else {
             panic!("{attachment:?}");
         };
-        let own = crate::spec::Subnet::new(address, 32).unwrap();
+        let own = rehearse_nomad::spec::Subnet::new(address, 32).unwrap();
         assert!(record.subnet.overlaps(own), "{address}");
     }
 }

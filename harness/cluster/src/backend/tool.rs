@@ -2,19 +2,19 @@
 //! data. The agent's own image may not have a shell, and its user has no privileges.
 
 use futures::future::try_join_all;
+use rehearse_nomad::agent_config::DATA_DIR;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{AgentName, DataSize, Filter};
+use rehearse_nomad::target::{ExecOutput, Target as _};
 use rehearse_tools::docker;
 
 use super::DockerCluster;
-use crate::agent_config::DATA_DIR;
 use crate::docker::{
     Attachment, ContainerPlan, ContainerState, DockerEngine, DockerError, Labels, VolumePlan,
     archive, labels, read_log, run_and_remove,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::log_excerpt::LOG_LINES;
-use crate::owner::Owner;
-use crate::spec::{AgentName, DataSize, Filter};
-use crate::target::{ExecOutput, Target as _};
 
 /// Why a tool failed.
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +36,7 @@ pub enum ToolError {
     Folder(#[from] super::FolderError),
     /// The agent did not stop or start in its container.
     #[error(transparent)]
-    Late(#[from] crate::poll::PollError),
+    Late(#[from] rehearse_nomad::poll::PollError),
     /// The tool reported an error.
     #[error("`{command}` failed with exit code {code}: {said}")]
     Failed {
@@ -253,7 +253,7 @@ impl DockerCluster {
         Ok(plan)
     }
 
-    /// See [`Target::run_alone`](crate::target::Target::run_alone).
+    /// See [`Target::run_alone`](rehearse_nomad::target::Target::run_alone).
     pub(super) async fn run_script(
         &self,
         image: &str,

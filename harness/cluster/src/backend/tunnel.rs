@@ -10,6 +10,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::{FutureExt as _, StreamExt as _};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::poll::rest;
 use rehearse_nomad::relay::Relay;
 use rehearse_tools::relay::STDIO;
 use rehearse_tools::tunnel::NearEnd;
@@ -18,10 +20,8 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::time::timeout;
 
-use crate::causes::with_causes;
 use crate::docker::{ContainerState, DockerEngine, labels};
 use crate::engine::BUILT_IN;
-use crate::poll::rest;
 
 /// How often it looks whether a container has started.
 const LOOK_AGAIN: Duration = Duration::from_millis(50);

@@ -4,20 +4,19 @@
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
+use rehearse_nomad::agent_config::{CONFIG_DIR, Secrets};
+use rehearse_nomad::client::Token;
+use rehearse_nomad::spec::{AgentName, Arch};
+use rehearse_nomad::target::{CertificateKind, STOP_WITHIN};
 use rehearse_tools::tools::unit::ENVIRONMENT;
 
-use super::DockerCluster;
 use super::certificates::PaperError;
 use super::folder::{AgentRecord, FolderError, Record};
-use super::hold;
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
-use crate::agent_config::{CONFIG_DIR, Secrets};
+use super::{DockerCluster, hold};
 use crate::docker::{DockerEngine, DockerError, DockerErrorKind, archive, labels};
 use crate::engine::{NOMAD, Next, Program};
-use crate::nomad::Token;
-use crate::spec::{AgentName, Arch};
-use crate::target::{CertificateKind, STOP_WITHIN};
 
 /// Several agents may be upgraded at the same time, and all are recorded in one file.
 static RECORD: Mutex<()> = Mutex::new(());

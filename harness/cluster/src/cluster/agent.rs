@@ -1,9 +1,10 @@
 //! The handle of one agent.
 
+use rehearse_nomad::client::Api;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target as _};
+
 use super::Cluster;
-use crate::nomad::Api;
-use crate::spec::{AgentName, Role};
-use crate::target::{AgentInfo, AgentState, ControlError, Target as _};
 
 /// One agent of a running cluster.
 #[derive(Clone, Copy, Debug)]

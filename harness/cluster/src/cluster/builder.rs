@@ -3,17 +3,18 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
+use rehearse_nomad::time_scale::TimeScale;
+
 use super::Cluster;
 use super::setup::{Choices, Setup};
 use crate::backend::{ClusterRequest, JobNetwork, UpError};
 use crate::docker::ConnectError;
 use crate::engine::companion::Source;
 use crate::engine::{EngineKind, EngineRequest};
-use crate::environment::Environment;
 use crate::process::Runtime;
 use crate::progress::Progress;
-use crate::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet};
-use crate::time_scale::TimeScale;
 
 /// Why a cluster did not start.
 #[derive(thiserror::Error)]
@@ -31,7 +32,7 @@ pub enum StartError {
 
 impl std::fmt::Debug for StartError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let text = crate::causes::in_lines(self, self.hint().as_deref());
+        let text = rehearse_nomad::causes::in_lines(self, self.hint().as_deref());
         f.write_str(&super::with_methods(&text))
     }
 }

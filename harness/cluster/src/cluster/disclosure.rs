@@ -5,9 +5,10 @@ use std::fs::{self, File};
 use std::io::{self, Read as _, Write as _};
 use std::sync::{Mutex, PoisonError};
 
+use rehearse_nomad::escape;
+use rehearse_nomad::owner::Owner;
+
 use super::logs::{report_root, test_name};
-use crate::escape;
-use crate::owner::Owner;
 
 /// Adds a text to the summary, and shows it unless this process has done that before.
 pub fn disclose(text: &str) {

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use rehearse_nomad::client::{ApiError, Call};
 use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{Look, eventually};
 
 use super::{Agent, Cluster};
-use crate::nomad::{ApiError, Call};
-use crate::poll::{Look, eventually};
 
 /// Allows several elections with split votes.
 const WITHIN: Duration = Duration::from_secs(30);

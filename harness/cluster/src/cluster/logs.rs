@@ -7,16 +7,16 @@ use std::time::Duration;
 use std::{fs, io};
 
 use futures::future::join_all;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::{Api, Stream};
 use rehearse_nomad::directory::Directory;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target as _;
 
 use super::Error;
 use crate::backend::DockerCluster;
-use crate::causes::with_causes;
-use crate::nomad::types::AllocStub;
-use crate::nomad::{Api, Stream};
-use crate::spec::AgentName;
-use crate::target::Target as _;
 
 const SECRETS: &str = "secrets.json";
 const AGENT_LINES: usize = 2000;
@@ -90,7 +90,7 @@ fn file_name(text: &str) -> String {
 pub fn store_secrets(cluster: &DockerCluster, secrets: &RunSecrets) -> io::Result<()> {
     let mut all = stored_secrets(cluster)?;
     all.add_all(secrets);
-    crate::files::replace(
+    rehearse_nomad::files::replace(
         &cluster.folder().path().join(SECRETS),
         &serde_json::to_string(&all)?,
     )

@@ -27,14 +27,15 @@ pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
 pub use self::logs::{folder_for_test, store_secrets};
 pub use self::setup::{KEEP_CLUSTER, Setup};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::companion::Companion;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
+
 use crate::backend::{DockerCluster, LifecycleError, StateRoot, tear_down};
-use crate::causes::with_causes;
-use crate::companion::Companion;
-use crate::nomad::{Api, ApiError};
 use crate::process::Runtime;
 use crate::progress::Progress;
-use crate::spec::Role;
-use crate::target::{ControlError, EngineInfo, Target as _};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -82,7 +83,7 @@ pub struct Changes {
     /// What its logs must not show.
     pub secrets: RunSecrets,
     /// The agents that are cut off from others.
-    pub isolated: std::collections::BTreeSet<crate::spec::AgentName>,
+    pub isolated: std::collections::BTreeSet<rehearse_nomad::spec::AgentName>,
     /// The user's containers that are cut off.
     cut_off: Vec<String>,
     /// The address of each load balancer, and what keeps it running, by job and port.

@@ -11,6 +11,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nix::errno::Errno;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 use waitpid_any::WaitHandle;
 
@@ -18,9 +21,6 @@ use super::{Error, block_on, logs};
 use crate::backend::lifecycle::remove_run;
 use crate::backend::{ClusterRequest, DockerCluster, Phase, Record, StateRoot, deputy};
 use crate::docker::{DaemonAddress, DockerEngine, ExecStream, daemon_address};
-use crate::environment::Environment;
-use crate::owner::Owner;
-use crate::poll;
 use crate::process::Processes;
 use crate::progress::Progress;
 

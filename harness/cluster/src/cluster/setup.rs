@@ -6,19 +6,19 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use rehearse_nomad::agent_config::{ConfigError, check_settings};
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::{Arch, Role};
+use rehearse_nomad::target::{AgentInfo, Target};
 
 use super::{Cluster, StartError};
-use crate::agent_config::{ConfigError, check_settings};
 use crate::backend::as_written::FilesError;
 use crate::backend::{ClusterRequest, UpError};
 use crate::docker::{ConnectError, DockerEngine};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
-use crate::environment::Environment;
-use crate::escape;
 use crate::process::{self, Runtime};
 use crate::progress::{Event, Progress};
-use crate::spec::{Arch, Role};
-use crate::target::{AgentInfo, Target};
 
 /// The variable with which a cluster stays after its test.
 pub const KEEP_CLUSTER: &str = "REHEARSE_KEEP_CLUSTER";
@@ -266,9 +266,10 @@ impl Setup {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::ClusterSpec;
+
     use super::*;
     use crate::engine::EngineRequest;
-    use crate::spec::ClusterSpec;
 
     const CELL: &str =
         "ENGINE=binary ARCH=s390x NOMAD_VERSION=v1.9.7 NOMAD_BINARY=/cell/nomad IMAGE=";

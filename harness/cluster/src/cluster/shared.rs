@@ -6,7 +6,12 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, Exchange, Query, segment};
 use rehearse_nomad::directory::Directory;
+use rehearse_nomad::files;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::target::Target as _;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
@@ -15,13 +20,8 @@ use super::{Cluster, Error, Setup, StartError, Turn};
 use crate::backend::as_written::FilesError;
 use crate::backend::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
 use crate::docker::DockerEngine;
-use crate::files;
-use crate::nomad::{Api, Exchange, Query, segment};
-use crate::owner::Owner;
-use crate::poll::{Look, eventually};
 use crate::process::Runtime;
 use crate::progress::Progress;
-use crate::target::Target as _;
 
 /// How long all other tests may keep the cluster.
 const TURN_WITHIN: Duration = Duration::from_secs(3600);

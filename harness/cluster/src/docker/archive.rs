@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
 use futures::stream::BoxStream;
+use rehearse_nomad::spec::Arch;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tar::EntryType::{Directory, Regular};
 
 use super::Labels;
-use crate::spec::Arch;
 
 /// Size of the pieces that are sent to the engine, in bytes.
 const CHUNK: usize = 256 * 1024;

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bollard::API_DEFAULT_VERSION;
+use rehearse_nomad::environment::{Environment, docker_cert_path};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::net::UnixStream;
 
 use super::live::Docker;
 use super::{DockerErrorKind, host_socket, tcp};
-use crate::environment::{Environment, docker_cert_path};
 
 pub(super) const USUAL_SOCKET: &str = "/var/run/docker.sock";
 /// The oldest supported API: earlier engines ignore the platform of a container (Docker Engine 20.10).

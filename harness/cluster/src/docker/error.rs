@@ -1,6 +1,6 @@
 //! The errors of a Docker engine.
 
-use crate::escape;
+use rehearse_nomad::escape;
 
 /// The kind of an error, so that callers can handle it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
+use rehearse_nomad::spec::Subnet;
 use tokio::sync::broadcast;
 
 use super::{
@@ -15,7 +16,6 @@ use super::{
     DockerErrorKind, EngineFacts, EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, Limits,
     NetworkFacts, NetworkPlan, Output, Running, VolumeFacts, labels,
 };
-use crate::spec::Subnet;
 
 /// A container that was made.
 #[derive(Clone, Debug)]
@@ -247,7 +247,7 @@ fn facts(id: &str, container: &FakeContainer) -> ContainerFacts {
 
 #[async_trait]
 impl DockerEngine for FakeDocker {
-    fn has_route_to(&self, _: crate::spec::Subnet) -> bool {
+    fn has_route_to(&self, _: rehearse_nomad::spec::Subnet) -> bool {
         true
     }
 

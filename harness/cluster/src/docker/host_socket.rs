@@ -3,8 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::environment::{DOCKER_SOCKET, text_variable};
+
 use super::connect::USUAL_SOCKET;
-use crate::environment::{DOCKER_SOCKET, text_variable};
 
 /// `used` is the socket through which this process reaches the daemon, if it does not use TCP.
 pub(super) async fn find(client: &bollard::Docker, used: Option<&str>) -> String {

@@ -1,8 +1,9 @@
 //! The labels of every Docker object that `rehearse` creates. There is no other database: leftovers of
 //! a killed `rehearse` are found by these labels, and objects without them are never changed.
 
+use rehearse_nomad::owner::Owner;
+
 use super::{LabelFilter, Labels};
-use crate::owner::Owner;
 
 /// The cluster's name.
 pub const CLUSTER: &str = "rehearse.cluster";
@@ -25,7 +26,7 @@ pub(crate) const DEPUTY: &str = "deputy";
 /// The agent's name.
 pub const AGENT: &str = "rehearse.agent";
 /// The process that made it: machine, boot, process ID and start time, as written by
-/// [`crate::owner::Owner`].
+/// [`rehearse_nomad::owner::Owner`].
 pub const OWNER: &str = "rehearse.owner";
 /// When a cluster that never became ready can be removed by anyone, in seconds since 1970.
 pub const EXPIRES: &str = "rehearse.expires";

@@ -26,10 +26,9 @@ use std::pin::Pin;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt as _};
+use rehearse_nomad::spec::Subnet;
+use rehearse_nomad::target::ExecOutput;
 use tokio::io::{AsyncRead, AsyncWrite, Join};
-
-use crate::spec::Subnet;
-use crate::target::ExecOutput;
 
 pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 

@@ -3,8 +3,9 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::spec::Subnet;
+
 use super::{DockerError, DockerErrorKind, NetworkFacts};
-use crate::spec::Subnet;
 
 /// Prefix length of a cluster's network: 254 addresses.
 pub(crate) const PREFIX: u8 = 24;

@@ -212,6 +212,7 @@ fn find_cause<'a, T: Error + 'static>(mut error: &'a (dyn Error + 'static)) -> O
 mod tests {
     use std::fs;
 
+    use rehearse_nomad::tls::Authority;
     use rustls::ServerConfig;
     use rustls::server::WebPkiClientVerifier;
     use time::OffsetDateTime;
@@ -220,7 +221,6 @@ mod tests {
     use tokio_rustls::TlsAcceptor;
 
     use super::*;
-    use crate::tls::Authority;
 
     const VERSION_RESPONSE: &[u8] =
         b"HTTP/1.1 200 OK\r\nContent-Length: 21\r\n\r\n{\"ApiVersion\":\"1.41\"}";

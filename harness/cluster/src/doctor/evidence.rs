@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
+use rehearse_nomad::emulation::{NotWorking, Working};
+use rehearse_nomad::spec::Arch;
 use rehearse_tools::grants::Grants;
 use semver::Version;
 
 use crate::docker::EngineFacts;
 use crate::docker::probe::EngineReport;
-use crate::emulation::{EngineHost, NotWorking, Working};
-use crate::spec::Arch;
+use crate::emulation::EngineHost;
 
 /// Everything that was seen.
 #[derive(Clone, Debug)]

@@ -5,6 +5,9 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use nix::sys::statvfs::statvfs;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
 use rehearse_tools::grants::Grants;
 use uuid::Uuid;
 
@@ -12,7 +15,6 @@ use super::evidence::{
     Containers, Emulation, EngineEvidence, Evidence, HostEvidence, NoEngine, NomadEvidence,
     Registration, Trial,
 };
-use crate::causes::with_causes;
 use crate::docker::probe::{self, Privilege, TestProgram};
 use crate::docker::{
     self, Docker, DockerEngine as _, DockerError, Labels, Surroundings, labels, remove_labelled,
@@ -20,9 +22,7 @@ use crate::docker::{
 use crate::emulation::{self, EngineHost, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
 use crate::engine::{EngineRequest, provide};
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 /// Label of the doctor's containers. Its value is the name of the run.
 pub const LABEL: &str = "rehearse.doctor";

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{Arch, ClusterSpec, HTTP_PORT};
+use rehearse_nomad::target::{Target as _, Traffic, Way};
 
 use super::Finding;
 use crate::backend::{ClusterRequest, DockerCluster, UpError};
-use crate::causes::with_causes;
 use crate::docker::DockerEngine;
 use crate::engine::{BUILT_IN, EngineRequest};
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::{Arch, ClusterSpec, HTTP_PORT};
-use crate::target::{Target as _, Traffic, Way};
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 

@@ -5,11 +5,12 @@
 use std::time::Duration;
 
 use futures::TryStreamExt as _;
+use rehearse_nomad::emulation::{End, NotWorking, Working, judge};
+use rehearse_nomad::spec::Arch;
 
-use super::{End, EngineHost, NotWorking, Working, judge, repair_command};
+use super::{EngineHost, repair_command};
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::docker::{ContainerPlan, DockerEngine, DockerError, Labels, labels};
-use crate::spec::Arch;
 
 /// How long the probe may run. Emulated, it takes 0.5 s; a probe that needs longer than this hangs.
 const RUN_MAX: Duration = Duration::from_secs(20);
@@ -105,7 +106,7 @@ fn container(arch: Arch, image: String, own: &Labels) -> ContainerPlan {
 async fn run(docker: &dyn DockerEngine, id: &str) -> Result<(String, End), DockerError> {
     if let Err(error) = docker.start_container(id).await {
         // Some runtimes report here what others write to the log.
-        return match super::fault_in_log(&error.source.0) {
+        return match rehearse_nomad::emulation::fault_in_log(&error.source.0) {
             Some(_) => Ok((error.source.0, End::Exited(255))),
             None => Err(error),
         };

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use crate::spec::Arch;
+use rehearse_nomad::emulation::Fault;
+use rehearse_nomad::spec::Arch;
 
-use super::Fault;
 use super::probe::REPOSITORY;
 
 /// The suggested version of the usual image of emulators. It handles netlink lists correctly. `latest`

@@ -4,12 +4,13 @@
 
 use std::path::Path;
 
+use rehearse_nomad::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR, TLS_DIR};
+use rehearse_nomad::spec::Arch;
+
 use super::elf::{self, Elf};
 use super::{EngineContext, EngineError, libraries};
-use crate::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR, TLS_DIR};
 use crate::docker::archive::{Content, ImageRecipe};
 use crate::docker::{ImageFacts, labels};
-use crate::spec::Arch;
 
 /// Path of the built-in program in every image that is made here. Jobs refer to it.
 pub(crate) const BUILT_IN: &str = rehearse_jobspec::BUILT_IN;
@@ -159,7 +160,7 @@ pub(super) fn check_program(
         let arch = context.arch;
         return Err(EngineError::IsFolder { path, holds, arch });
     }
-    if !crate::environment::is_executable(program) {
+    if !rehearse_nomad::environment::is_executable(program) {
         return Err(EngineError::NotExecutable { path });
     }
     let elf = elf::read(program).map_err(|source| EngineError::Elf {

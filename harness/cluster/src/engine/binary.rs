@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use super::assembly::{self, NOMAD};
@@ -14,7 +15,6 @@ use super::{
     userland,
 };
 use crate::docker::archive::ImageRecipe;
-use crate::spec::Arch;
 
 /// Returns a program on `PATH`, if programs of this machine can run in the containers.
 pub(super) fn on_path(context: &EngineContext<'_>, name: &str) -> Option<PathBuf> {

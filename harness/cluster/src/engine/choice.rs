@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use rehearse_nomad::causes::with_causes;
 use semver::Version;
 
 use super::{
     DEFAULT_VERSION, EngineContext, EngineError, EngineRequest, Program, ReleaseError, binary,
     image, license, release, report_version, simulator,
 };
-use crate::causes::with_causes;
 
 /// Returns why a download has failed in this process, by the server's address. So later clusters do not wait for that
 /// server again, and get the same Nomad.
@@ -68,7 +68,7 @@ async fn best_release(
     };
     let mut others = source.cached_versions(context.arch);
     others.reverse();
-    others.retain(|version| !release::is_enterprise(version));
+    others.retain(|version| !rehearse_nomad::advisories::is_enterprise(version));
     let reason = format!("no `nomad` on PATH, and {why}");
     for version in &others {
         match from_release(context, request, version, &reason).await {
@@ -80,7 +80,7 @@ async fn best_release(
         return Err(error);
     }
     if context.environment.github_actions {
-        let text = crate::escape::annotation(&reason);
+        let text = rehearse_nomad::escape::annotation(&reason);
         *ANNOTATION.lock().unwrap_or_else(PoisonError::into_inner) = Some(format!(
             "::warning title=SIMULATED::Nothing here runs on Nomad itself: {text}"
         ));

@@ -1,12 +1,13 @@
 //! Finds out whether an agent program can find its servers through AWS. A program that was built
 //! without it cannot.
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
+
 use super::assembly::BUILT_IN;
 use super::{EngineError, Program, Supply, image};
 use crate::docker::DockerEngine;
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 /// Returns whether a program contains the `aws` provider of go-discover; `None` if its image has no
 /// tool to check that. The tool searches the program file, because the version does not say how it was

@@ -6,12 +6,13 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 pub use super::companion_error::CompanionError;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::Arch;
+
 use super::images::{self, ImageCache};
 use super::{
     EngineContext, EngineError, EngineRequest, ReleaseError, Supply, assembly, binary, image, shim,
 };
-use crate::companion::Product;
-use crate::spec::Arch;
 
 /// Where Consul or Vault comes from. Default: the program on `PATH`, or else the newest known release.
 #[derive(Clone, Debug, Default)]

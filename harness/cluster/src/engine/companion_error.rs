@@ -1,12 +1,12 @@
 //! Why Consul or Vault does not run.
 
+use rehearse_nomad::companion::{Product, SecretError};
+use rehearse_nomad::poll::PollError;
+use rehearse_nomad::spec::AgentName;
 use semver::Version;
 
-use crate::companion::{Product, SecretError};
 use crate::engine::{EngineError, ReleaseError};
 use crate::log_excerpt::last_text;
-use crate::poll::PollError;
-use crate::spec::AgentName;
 
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]

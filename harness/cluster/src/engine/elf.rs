@@ -3,12 +3,13 @@
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
-use object::elf::{DT_NEEDED, DT_RPATH, DT_RUNPATH, DT_STRTAB, FileHeader64, PT_LOAD};
-use object::elf::{EM_AARCH64, EM_S390, EM_X86_64};
+use object::elf::{
+    DT_NEEDED, DT_RPATH, DT_RUNPATH, DT_STRTAB, EM_AARCH64, EM_S390, EM_X86_64, FileHeader64,
+    PT_LOAD,
+};
 use object::read::elf::{Dyn as _, FileHeader as _, ProgramHeader as _};
 use object::{Endianness, ReadCache, ReadRef as _};
-
-use crate::spec::Arch;
+use rehearse_nomad::spec::Arch;
 
 /// Why a program cannot run in a container.
 #[derive(Debug, thiserror::Error)]

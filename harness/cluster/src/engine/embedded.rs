@@ -58,7 +58,7 @@ fn run_agent() -> i32 {
     let line = fs::read("/proc/self/cmdline").unwrap_or_default();
     let line = String::from_utf8_lossy(&line);
     let words = line.split_terminator('\0').map(str::to_owned);
-    let code = agent::main(&agent::tools::arguments_of(words));
+    let code = agent::main(&rehearse_tools::tools::arguments_of(words));
     let number = (0..=u8::MAX).find(|number| ExitCode::from(*number) == code);
     number.map_or(1, i32::from)
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use super::{ElfError, LicenseError, ReleaseError};
 use crate::docker::DockerError;
-use crate::spec::Arch;
 
 /// Why there is no program for the agents.
 #[derive(Debug, thiserror::Error)]
@@ -166,7 +166,7 @@ impl EngineError {
                 if Arch::host() != Some(*arch) || !cfg!(target_os = "linux") =>
             {
                 return Some(super::foreign::install_command(
-                    &crate::environment::Environment::of_process().cache_root,
+                    &rehearse_nomad::environment::Environment::of_process().cache_root,
                 ));
             }
             Self::NoSimulator { .. } => {

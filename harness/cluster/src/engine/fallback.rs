@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
+use rehearse_nomad::spec::{Arch, Pull};
+
 use super::assembly::{self, BUILT_IN};
 use super::gateway::Gateway;
 use super::{EngineContext, EngineError, Supply, image};
 use crate::docker::ImageFacts;
 use crate::docker::archive::ImageRecipe;
-use crate::spec::{Arch, Pull};
 
 /// About 30 MB. Debian does not change a tag with a date.
 const IMAGE: &str = "debian:trixie-20251117-slim";

@@ -4,12 +4,12 @@
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use rehearse_nomad::environment::is_executable;
+use rehearse_nomad::spec::Arch;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{EngineContext, EngineError, assembly};
-use crate::environment::is_executable;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 /// The script, in a source tree.
 const SCRIPT: &str = "ci/build-static.sh";

@@ -6,13 +6,13 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rehearse_nomad::files;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{EngineContext, EngineError};
 use crate::docker::archive::{ImageArchive, ImageRecipe};
 use crate::docker::{LayerPlan, labels};
-use crate::files;
 use crate::progress::Event;
 
 /// How many images are remembered. Older ones are made again.

@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::path::{Component, Path, PathBuf};
 
+use rehearse_nomad::spec::Arch;
+
 use super::elf::{Elf, ElfError, read};
-use crate::spec::Arch;
 
 /// How many libraries a program may need, as a limit for damaged files.
 const LIBRARIES_MAX: usize = 64;

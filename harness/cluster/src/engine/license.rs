@@ -1,14 +1,13 @@
 //! A licence for Nomad Enterprise. Its text is a secret: it is only copied from the user's file to the
 //! cluster's folder and to files of the servers.
 
-use std::fmt;
-use std::io;
 use std::path::PathBuf;
+use std::{fmt, io};
 
+use rehearse_nomad::environment::Environment;
 use semver::Version;
 
 use super::{EngineError, EngineRequest, release};
-use crate::environment::Environment;
 
 /// A licence's text.
 #[derive(Clone, PartialEq, Eq)]
@@ -59,7 +58,7 @@ pub fn license(
     version: &Version,
     environment: &Environment,
 ) -> Result<Option<License>, EngineError> {
-    if !release::is_enterprise(version) {
+    if !rehearse_nomad::advisories::is_enterprise(version) {
         return Ok(None);
     }
     let named = request.license.as_ref();

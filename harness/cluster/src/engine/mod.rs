@@ -35,16 +35,16 @@ use std::path::PathBuf;
 use std::str::FromStr;
 use std::time::Duration;
 
+use rehearse_nomad::agent_config::CONFIG_DIR;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{Arch, Pull};
+use rehearse_nomad::target::EngineInfo;
+use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::agent_config::CONFIG_DIR;
 use crate::docker::DockerEngine;
-use crate::environment::Environment;
 use crate::progress::{Event, Progress};
-use crate::spec::{Arch, Pull};
-use crate::target::EngineInfo;
-use crate::time_scale::TimeScale;
 
 #[doc(hidden)]
 pub use choice::take_annotation;
@@ -435,7 +435,7 @@ fn report_version(version: &Version, progress: &Progress) {
 }
 
 fn report_cautions(version: &Version, progress: &Progress) {
-    for caution in release::cautions(version) {
+    for caution in rehearse_nomad::advisories::cautions(version) {
         progress.note(caution);
     }
 }

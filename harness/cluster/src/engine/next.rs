@@ -6,14 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{EngineError, EngineKind, EngineRequest, Program, Supply, release};
 use crate::docker::DockerEngine;
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 /// The program for an upgrade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,12 +3,12 @@
 use std::sync::Mutex;
 
 use futures::TryStreamExt as _;
+use rehearse_nomad::spec::{Arch, Pull};
 use sha2::{Digest as _, Sha256};
 
 use super::gateway::Gateway;
 use super::{EngineError, Supply, image, images};
 use crate::docker::{ContainerPlan, DockerError, LayerPlan, labels};
-use crate::spec::{Arch, Pull};
 
 const BEFORE: &str = r#"until [ -e /rehearse/door/ready ]; do sleep 0.1; done
 export DEBIAN_FRONTEND=noninteractive APT_CONFIG=/rehearse/door/apt.conf

@@ -4,6 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::version;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
@@ -12,8 +14,6 @@ use super::{
     userland,
 };
 use crate::docker::archive::ImageRecipe;
-use crate::environment::Environment;
-use crate::spec::Arch;
 
 /// Provides the simulated agent.
 pub(super) async fn provide(
@@ -196,7 +196,7 @@ pub(crate) fn find_native(environment: &Environment) -> Result<PathBuf, EngineEr
     }
     let folders = this.ancestors().skip(1).take(2);
     let mut candidates = folders.map(|folder| folder.join("rehearse"));
-    if let Some(beside) = candidates.find(|path| crate::environment::is_executable(path)) {
+    if let Some(beside) = candidates.find(|path| rehearse_nomad::environment::is_executable(path)) {
         return Ok(beside);
     }
     environment.find_program("rehearse")

@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use rehearse_nomad::spec::Arch;
 use sha2::{Digest as _, Sha256};
 
 use super::{EngineError, Supply, assembly, images, userland};
 use crate::docker::archive;
-use crate::spec::Arch;
 
 impl Supply<'_> {
     /// Returns the name of an image that has the program at the path `at`, its libraries, and the usual tools.

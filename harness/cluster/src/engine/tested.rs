@@ -1,9 +1,8 @@
 //! The versions of Nomad that this project has been tested with. Everything about other versions comes
 //! from reading Nomad's source. `docs/nomad-versions.md` lists them for users.
 
+use rehearse_nomad::companion::Product;
 use semver::Version;
-
-use crate::companion::Product;
 
 /// The release that runs if the user names no Nomad, and nothing needs a newer one.
 pub const DEFAULT_VERSION: Version = Version::new(2, 0, 5);

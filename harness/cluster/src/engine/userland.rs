@@ -3,9 +3,10 @@
 
 use std::path::PathBuf;
 
+use rehearse_nomad::spec::Arch;
+
 use super::{EngineContext, assembly, shim};
 use crate::docker::archive::{Content, ImageRecipe};
-use crate::spec::Arch;
 
 /// Programs that scripts expect: those of POSIX, and others that every distribution has.
 pub(super) const PROGRAMS: &[&str] = &[

@@ -1,17 +1,16 @@
 //! Provides an image in which shell scripts run: one that was given, or one with this machine's own
 //! shell and usual programs.
 
-use super::assembly;
-use super::images;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
+
 use super::{
-    EngineContext, EngineError, EngineKind, EngineRequest, Supply, binary, fallback, image,
-    userland,
+    EngineContext, EngineError, EngineKind, EngineRequest, Supply, assembly, binary, fallback,
+    image, images, userland,
 };
 use crate::docker::DockerEngine;
 use crate::docker::archive::{Content, ImageRecipe};
-use crate::environment::Environment;
 use crate::progress::Progress;
-use crate::spec::Arch;
 
 /// Folders that every distribution has, and that scripts write to.
 const FOLDERS: &[&str] = &[

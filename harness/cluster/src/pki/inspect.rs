@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_nomad::tls::{CA_FILE, CA_KEY_FILE, LeafKind, leaf_files};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::pem::PemObject;
@@ -18,7 +19,6 @@ use time::format_description::well_known::Rfc3339;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 use super::{GOSSIP_FILE, folder_of};
-use crate::tls::{CA_FILE, CA_KEY_FILE, LeafKind, leaf_files};
 
 /// Warn if a certificate expires in fewer days than this.
 const SOON_DAYS: i64 = 30;

@@ -24,10 +24,9 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, Role};
+use rehearse_nomad::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
 use time::OffsetDateTime;
-
-use crate::spec::{AgentName, AgentPlan, Arch, Role};
-use crate::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
 
 pub use self::inspect::{Certificate, Finding, Report, inspect};
 pub use self::rotate::{RotateError, rotate};
@@ -66,7 +65,7 @@ pub enum CreateError {
 ///
 /// If it is not a valid network, or covers the whole internet.
 pub fn operator_network(text: &str) -> Result<(), String> {
-    match crate::spec::parse_network(text).map(|network| network.prefix_len()) {
+    match rehearse_nomad::spec::parse_network(text).map(|network| network.prefix_len()) {
         None => Err("expected a network in CIDR notation, e.g. `198.51.100.7/32`".to_owned()),
         Some(0) => {
             Err("a network of length 0 opens the cluster's API to the whole internet".to_owned())

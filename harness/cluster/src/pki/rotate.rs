@@ -8,12 +8,12 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
 use time::OffsetDateTime;
 
 use super::inspect::refusal;
 use super::{folder_of, io_error, sign, write};
 use crate::pki::CreateError;
-use crate::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
 
 /// Why the certificates were not renewed.
 #[derive(Debug, thiserror::Error)]

@@ -56,7 +56,7 @@ pub fn write_tfvars(
             body.push(attribute);
         }
     }
-    crate::files::replace(path, &body.to_string()).map_err(|source| TfvarsError::Io {
+    rehearse_nomad::files::replace(path, &body.to_string()).map_err(|source| TfvarsError::Io {
         path: path.to_owned(),
         source,
     })
@@ -88,14 +88,12 @@ pub fn has_tfvar(path: &Path, name: &str) -> Result<bool, TfvarsError> {
 
 fn body(path: &Path) -> Result<Body, TfvarsError> {
     match std::fs::read_to_string(path) {
-        Ok(text) => {
-            rehearse_jobspec::hcl_text::parse_body(&text).map_err(|error| TfvarsError::Syntax {
-                path: path.to_owned(),
-                line: error.line,
-                column: error.column,
-                message: error.message,
-            })
-        }
+        Ok(text) => rehearse_hcl::text::parse_body(&text).map_err(|error| TfvarsError::Syntax {
+            path: path.to_owned(),
+            line: error.line,
+            column: error.column,
+            message: error.message,
+        }),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Body::new()),
         Err(source) => Err(TfvarsError::Io {
             path: path.to_owned(),

@@ -12,6 +12,9 @@ use bytes::Bytes;
 use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use nix::sys::signal::Signal;
+use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Subnet};
 use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 
 use super::folders::AgentFolders;
@@ -19,15 +22,12 @@ use super::freeze::freeze;
 use super::limits::Groups;
 use super::store::{self, NETWORK, Network, StoredProcess};
 use super::{ID, Processes, io_error, namespaces, run};
-use crate::agent_config::{CONFIG_DIR, CONFIG_FILE};
 use crate::docker::probe::EngineReport;
 use crate::docker::{
     ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
     DockerErrorKind, EngineFacts, ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts,
     NetworkPlan, Output, Running, VolumeFacts, labels,
 };
-use crate::owner::Owner;
-use crate::spec::{HTTP_PORT, RPC_PORT, Subnet};
 
 /// The error for images, limits and other things that only containers have.
 fn containers_only<T>(action: &'static str, object: &str) -> Result<T, DockerError> {
@@ -50,7 +50,7 @@ fn facts(folder: &Path, plan: StoredProcess) -> ContainerFacts {
 /// cluster, which is not known here.
 pub(crate) fn is_taken(subnet: Subnet, port: u16) -> bool {
     subnet.gateway().is_loopback()
-        && TcpListener::bind((subnet.host(crate::spec::SERVER_HOST_FIRST), port)).is_err()
+        && TcpListener::bind((subnet.host(rehearse_nomad::spec::SERVER_HOST_FIRST), port)).is_err()
 }
 
 /// Makes an agent's HTTP API listen where Docker would publish it. Nomad merges this file after the main one.

@@ -4,14 +4,14 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use rehearse_nomad::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR};
+use rehearse_nomad::spec::Role;
 use rehearse_tools::processes::{ensure_short_alloc_dir, short_alloc_dir};
 
 use super::store::StoredProcess;
 use super::{Processes, namespaces};
-use crate::agent_config::{CONFIG_DIR, DATA_DIR, HOME_DIR};
 use crate::docker::labels;
 use crate::engine::{BUILT_IN, NOMAD};
-use crate::spec::Role;
 
 pub(super) struct AgentFolders {
     /// Path in a container and path on this machine, the longest first.

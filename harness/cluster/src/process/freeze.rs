@@ -4,9 +4,8 @@ use std::io;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use rehearse_nomad::poll::{self, Look};
 use rehearse_tools::processes::{AgentProcess, State};
-
-use crate::poll::{self, Look};
 
 /// How long a process may take to stop after SIGSTOP, and how often this is checked.
 const WITHIN: Duration = Duration::from_secs(10);

@@ -18,12 +18,12 @@ mod store;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_nomad::target::Capability;
 use tokio::sync::broadcast;
 
 use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKind};
-use crate::environment::Environment;
-use crate::spec::{Arch, ClusterSpec};
-use crate::target::Capability;
 
 pub(crate) use self::engine::is_taken;
 pub(crate) use self::store::{private_folder, remove as remove_folder};

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use nix::unistd::{AccessFlags, access};
+use rehearse_nomad::spec::Subnet;
 use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders, make_group};
 use tokio::process::Command;
 
 use super::{Processes, io_error, limits, store};
 use crate::docker::{DockerError, DockerErrorKind};
-use crate::spec::Subnet;
 
 /// Returns the folder of the process that keeps the namespaces of a run open.
 pub(super) fn holder_folder(run: &Path) -> PathBuf {

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use nix::sys::signal::Signal;
+use rehearse_nomad::poll;
 use rehearse_tools::processes::{AgentProcess, HOLDER, STARTED, State, groups};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::process::{Child, Command};
@@ -22,7 +23,6 @@ use super::store::StoredProcess;
 use super::{Processes, io_error, namespaces};
 use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
 use crate::engine::{BUILT_IN, NOMAD};
-use crate::poll;
 
 /// Folders with programs, after the agent's own folder.
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";

@@ -12,12 +12,12 @@
 //! ```
 //! `rehearse_tools::processes` explains the other files.
 
-use std::fs;
-use std::io;
 use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
+use rehearse_nomad::spec::Subnet;
 use rehearse_tools::processes::{AgentProcess, remove_groups, remove_short_alloc_dirs};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -26,7 +26,6 @@ use super::{Processes, io_error, namespaces};
 use crate::docker::{
     Attachment, ContainerPlan, DockerError, DockerErrorKind, Labels, NetworkPlan, labels,
 };
-use crate::spec::Subnet;
 
 /// An agent, or a tool that runs beside one.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -4,10 +4,10 @@ mod pretended;
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::target::EngineInfo;
 use semver::Version;
 
 use super::{Case, Counts, Kept, Outcome, Score, cases};
-use crate::target::EngineInfo;
 
 const FACTS: &str = include_str!("../../../../docs/nomad-facts.md");
 

@@ -7,16 +7,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::{Api, ApiConfig};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
 use rehearse_nomad::tls::Authority;
 use semver::Version;
 use tokio::net::TcpListener;
 
 use super::case;
-use crate::directory::Directory;
 use crate::fixture::Fixture;
-use crate::nomad::{Api, ApiConfig};
-use crate::spec::{AgentName, Arch, Role};
-use crate::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
 use crate::{Kept, Options, cases, check, run};
 
 const VERSION: Version = Version::new(1, 11, 3);

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 use rehearse_nomad::finding::{self, Finding};
 use rehearse_plan::aws::{Machine, Places, Setting, Unreadable, cloud_config};
 use rehearse_shell::Words;
-use rehearse_terraform::source::Site;
-use rehearse_terraform::value::Value;
 
 use super::BootWithInputs;
 use super::doubts::FailedCall;

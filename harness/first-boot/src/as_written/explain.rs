@@ -2,13 +2,13 @@
 
 use rehearse_cluster::backend::UpError;
 use rehearse_cluster::backend::as_written::blocking_rule;
+use rehearse_hcl::source::Site;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::{AgentName, Role, closed_line};
 use rehearse_plan::aws::Setting;
 use rehearse_plan::lists::joined;
-use rehearse_terraform::source::Site;
 
 use super::AsWritten;
 use super::agent::{Agent, with_earlier_failures};

@@ -1,9 +1,9 @@
 //! Checks keys and certificates that Terraform creates. The agents get working certificates in their place, so what Nomad
 //! would refuse is found from the resources.
 
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::Finding;
 use rehearse_plan::aws::{pem_body, source_of_invalid_key};
-use rehearse_terraform::source::Site;
 use rehearse_terraform::{Configuration, Resource};
 
 use super::agent::Agent;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::Finding;
 use rehearse_plan::aws::config_options;
-use rehearse_terraform::source::Site;
 
 use super::agent::Agent;
 use crate::agent::{is_of_package, is_read};

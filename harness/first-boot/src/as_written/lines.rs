@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::source::Site;
 use rehearse_plan::aws::{AgentFiles, Image, Machine, Places, Setup};
 use rehearse_plan::lists::joined;
 use rehearse_shell::Words;
-use rehearse_terraform::source::Site;
 
 use crate::Call;
 use crate::agent::is_of_package;

@@ -32,12 +32,12 @@ use std::sync::{Arc, OnceLock};
 use rehearse_cluster::backend::as_written::FilesError;
 use rehearse_cluster::backend::{Record, UpError};
 use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::aws::{AwsCluster, Image, Machine, MadeUp, Places, Secrets, Step, parts};
 use rehearse_plan::lint;
 use rehearse_terraform::Configuration;
-use rehearse_terraform::source::Site;
 
 use self::agent::Agent;
 use self::consul::Consul;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_hcl::value::Cause;
 use rehearse_plan::aws::{AwsCluster, Machine};
 use rehearse_plan::lists::{grouped, machine_and_others};
-use rehearse_terraform::value::Cause;
 
 use super::agents::AgentSetup;
 use crate::Subject;

@@ -5,7 +5,9 @@ use std::net::Ipv4Addr;
 
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::client::Api;
 use rehearse_nomad::readable::AGENTS_AT_ONCE;
+use rehearse_nomad::spec::Role;
 
 use super::intent::production;
 use super::roster::Agent;
@@ -13,8 +15,6 @@ use super::route::Route;
 use super::{AttachError, Intent, Keys, Ssh, by_address};
 use crate::aws::{Instance, InstanceState};
 use crate::cluster::AccessError;
-use crate::nomad::Api;
-use crate::spec::Role;
 
 const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TLS, also set NOMAD_CACERT, \
                     NOMAD_CLIENT_CERT and NOMAD_CLIENT_KEY";

@@ -1,11 +1,12 @@
 //! The reasons why a live cluster cannot be used.
 
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::escape;
+use rehearse_nomad::journal::JournalError;
 
 use crate::aws::AwsError;
-use crate::cluster::{AccessError, AttachmentError, JournalError};
-use crate::escape;
-use crate::nomad::ApiError;
+use crate::cluster::{AccessError, AttachmentError};
 
 /// Why a live cluster cannot be used.
 #[derive(Debug, thiserror::Error)]

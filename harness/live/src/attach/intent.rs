@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::ApiError;
 
 use super::AttachError;
 use crate::cluster::discovery::production_tag;
 use crate::cluster::names_production;
-use crate::nomad::ApiError;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Intent {

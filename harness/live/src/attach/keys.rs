@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use rehearse_nomad::client::{Api, ApiConfig, ApiError, SharedAddress, Token};
+use rehearse_nomad::spec::{HTTP_PORT, Role};
 use reqwest::Url;
 
 use super::AttachError;
 use crate::cluster::{Access, AccessError};
-use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
-use crate::spec::{HTTP_PORT, Role};
 
 const ADDRESS_HINT: &str = "export NOMAD_ADDR=https://HOST:4646";
 
@@ -225,7 +225,7 @@ fn read_optional(what: &'static str, path: Option<&String>) -> Result<String, Ac
 
 fn read_file(what: &'static str, path: &Path) -> Result<String, AccessError> {
     let text = std::fs::read_to_string(path).map_err(unreadable(what, path.to_owned()))?;
-    Ok(rehearse_jobspec::without_mark(&text).to_owned())
+    Ok(rehearse_hcl::without_mark(&text).to_owned())
 }
 
 fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> AccessError {

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::client::types::{Member, Members, Node, NodeStub, RaftConfiguration};
+use rehearse_nomad::client::{ApiError, ReadOnlyApi, segment};
+use rehearse_nomad::spec::Role;
 use serde::Deserialize;
 
 use super::intent::production;
 use super::roster::{Agent, NodeFacts, Roster};
 use super::{AttachError, Intent};
-use crate::nomad::types::{Member, Members, Node, NodeStub, RaftConfiguration};
-use crate::nomad::{ApiError, ReadOnlyApi, segment};
-use crate::spec::Role;
 
 #[derive(Deserialize)]
 struct WholeNode {

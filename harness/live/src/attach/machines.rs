@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
+use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
 use super::entrance::enter;
@@ -16,7 +17,6 @@ use crate::cluster::attachment::{access, outputs_in, parse};
 use crate::cluster::{
     AttachedAgent, Attachment, Discovery, Journal, LiveCluster, Machines, Shell, Waits, discover,
 };
-use crate::spec::{AgentName, Role};
 
 /// Where to find the machines. With both parts, a machine of the state must also have the tag.
 pub struct MachineSearch {
@@ -38,7 +38,7 @@ impl MachineSearch {
         let Some(Description { text, file, .. }) = &self.description else {
             return Ok(Described::State(Value::Null));
         };
-        let text = rehearse_jobspec::without_mark(text);
+        let text = rehearse_hcl::without_mark(text);
         let document = parse(text, file)?;
         if self.tag.is_none()
             && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()

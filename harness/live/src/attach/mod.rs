@@ -38,10 +38,11 @@ use self::route::Route;
 pub(crate) use self::ssh::{Host, Ssh};
 use crate::aws::{Aws, AwsError, Instance, Patience};
 pub use crate::cluster::abilities::{Abilities, Group};
+use rehearse_nomad::client::{Api, ReadOnlyApi};
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::target::{EngineInfo, Target};
+
 use crate::cluster::{Access, Journal, LiveCluster, Machines};
-use crate::environment::Environment;
-use crate::nomad::{Api, ReadOnlyApi};
-use crate::target::{EngineInfo, Target};
 
 /// What the user's machine has for reaching a cluster.
 #[derive(Clone)]

@@ -6,7 +6,13 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use futures::future::join_all;
+use rehearse_nomad::client::{Api, LiveAgent};
 use rehearse_nomad::finding::{Finding, Kind, to_notes};
+use rehearse_nomad::poll::{self, PollError};
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target, Unsupported,
+};
 use serde_json::Value;
 
 use super::roster::{Agent, Roster};
@@ -15,12 +21,6 @@ use super::sample::{PYTHON, SampleClients, needs_built_in_program, spread_over_n
 use super::{AttachError, Keys, Ssh, Survey};
 use crate::aws::{Instance, InstanceState};
 use crate::cluster::{AccessError, Attachment, Discovery, Waits, failed};
-use crate::nomad::{Api, LiveAgent};
-use crate::poll::{self, PollError};
-use crate::spec::{AgentName, Role};
-use crate::target::{
-    AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target, Unsupported,
-};
 
 /// Built-in scenarios expect their jobs on this many clients.
 const SAMPLE_CLIENTS: usize = 3;

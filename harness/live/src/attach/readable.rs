@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{ApiError, ReadOnlyApi};
 use rehearse_nomad::readable::{ListedAgent, NodeId, Outline, Readable};
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::{AgentName, Arch};
 use serde_json::Value;
 
 use super::entrance::enter;
@@ -20,8 +22,6 @@ use super::{
 use crate::aws::Instance;
 use crate::cluster::Access;
 use crate::cluster::discovery::{instances, mismatch};
-use crate::nomad::{ApiError, ReadOnlyApi};
-use crate::spec::{AgentName, Arch};
 
 /// For all addresses, ports and names of one agent together.
 const FOUND_WITHIN: Duration = Duration::from_secs(15);

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
 use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::target::EngineInfo;
 use serde::{Deserialize, Serialize};
 
 use super::{AttachError, Host};
 use crate::aws::Instance;
 use crate::cluster::Attachment;
-use crate::spec::{AgentName, Arch, Role};
-use crate::target::EngineInfo;
 
 /// The agents that a run may touch, or all of them for an inventory.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -400,9 +400,10 @@ impl FreeNames {
 
 #[cfg(test)]
 pub(super) mod tests {
+    use rehearse_nomad::client::types::NodeStub;
+
     use super::*;
     use crate::aws::InstanceState;
-    use crate::nomad::types::NodeStub;
 
     /// Returns a roster with a server at 10.0.0.1, and clients at the next addresses.
     pub(in crate::attach) fn roster(clients: u8) -> Roster {

@@ -7,6 +7,10 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::types::AgentSelf;
+use rehearse_nomad::client::{Api, ApiError, ReadOnlyApi, SharedAddress};
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
 use tokio::net::TcpStream;
 
 use super::Keys;
@@ -15,10 +19,6 @@ use super::roster::{Agent, Roster};
 use super::ssh::{Host, Ssh, SshError};
 use super::tunnel::Tunnel;
 use crate::aws::Instance;
-use crate::nomad::types::AgentSelf;
-use crate::nomad::{Api, ApiError, ReadOnlyApi, SharedAddress};
-use crate::poll::Look;
-use crate::spec::Role;
 
 /// Security groups drop packets without an answer. This is enough for one packet to be sent again.
 const CONNECT_WITHIN: Duration = Duration::from_millis(2500);

@@ -7,11 +7,11 @@ use std::process::{Output, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use rehearse_nomad::escape;
 use tokio::process::Command;
 
 use super::{Folder, Operator};
 use crate::aws::{Instance, Invocation};
-use crate::escape;
 
 /// How long a login may take, also through a jump host.
 pub(super) const LOGIN_WITHIN: Duration = Duration::from_secs(30);

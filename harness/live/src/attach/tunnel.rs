@@ -6,6 +6,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Stdio;
 
+use rehearse_nomad::escape;
 use rehearse_nomad::relay::Relay;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpSocket;
@@ -15,7 +16,6 @@ use tokio::task::JoinSet;
 
 use super::sample::PYTHON;
 use super::ssh::{Host, LOGIN_WITHIN, Ssh, SshError};
-use crate::escape;
 
 /// A connection to one machine. Both ends stop when this program does, because their input closes.
 pub(super) struct Tunnel {

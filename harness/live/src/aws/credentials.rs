@@ -5,13 +5,13 @@
 
 use std::fmt;
 
+use rehearse_nomad::environment::AwsEnvironment;
 use serde::Deserialize;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::shared_files::{Profile, Section};
 use super::wire::Wire;
-use crate::environment::AwsEnvironment;
 
 /// How long before they expire credentials are read again.
 const MARGIN: time::Duration = time::Duration::minutes(2);

@@ -20,10 +20,9 @@ mod wire;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::environment::AwsEnvironment;
+use rehearse_nomad::poll;
 use rehearse_tools::cloud::sign;
-
-use crate::environment::AwsEnvironment;
-use crate::poll;
 
 pub use credentials::{Credentials, CredentialsError};
 pub(crate) use ec2::{GROUP_TAG, STOPPED_TAG};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::environment::AwsEnvironment;
+use rehearse_nomad::environment::AwsEnvironment;
 
 /// The settings of one section. Nested settings have keys such as `ec2.endpoint_url`.
 pub(super) type Section = BTreeMap<String, String>;
@@ -21,7 +21,7 @@ fn sections(file: Option<&Path>) -> Sections {
     let mut found = Sections::new();
     // The last key that is not nested, with its indentation.
     let mut parent: Option<(String, usize)> = None;
-    for line in rehearse_jobspec::without_mark(&text).lines() {
+    for line in rehearse_hcl::without_mark(&text).lines() {
         let trimmed = line.trim();
         if trimmed.is_empty() || trimmed.starts_with(['#', ';']) {
             continue;

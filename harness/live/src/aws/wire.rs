@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::environment::AwsEnvironment;
 use rehearse_tools::cloud::sign::{self, Keys, Request};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
@@ -11,7 +12,6 @@ use time::macros::format_description;
 
 use super::credentials::Credentials;
 use super::error::AwsError;
-use crate::environment::AwsEnvironment;
 
 /// Timeout for a call. Calls to EC2 take one or two seconds.
 const CALL_TIMEOUT: Duration = Duration::from_secs(30);

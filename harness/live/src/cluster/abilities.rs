@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Capability;
+
 use super::{Discovery, Machines, NEED_SSM, capabilities, scripts};
 use crate::aws::{GROUP_TAG, Instance};
-use crate::spec::AgentName;
-use crate::target::Capability;
 
 const NEED_SERVICE: [Capability; 3] = [Capability::Kill, Capability::Pause, Capability::KeepTasks];
 

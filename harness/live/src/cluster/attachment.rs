@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
+use rehearse_nomad::spec::{AgentName, Role};
 use serde::Deserialize;
 use serde_json::Value;
-
-use crate::spec::{AgentName, Role};
 
 /// A cluster on AWS, as Terraform's outputs describe it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
 
 use super::attachment::{AttachedAgent, Attachment};
 use crate::aws::{Aws, AwsError, GROUP_TAG, Instance};
-use crate::escape;
-use crate::spec::AgentName;
 
 /// Tags whose values describe the purpose of a machine.
 const PURPOSE_TAGS: &[&str] = &[

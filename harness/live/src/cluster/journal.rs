@@ -8,9 +8,8 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::journal::{self, Numbered, now};
+use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
-
-use crate::spec::AgentName;
 
 /// A change to a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -155,10 +154,12 @@ impl Journal {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::spec::Role;
     use std::fs;
     use std::os::unix::fs::PermissionsExt as _;
+
+    use rehearse_nomad::spec::Role;
+
+    use super::*;
 
     fn name(number: u16) -> AgentName {
         AgentName::new(Role::Server, number)

@@ -23,25 +23,26 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding::Finding;
-use rehearse_nomad::target::FaultInterrupted;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{
+    AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, FaultInterrupted,
+    Target,
+};
 use tokio::sync::Semaphore;
 
 use self::abilities::Abilities;
 use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
 use crate::aws::{AwsError, Instance, InstanceState};
-use crate::nomad::{Api, ApiError};
-use crate::spec::AgentName;
-use crate::target::{
-    AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, Target,
-};
 
 pub use attachment::{Access, AttachedAgent, Attachment, AttachmentError};
 pub use discovery::{Discovery, Refused, Row, Seen, discover, names_production};
-pub use journal::{Done, Entry, Journal, JournalError};
+pub use journal::{Done, Entry, Journal};
 pub(crate) use machines::Shell;
 pub use machines::{LeverError, Machines, Waits};
+pub use rehearse_nomad::journal::JournalError;
 
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]

@@ -1,10 +1,10 @@
 //! Finds out how a version of Nomad treats a key of its configuration.
 
+use rehearse_hcl::nearest;
 use rehearse_jobspec::config::keys::{COMPLETE_UNTIL, Key};
 use semver::Version;
 
 use crate::advisories;
-use crate::spelling::nearest;
 
 /// Blocks in which Nomad silently ignores unknown keys: their types in `command/agent/config.go` and
 /// `nomad/structs/config` have no `unusedKeys`, or it is not checked.

@@ -520,7 +520,7 @@ fn did_you_mean(key: &str) -> String {
     let moved = paths
         .clone()
         .find(|path| path.rsplit('.').next() == Some(last));
-    crate::spelling::nearest(key, paths)
+    rehearse_hcl::nearest(key, paths)
         .or(moved)
         .map(|path| format!(" (did you mean `{path}`?)"))
         .unwrap_or_default()

@@ -23,7 +23,7 @@ pub const SERVER_HOLD: Duration = Duration::from_secs(5);
 /// Percent-encodes a part of a path. Names of jobs may contain slashes.
 #[must_use]
 pub fn segment(text: &str) -> String {
-    rehearse_jobspec::percent_encode(text, &[])
+    rehearse_hcl::percent_encode(text, &[])
 }
 
 impl Api {

@@ -167,8 +167,9 @@ fn tag(machine: &Machine, name: &str) -> Side {
 mod tests {
     use std::path::Path;
 
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn cluster(image: &str, suffix: &str) -> AwsCluster {
         let text = format!(

@@ -1,10 +1,9 @@
 //! A value with its place in the configuration.
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Resource;
 use serde::Serialize;
-
-use crate::terraform::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
 
 /// A value of the configuration, with its place.
 #[derive(Clone, Debug, PartialEq, Serialize)]

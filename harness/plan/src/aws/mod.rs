@@ -18,13 +18,13 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::Read as _;
 use std::path::Path;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_nomad::spec::{Arch, Role};
+use rehearse_terraform::{Basis, Configuration, Remark, Resource, Unevaluated, without_keys};
 use serde::Serialize;
 
 use crate::lists::{grouped, quoted};
-use crate::spec::{Arch, Role};
-use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Basis, Configuration, Remark, Resource, Unevaluated, without_keys};
 
 pub use self::adopt::{AdoptError, Agents, adopt};
 pub(crate) use self::adopt::{adopted, joins_by_consul};

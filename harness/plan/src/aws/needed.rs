@@ -1,10 +1,11 @@
 //! Determines which variables affect the output. For example, the name of a key pair does not, so it
 //! needs no value.
 
+use rehearse_hcl::value::{Cause, Why};
+use rehearse_terraform::{Configuration, without_keys};
+
 use super::machines::setup;
 use crate::aws::causes;
-use crate::terraform::value::{Cause, Why};
-use crate::terraform::{Configuration, without_keys};
 
 /// Resources that define machines, and who can reach them. These are the beginnings of resource types.
 const SHOWN_RESOURCES: &[&str] = &[
@@ -88,8 +89,9 @@ fn is_shown(address: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn variables_in_provisioners_are_needed_if_they_change_the_machine() {

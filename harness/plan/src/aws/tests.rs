@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use rehearse_hcl::source::Source;
+use rehearse_nomad::spec::Role;
+use rehearse_terraform::{Basis, Configuration, PlanJsonError, read_text};
 use serde_json::json;
 
 use crate::aws::{AwsCluster, Peer};
-use crate::spec::Role;
-use crate::terraform::source::Source;
-use crate::terraform::{Basis, Configuration, PlanJsonError, read_text};
 
 fn read(text: impl Into<String>) -> Result<Configuration, PlanJsonError> {
     read_text(&Arc::new(Source::new("plan.json", text)))
@@ -252,7 +252,7 @@ fn errors_for_other_files_contain_the_command_to_type() {
     let scratch = tempfile::tempdir().unwrap();
     let stored = scratch.path().join("cluster.tfplan");
     std::fs::write(&stored, b"PK\x03\x04\xff\xfe").unwrap();
-    let error = crate::terraform::read_plan_json(&stored).unwrap_err();
+    let error = rehearse_terraform::read_plan_json(&stored).unwrap_err();
     let hint = error.hint().unwrap();
     assert!(
         hint.starts_with("terraform show -json ") && hint.ends_with("cluster.tfplan > plan.json"),
@@ -280,13 +280,13 @@ fn an_outdated_plan_is_recognised_by_its_digests() {
 #[test]
 fn a_binary_plan_is_recognised_on_standard_input() {
     let stored = b"PK\x03\x04\xff\xfe".as_slice();
-    let piped = std::path::Path::new(crate::terraform::STANDARD_INPUT);
-    let error = crate::terraform::read_stream(stored, piped).unwrap_err();
+    let piped = std::path::Path::new(rehearse_terraform::STANDARD_INPUT);
+    let error = rehearse_terraform::read_stream(stored, piped).unwrap_err();
     assert!(matches!(error, PlanJsonError::Stored { .. }), "{error}");
     let hint = error.hint().unwrap();
     assert!(hint.ends_with("| rehearse plan -"), "{hint}");
     let latin = b"\xff{}".as_slice();
-    let error = crate::terraform::read_stream(latin, piped).unwrap_err();
+    let error = rehearse_terraform::read_stream(latin, piped).unwrap_err();
     assert!(matches!(error, PlanJsonError::Io { .. }), "{error}");
 }
 

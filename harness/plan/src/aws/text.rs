@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::value::Why;
+use rehearse_nomad::escape::Lines;
+use rehearse_nomad::spec::Role;
+use rehearse_terraform::Unevaluated;
+use rehearse_terraform::workspace::DEFAULT;
+
 use super::machines::creates_machines;
 use super::{AwsCluster, Disk, Fact, Machine, Metadata, Peer, Rule, roles};
-use crate::escape::Lines;
 use crate::lists::{counted, joined};
-use crate::spec::Role;
-use crate::terraform::Unevaluated;
-use crate::terraform::value::Why;
-use crate::terraform::workspace::DEFAULT;
 
 /// Returns the text. With `all`, it also lists each attribute that AWS chooses.
 pub(super) fn render(cluster: &AwsCluster, all: bool) -> String {
@@ -359,8 +360,9 @@ fn write_unevaluated(cluster: &AwsCluster, all: bool, text: &mut Lines) -> std::
 mod tests {
     use std::path::Path;
 
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn the_first_line_counts_the_machines_of_groups() {
@@ -441,7 +443,7 @@ resource "aws_instance" "client" {{
                 to_port: to,
                 is_unclear: false,
                 peer: Peer::Cidr("10.0.0.0/8".to_owned()),
-                site: crate::terraform::source::Site::start_of(Path::new("main.tf")),
+                site: rehearse_hcl::source::Site::start_of(Path::new("main.tf")),
             })
         };
         assert_eq!(rule("icmp", Some(-1), Some(-1)), "icmp all");

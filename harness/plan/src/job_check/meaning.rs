@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
-use rehearse_jobspec::nearest;
+use rehearse_hcl::nearest;
 use rehearse_jobspec::types::{Job, JobType};
 use rehearse_nomad::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
+use rehearse_nomad::spelling::suggest;
 use semver::Version;
 
 use super::{About, FindingLog, REHEARSED_DRIVERS, Severity};
-use crate::spelling::suggest;
 
 /// Known drivers: Nomad's own, and plugins with similar names. They never count as misspelled.
 const DRIVERS: &[&str] = &[

@@ -3,10 +3,10 @@
 //! The new client fetches it from the HTTP API of the old one. If that fails, Nomad starts the tasks without the data.
 
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_nomad::spec::{HTTP_PORT, Transport};
 
 use super::{About, FindingLog};
-use crate::spec::{HTTP_PORT, Transport};
-use crate::terraform::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, Machine};
 
 /// Reports each `migrate = true`, if a client certainly cannot reach another one.
 pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<'_>) {

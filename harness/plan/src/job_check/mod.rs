@@ -22,16 +22,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use hcl_edit::structure::Body;
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_jobspec::jobspec::{self, JobspecError, LineIndex, Problem, Values};
 use rehearse_jobspec::types::Job;
+use rehearse_nomad::spelling::suggest;
+use rehearse_nomad::{advisories, escape};
 use semver::Version;
 use serde::Serialize;
 
-use crate::spelling::suggest;
-use crate::terraform::aws::AwsCluster;
-use crate::{advisories, escape};
+use crate::aws::AwsCluster;
 
 #[doc(hidden)]
 pub use self::file::read_in_any_encoding;
@@ -305,7 +305,7 @@ pub fn check(file: &str, text: &str, options: &CheckOptions<'_>) -> Checked {
 pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &Values) -> Checked {
     let mut values = values.clone();
     values.arguments.extend(options.variables.clone());
-    let mut log = FindingLog::new(file, rehearse_jobspec::without_mark(text), options);
+    let mut log = FindingLog::new(file, rehearse_hcl::without_mark(text), options);
     if let Some(version) = log.version.filter(|version| **version < OLDEST) {
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
         log.error(0, About::Version, message);
@@ -318,7 +318,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
         log.findings.clear();
         log.error(0, About::Names, why);
         None
-    } else if hcl_text::is_json(log.text) {
+    } else if text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
             let message =
                 "Nomad rejects JSON with a byte order mark: save the file as UTF-8 without one";
@@ -346,7 +346,7 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     findings.sort();
     findings.dedup();
     if lacks_value(&findings)
-        && let Ok(body) = hcl_text::parse_job(log.text)
+        && let Ok(body) = text::parse_job(log.text)
     {
         let made_up = jobspec::placeholder_values(&body, &values);
         if !made_up.is_empty() {
@@ -378,7 +378,7 @@ pub(crate) fn lacks_value(findings: &[Finding]) -> bool {
 
 /// Parses the log's text, or reports its first syntax error.
 fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
-    match hcl_text::parse_job(log.text) {
+    match text::parse_job(log.text) {
         Ok(body) => Some(body),
         Err(error) => {
             let (place, message) = (Some((error.line, error.column)), error.message);

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use regex::regex;
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_nomad::spelling::suggest;
 
 use super::refused::below;
 use super::{About, FindingLog};
-use crate::spelling::suggest;
 
 /// Checks a file in which all blocks are known.
 pub(super) fn check(file: &JobFileBlock, log: &mut FindingLog<'_>) {

@@ -8,11 +8,11 @@ use std::collections::BTreeSet;
 use hcl_edit::structure::{Block, Body};
 use rehearse_jobspec::types::{Job, Port};
 use rehearse_jobspec::wildcard::Wildcards;
+use rehearse_nomad::spec::Role;
 
 use super::meaning::value_position;
 use super::{About, FindingLog, Severity};
-use crate::spec::Role;
-use crate::terraform::aws::{AgentFiles, AwsCluster, Machine, Peer, words_of};
+use crate::aws::{AgentFiles, AwsCluster, Machine, Peer, words_of};
 
 /// Checks a job's ports and drivers against the machines that run clients.
 pub(super) fn check_against_clients(

@@ -30,7 +30,7 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
         return Ok(false);
     }
     let text = text_of(path).ok_or(Reason::Unreadable)?;
-    let text = rehearse_jobspec::without_mark(&text);
+    let text = rehearse_hcl::without_mark(&text);
     let is_broken = ends_with(&[".json"])
         && text.contains("\"TaskGroups\"")
         && serde_json::from_str::<IgnoredAny>(text).is_err();
@@ -48,7 +48,7 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
 
 fn is_node_pool(text: &str) -> bool {
     text.contains("node_pool")
-        && rehearse_jobspec::hcl_text::parse_body(text)
+        && rehearse_hcl::text::parse_body(text)
             .is_ok_and(|body| body.has_blocks("node_pool") && !body.has_blocks("job"))
 }
 

@@ -5,16 +5,16 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
+use rehearse_hcl::provenance::LineSites;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, Value};
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, Depth, Reason};
+use rehearse_terraform::{Configuration, Inputs, ReadError, Resource};
 
 use super::file::read_in_any_encoding;
 use super::{FileError, Finding, Position, is_job_file, read};
 use crate::job_check::{JobFile, JobFileError};
-use crate::terraform::provenance::LineSites;
-use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Value};
-use crate::terraform::{self, Configuration, Inputs, ReadError, Resource};
 
 /// The text of a job.
 #[derive(Clone, Debug)]
@@ -248,14 +248,14 @@ fn of_terraform_folder(
         missing_is_unknown: true,
         ..Inputs::default()
     };
-    let mut configuration = terraform::read(folder, &inputs)?;
+    let mut configuration = rehearse_terraform::read(folder, &inputs)?;
     // The other values may be meant for other jobs.
     inputs.vars.extend(values.arguments.clone());
     inputs
         .vars
         .retain(|(name, _)| configuration.variables.contains_key(name));
     if !inputs.vars.is_empty() {
-        configuration = terraform::read(folder, &inputs)?;
+        configuration = rehearse_terraform::read(folder, &inputs)?;
     }
     let sources = configuration.sources.iter();
     let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
@@ -294,7 +294,10 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
     if !output.status.success() {
         let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned();
         return Err(failed(
-            crate::escape::words(&text).chars().take(500).collect(),
+            rehearse_nomad::escape::words(&text)
+                .chars()
+                .take(500)
+                .collect(),
         ));
     }
     let mut jobs = Vec::new();

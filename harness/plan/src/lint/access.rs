@@ -1,13 +1,13 @@
 //! Rules about the machine itself: metadata service, disks, files, identity.
 
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::Role;
+
 use super::joining::Fault;
 use super::key_files::readable;
 use super::subject::{Subject, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity};
-use crate::aws::reads_all_parameters;
-use crate::spec::Role;
-use crate::terraform::aws::{Fact, Machine};
-use crate::terraform::value::Value;
+use crate::aws::{Fact, Machine, reads_all_parameters};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

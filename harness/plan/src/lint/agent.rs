@@ -1,14 +1,14 @@
 //! Rules about how the agent is started: its configuration files, its user, and the programs that it needs.
 
 use regex::regex;
+use rehearse_nomad::spec::{Arch, Role};
 use rehearse_shell::{Command, Pipeline, Script};
 use semver::Version;
 
 use super::subject::{Subject, agent_site, is_filled_in, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
 use crate::aws::services::{self, Service, config_paths};
-use crate::spec::{Arch, Role};
-use crate::terraform::aws::{Machine, Setup, arch_of, edits};
+use crate::aws::{Machine, Setup, arch_of, edits};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

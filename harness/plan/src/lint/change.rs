@@ -1,11 +1,12 @@
 //! Rules about what a change does to a running cluster.
 
+use rehearse_hcl::source::Site;
+use rehearse_nomad::spec::Role;
+use rehearse_terraform::{Basis, Configuration};
+
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
-use crate::spec::Role;
-use crate::terraform::aws::Rollout;
-use crate::terraform::source::Site;
-use crate::terraform::{Basis, Configuration};
+use crate::aws::Rollout;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Role, SERF_PORT};
+
 use super::subject::Subject;
 use super::{Effect, Hit, Rule, Severity};
-use crate::spec::{HTTP_PORT, RPC_PORT, Role, SERF_PORT};
-use crate::terraform::aws::{Direction, Machine, Peer, Rule as FirewallRule};
+use crate::aws::{Direction, Machine, Peer, Rule as FirewallRule};
 
 /// A port of an agent: its key in the configuration, and its default number.
 type Listener = (&'static str, u16);

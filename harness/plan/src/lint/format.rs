@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
+use rehearse_hcl::source::Site;
+use rehearse_nomad::escape::Lines;
 use serde_json::json;
 
 use super::{Finding, Severity, rules};
-use crate::escape::Lines;
 use crate::lists::counted;
-use crate::terraform::source::Site;
 
 /// Returns the findings as readable text: place and message. The reason and the solution are added to
 /// the first finding of each rule.
@@ -149,7 +149,7 @@ fn sarif_location(site: &Site) -> serde_json::Value {
 fn uri(file: &Path) -> String {
     let parts = file.components().filter(|part| *part != Component::CurDir);
     let path: PathBuf = parts.collect();
-    rehearse_jobspec::percent_encode(&path.to_string_lossy(), b"/@+,=")
+    rehearse_hcl::percent_encode(&path.to_string_lossy(), b"/@+,=")
 }
 
 /// Escapes what a viewer of SARIF would show as a link or replace by an argument. Other brackets stay, because not

@@ -1,11 +1,11 @@
 //! Rules about the Packer templates of the machines' images.
 
+use rehearse_hcl::source::Site;
 use rehearse_shell::Syntax;
 
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
 use crate::aws::{AgentFiles, Machine, written_files};
-use crate::terraform::source::Site;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

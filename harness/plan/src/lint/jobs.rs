@@ -3,15 +3,15 @@
 
 use std::path::{Path, PathBuf};
 
+use rehearse_hcl::source::Site;
 use rehearse_nomad::listing::{self, Depth};
+use rehearse_terraform::Configuration;
 
 use super::subject::{FoundVersion, Subject};
 use super::{Effect, Hit, Rule, Severity};
+use crate::aws::AwsCluster;
 use crate::job_check::Severity::{Error, Note, Warning};
 use crate::job_check::{self, About, CheckOptions, JobFile, JobText};
-use crate::terraform::Configuration;
-use crate::terraform::aws::AwsCluster;
-use crate::terraform::source::Site;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
@@ -191,8 +191,9 @@ fn hit(finding: &job_check::Finding) -> Hit {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn a_job_in_utf_16_is_refused_and_does_not_stop_the_other_checks() {

@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use regex::regex;
+use rehearse_hcl::source::Site;
+use rehearse_nomad::spec::Role;
 use rehearse_shell::{Command, Words};
 
 use super::obstacles::{self, may_join_otherwise};
 use super::subject::{Subject, is_filled_in, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::{Unit, services};
-use crate::spec::Role;
-use crate::terraform::aws::{Fact, Machine, distrusts_ec2, joins_by_consul, may_not_describe};
-use crate::terraform::source::Site;
+use crate::aws::{Fact, Machine, Unit, distrusts_ec2, joins_by_consul, may_not_describe, services};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

@@ -10,7 +10,7 @@ use regex::regex;
 use rehearse_shell::{Command, Pipeline};
 
 use super::commands;
-use crate::terraform::aws::UserData;
+use crate::aws::UserData;
 
 /// The bit of a file's mode that allows all users to read it.
 const READ_BIT: u32 = 0o004;
@@ -300,8 +300,9 @@ fn symbolic_mode(mode: &str) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_hcl::source::Site;
+
     use super::*;
-    use crate::terraform::source::Site;
 
     fn messages(script: &str) -> Vec<String> {
         readable(&UserData {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::source::Site;
+use rehearse_nomad::agent_config::{KeyFaultKind, doubt, fault};
 use semver::Version;
 
 use super::subject::{Subject, per_place};
 use super::{Effect, Hit, Rule, Severity};
-use crate::agent_config::{KeyFaultKind, doubt, fault};
-use crate::terraform::aws::{Machine, Setting};
-use crate::terraform::source::Site;
+use crate::aws::{Machine, Setting};
 
 /// The rule that reports keys with which the installed version does not start.
 pub(super) const OF_ANOTHER_VERSION: &str = "key-of-another-version";

@@ -30,13 +30,13 @@ mod versions;
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
+use rehearse_hcl::source::Site;
+use rehearse_terraform::Configuration;
 use serde::Serialize;
 
 use self::subject::Subject;
+use crate::aws::AwsCluster;
 use crate::lists::joined;
-use crate::terraform::Configuration;
-use crate::terraform::aws::AwsCluster;
-use crate::terraform::source::Site;
 
 #[doc(hidden)]
 pub use self::format::folded;

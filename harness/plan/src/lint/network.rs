@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use regex::regex;
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
 
 use super::subject::{Subject, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::reference;
-use crate::terraform::Configuration;
-use crate::terraform::aws::{Machine, addresses, blocks_internet};
-use crate::terraform::resource::Resource;
-use crate::terraform::value::Value;
+use crate::aws::{Machine, addresses, blocks_internet, reference};
 
 pub(super) const RULES: &[Rule] = &[Rule {
     id: "no-way-out",

@@ -1,16 +1,16 @@
 //! What keeps agents from forming a cluster. `lint` checks the files that it finds in the scripts, and `up --from` those
 //! that the scripts have written, with the same functions.
 
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{self, Finding, Kind};
+use rehearse_nomad::spec::{Adopted, Adoption, AgentName, Role};
+use rehearse_terraform::Configuration;
 
 use super::subject::{Subject, is_filled_in, per_machine};
 use super::{Hit, firewall, joining};
 use crate::aws::{
     AwsCluster, JoinProblem, Machine, adopted, is_join, isolated_agents, wrong_server_count,
 };
-use crate::spec::{Adopted, Adoption, AgentName, Role};
-use crate::terraform::Configuration;
-use crate::terraform::source::Site;
 
 /// Why agents with these settings cannot form a cluster.
 #[derive(Clone, Debug)]

@@ -8,8 +8,7 @@ use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script, Syntax};
 
 use super::subject::{Subject, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::{Places, jinja};
-use crate::terraform::aws::{Machine, parts};
+use crate::aws::{Machine, Places, jinja, parts};
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
 const USER_DATA_BYTES_MAX: usize = 16 * 1024;

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::{Regex, regex};
+use rehearse_hcl::Type;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, Value};
+use rehearse_terraform::Variable;
+use rehearse_terraform::resource::Resource;
 
 use super::subject::{Subject, list_names};
 use super::{Effect, Hit, Rule, Severity};
-use crate::terraform::aws::{decoded_base64, names_a_secret};
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Value};
-use crate::terraform::{Type, Variable};
+use crate::aws::{decoded_base64, names_a_secret};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

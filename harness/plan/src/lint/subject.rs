@@ -5,18 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use regex::regex;
+use rehearse_hcl::source::Site;
+use rehearse_nomad::spec::Role;
 use rehearse_shell::{Words, file_name};
+use rehearse_terraform::{Configuration, Resource};
 use semver::Version;
 
-use super::jobs;
-use super::{Hit, commands};
-use crate::job_check;
-use crate::job_check::JobFile;
+use super::{Hit, commands, jobs};
+use crate::aws::{AwsCluster, Image, Machine, Templates, parts};
+use crate::job_check::{self, JobFile};
 use crate::lists::quoted;
-use crate::spec::Role;
-use crate::terraform::aws::{AwsCluster, Image, Machine, Templates, parts};
-use crate::terraform::source::Site;
-use crate::terraform::{Configuration, Resource};
 
 /// A configuration, and the cluster that it describes.
 pub(super) struct Subject<'a> {

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::Number;
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::Role;
+
 use super::subject::{Subject, agent_site, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity};
+use crate::aws::{Fact, Machine};
 use crate::lists::{counted, joined};
-use crate::spec::Role;
-use crate::terraform::Number;
-use crate::terraform::aws::{Fact, Machine};
-use crate::terraform::value::Value;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

@@ -2,12 +2,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::subject::{Subject, is_filled_in, is_never_written, per_machine, per_place};
 use super::{Effect, Hit, Rule, Severity};
-use crate::spec::Role;
-use crate::terraform::aws::{Machine, Setting};
+use crate::aws::{Machine, Setting};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

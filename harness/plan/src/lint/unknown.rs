@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::value::{Cause, Value, Why};
+
 use super::subject::{Subject, list_names};
 use super::{Effect, Hit, Rule, Severity};
-use crate::terraform::value::{Cause, Value, Why};
 
 /// The rule that reports missing modules.
 pub(super) const NOT_DOWNLOADED: &str = "module-not-downloaded";

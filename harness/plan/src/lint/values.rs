@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 use rehearse_jobspec::config::hcl;
 use rehearse_jobspec::config::values::{Settings, wrong_values};
+use rehearse_nomad::agent_config::fault;
 
 use super::agent::{PACKAGE_FILE, installs_package};
 use super::keys::is_agents_own;
 use super::subject::{Subject, is_filled_in, is_never_written, per_machine};
 use super::{Effect, Rule, Severity};
-use crate::agent_config::fault;
-use crate::terraform::aws::Machine;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
+use crate::aws::Machine;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_nomad::advisories::{self, Advisory, Kind};
 use rehearse_shell::Command;
 
 use super::subject::{FoundVersion, Subject, is_never_written, per_machine};
 use super::{Effect, Hit, Rule, Severity, commands};
-use crate::advisories::{self, Advisory, Kind};
-use crate::terraform::aws::Machine;
+use crate::aws::Machine;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {

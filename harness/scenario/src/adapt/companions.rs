@@ -1,5 +1,8 @@
 //! Gives real Consul and Vault what a job's templates need, unless the user has filled them.
 
+use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, TEMPLATES_RESTRICTED};
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::companion::{Companion, Product, SecretError, Store};
 use serde_json::Value;
 
 use super::items::Items;
@@ -7,9 +10,6 @@ use super::json::{all_tasks, list, text};
 use super::queries::{self, Query};
 use super::template_data::made_up_key;
 use super::{Changes, ClusterFeatures, Fact, FittedJob, Production, Variables};
-use crate::agent_config::{CLIENT_CONSUL_TOKEN, TEMPLATES_RESTRICTED};
-use crate::companion::{Companion, Product, SecretError, Store};
-use crate::nomad::ApiError;
 
 /// Adds an assumption for each template that can read Consul only because of a setting that we gave the clients.
 pub(super) fn assume_consul_token(job: &Value, features: &ClusterFeatures, changes: &mut Changes) {

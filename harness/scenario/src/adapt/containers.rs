@@ -1,12 +1,12 @@
 //! Tasks that run as containers on this machine's Docker engine. They get no access to the machine itself.
 
+use rehearse_nomad::agent_config::MODES_RESTRICTED;
 use rehearse_tools::docker::{allows_capability, allows_security_option};
 use serde_json::{Value, json};
 
 use super::json::{all_tasks, list, list_mut, push, remove_fields, strings, text};
 use super::tasks::{DOCKER, PROGRAM};
 use super::{Changes, ClusterFeatures, Fact, Spot};
-use crate::agent_config::MODES_RESTRICTED;
 
 /// Settings that affect more than the container, that have no meaning on a single machine, or that another
 /// machine may not support.

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::setting::checksum;
+
 use super::diff::ChangedSetting;
 use super::{ChangeKind, Fact, FittedJob, JobDiff, Replaced, Spot, queries};
-use crate::escape;
-use crate::finding::{Finding, Kind, Subject};
-use crate::secrets::RunSecrets;
-use crate::setting::checksum;
 
 /// Whether a task has run its own program. Of several runs, the highest counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -8,12 +8,12 @@ use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 use rehearse_jobspec::types::DriverInfo;
 use rehearse_nomad::listing::{self, Depth};
+use rehearse_nomad::secrets::RunSecrets;
 
 use super::*;
-use crate::secrets::RunSecrets;
 
 const SEED: u64 = 7;
 
@@ -232,7 +232,7 @@ fn each_changed_attribute_is_named_and_is_not_tested_if_nomad_does_not_get_it() 
     let (mut random, mut wrong) = (StdRng::seed_from_u64(SEED), Vec::new());
     let (mut tested, mut dropped) = (0, 0);
     for text in samples() {
-        let (old, body) = (parsed(&text), hcl_text::parse_job(&text).unwrap());
+        let (old, body) = (parsed(&text), text::parse_job(&text).unwrap());
         let (before, job) = (
             fitted(&old).unwrap(),
             body.get_blocks("job").next().unwrap(),
@@ -278,7 +278,7 @@ fn comments_and_layout_are_no_change() {
     let unknown = DEMANDING.replace("\"debug\"", "bcrypt(\"a\")");
     let random = DEMANDING.replace("\"debug\"", "\"a-${substr(uuidv4(), 0, 8)}\"");
     for text in samples().into_iter().chain([unknown, random]) {
-        let body = hcl::Body::from(hcl_text::parse_job(&text).unwrap());
+        let body = hcl::Body::from(text::parse_job(&text).unwrap());
         let mut versions = vec![format!("# New.\n\n{}", text.replace("job \"", "job   \""))];
         // The formatter indents the lines of a heredoc.
         if !text.contains("<<") {
@@ -381,7 +381,7 @@ fn what_no_run_can_show_is_not_tested() {
 }
 
 /// Returns the value that a shell passes if the user types the `--fact` of a finding.
-fn printed_fact(finding: &crate::finding::Finding) -> String {
+fn printed_fact(finding: &rehearse_nomad::finding::Finding) -> String {
     let (_, option) = finding.text.rsplit_once("`--fact ").expect(&finding.text);
     let script = format!("printf %s {}", option.trim_end_matches('`'));
     let shell = std::process::Command::new("sh")

@@ -1,7 +1,7 @@
 //! Everything that a run may have to assume about production, and the option with which the user supplies it.
 
-use crate::escape;
-use crate::finding::{Finding, Kind, Subject};
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::{Finding, Kind, Subject};
 
 /// The topic of tasks whose programs did not run.
 pub(crate) const STAND_INS: &str = "tasks work, although stand-ins ran in their place";

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::{Constraint, Node};
+use rehearse_nomad::client::types::Node as ApiNode;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::spec::ClusterSpec;
 
 use super::Variables;
 use super::json::{field_texts, text};
 use super::provided::get;
-use crate::nomad::types::Node as ApiNode;
-use crate::nomad::{Api, ApiError};
-use crate::spec::ClusterSpec;
 
 /// What a cluster offers to jobs.
 #[derive(Clone, Debug, Default)]

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_hcl::nearest;
+use rehearse_nomad::companion::Store;
 use serde_json::{Map, Value};
 
 use super::Changes;
 use super::queries::Query;
 use super::template_data::{MADE_UP, Variables};
-use crate::companion::Store;
-use crate::spelling::nearest;
 
 pub(super) type Items = Map<String, Value>;
 

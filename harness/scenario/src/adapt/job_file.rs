@@ -7,11 +7,12 @@ use std::sync::Arc;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Body;
 use hcl_edit::visit_mut::{VisitMut, visit_expr_mut};
+use rehearse_hcl::{text as hcl_text, without_mark};
 use rehearse_jobspec::jobspec::{self, JobFileBlock, JobspecError, Problem, Values};
-use rehearse_jobspec::{hcl_text, types, without_mark};
+use rehearse_jobspec::{drop_nulls, types};
 use serde_json::Value;
 
-use super::json::{drop_nulls, text};
+use super::json::text;
 use super::{Changes, Difference, Fact, ParsedJob, Spot, canonical_json, missing_parts};
 
 /// A job's file that can be parsed.

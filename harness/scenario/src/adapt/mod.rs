@@ -189,7 +189,7 @@ pub struct ParsedJob {
 /// # Errors
 /// All errors for which Nomad itself would refuse the file.
 pub fn read(source: &str, values: &Values) -> Result<ParsedJob, Vec<JobspecError>> {
-    let content = Content::parse(rehearse_jobspec::without_mark(source), values);
+    let content = Content::parse(rehearse_hcl::without_mark(source), values);
     Arc::new(content.map_err(|error| vec![error])?).for_simulator(Changes::default())
 }
 
@@ -197,7 +197,7 @@ impl ParsedJob {
     /// Uses a job that Nomad has parsed.
     #[must_use]
     pub fn of(mut job: Value) -> Self {
-        json::drop_nulls(&mut job);
+        rehearse_jobspec::drop_nulls(&mut job);
         Self {
             job,
             content: None,

@@ -5,10 +5,9 @@ use std::fmt;
 use std::ops::Range;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_nomad::finding::Place;
 use rehearse_shell::without_comment;
 use serde::{Deserialize, Serialize};
-
-use crate::finding::Place;
 
 /// A setting of a job, a group or a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

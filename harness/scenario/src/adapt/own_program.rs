@@ -1,6 +1,7 @@
 //! Lets a task run a program that the user has just built, in place of its image or its download.
 
 use regex::{Captures, regex};
+use rehearse_nomad::spelling::suggest;
 use rehearse_shell::{SHELLS, file_name};
 use serde_json::{Value, json};
 
@@ -8,7 +9,6 @@ use super::ParsedJob;
 use super::json::{all_tasks, list, list_mut, remove_fields, text};
 use super::programs::{called_programs, path_in_task_dir, template_of};
 use super::tasks::{DOCKER, RAW_EXEC};
-use crate::grammar::suggest;
 
 #[doc(hidden)]
 impl ParsedJob {

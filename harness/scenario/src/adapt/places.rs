@@ -4,13 +4,12 @@ use std::collections::BTreeSet;
 
 use rehearse_jobspec::constraint::matches_datacenter;
 use rehearse_jobspec::types::{Constraint, Node};
+use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
 use super::json::{list, list_mut, remove_fields, strings, text, text_or};
-use super::queries;
-use super::{Changes, ClusterFeatures, Fact, Spot};
-use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
+use super::{Changes, ClusterFeatures, Fact, Spot, queries};
 
 /// How many clients a cluster has by default.
 const USUAL_CLIENTS: u64 = 3;

@@ -1,11 +1,11 @@
 //! What a job's file promises and needs. It decides which runs the job gets, and what its cluster has.
 
+use rehearse_nomad::companion::Product;
 use serde_json::Value;
 
 use super::json::{count, list, services, text};
 use super::services::uses_of_consul;
 use super::{queries, upstreams};
-use crate::companion::Product;
 
 #[derive(Clone, Debug, Default)]
 pub struct Profile {

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, Query};
 use serde_json::{Value, json};
 
 use super::items::{self, Items};
@@ -10,7 +11,6 @@ use super::json::text;
 use super::queries::{self, namespace};
 use super::template_data::Variables;
 use super::{AdaptedJob, ClusterFeatures, Fact, FittedJob};
-use crate::nomad::{Api, ApiError, DEFAULT_NAMESPACE, Query};
 
 /// The key in a job's metadata that lists the variables that were created for it.
 const CREATED_VARIABLES: &str = "rehearse_variables";

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use rehearse_jobspec::template::{self, Call};
 use rehearse_jobspec::types::Template;
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use serde_json::Value;
 
 use super::json::{all_tasks, blocks, field_texts, list, services, tasks, text, text_or};
 use super::template_data::{known_env, service_name};
 use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
-use crate::nomad::DEFAULT_NAMESPACE;
 
 /// A call in a template.
 pub(crate) struct Query<'j> {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::spelling::snake_case;
 use serde_json::{Value, json};
 
 use super::json::{list_mut, network_ports, program_inputs, remove_fields, tasks, text};
 use super::{Changes, ClusterFeatures, Fact, Spot};
-use crate::spelling::snake_case;
 
 /// Settings that only Consul services have.
 const CONSUL_SETTINGS: &[&str] = &[

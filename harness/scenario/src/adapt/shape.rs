@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use rehearse_jobspec::jobspec::Values;
 use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
+use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
+use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
 
 use super::JobFile;
 use super::places::{allows_datacenter, pool_or_default};
-use crate::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
-use crate::spec::{AgentName, ClusterSpec, Role};
 
 /// The default datacenter of a cluster.
 const DEFAULT_DATACENTER: &str = "dc1";

@@ -1,11 +1,11 @@
 //! What a task gets here in place of the real thing. If it then does not start, that says nothing about its job.
 
+use rehearse_nomad::finding::{Finding, Kind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::json::{all_tasks, list};
 use super::{ChangeKind, Fact, FittedJob, JobChange, Outline, is_stand_in, queries};
-use crate::finding::{Finding, Kind};
 
 /// The steps of a task's start, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -62,7 +62,7 @@ impl Substitute {
         };
         let remedy = format!(
             "If it needs that host, add `--allow-host {}`",
-            crate::escape::shell(name.unwrap_or("HOST"))
+            rehearse_nomad::escape::shell(name.unwrap_or("HOST"))
         );
         Self::for_programs(Kind::Substitute.with(text).with_remedy(". ", remedy))
     }

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
+use rehearse_hcl::nearest;
 use rehearse_jobspec::types::Template;
 use serde_json::{Value, json};
 
@@ -13,7 +14,6 @@ use super::json::{
 };
 use super::volumes::exists_on_client;
 use super::{Changes, ClusterFeatures, Fact, Spot, containers, exec, programs, template_data};
-use crate::spelling::nearest;
 
 /// The driver that the clients of every cluster have.
 pub(super) const RAW_EXEC: &str = "raw_exec";

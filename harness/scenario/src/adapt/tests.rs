@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::types::{DriverInfo, Node};
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, Role};
 
 use super::*;
-use crate::spec::{AgentName, Arch, ClusterSpec, Role};
 
 /// Returns three clients in `dc1` with the driver `raw_exec`.
 pub(super) fn features() -> ClusterFeatures {
@@ -925,7 +925,7 @@ fn an_assumption_has_its_line_and_only_its_own_fact_confirms_it() {
 
 #[test]
 fn a_template_that_reads_consul_only_with_our_setting_is_an_assumption() {
-    use crate::agent_config::CLIENT_CONSUL_TOKEN;
+    use rehearse_nomad::agent_config::CLIENT_CONSUL_TOKEN;
 
     for (version, function, identity, setting, is_assumed) in [
         ("2.0.4", "key", "other", "log_level", true),

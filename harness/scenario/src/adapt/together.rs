@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::spec::{FIRST_CLOSED_PORT, HTTP_PORT, RPC_PORT, SERF_PORT};
+use rehearse_nomad::spelling::suggest;
 use serde_json::{Value, json};
 
 use super::json::{list, list_mut, remove_fields, text};
@@ -10,8 +12,6 @@ use super::places::candidates;
 use super::queries::namespace;
 use super::tasks::DOCKER;
 use super::{AdaptedJob, ChangeKind, Changes, ClusterFeatures, Fact, FittedJob, Spot};
-use crate::spec::{FIRST_CLOSED_PORT, HTTP_PORT, RPC_PORT, SERF_PORT};
-use crate::spelling::suggest;
 
 /// With Consul, each client has a name server here.
 const DNS_PORT: u64 = 53;

@@ -109,8 +109,10 @@ fn note_missing(
         && !features.production.files.contains_key(&source)
     {
         if features.is_adopted() {
-            let hint =
-                crate::spelling::suggest(&source, features.volumes.iter().map(String::as_str));
+            let hint = rehearse_nomad::spelling::suggest(
+                &source,
+                features.volumes.iter().map(String::as_str),
+            );
             changes.mistake(spot.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
         } else {
             changes.assume(spot.join("source"), fact, "");

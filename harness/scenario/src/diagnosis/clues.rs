@@ -2,8 +2,10 @@
 
 use std::cmp::Reverse;
 
+use rehearse_nomad::finding::Finding;
+
 use super::instance::{Instance, InstanceTask};
-use super::{Finding, problem};
+use super::problem;
 use crate::adapt::json::{blocks, text};
 use crate::adapt::{Spot, queries};
 

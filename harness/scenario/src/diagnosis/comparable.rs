@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
 use super::{Group, Seen, diagnose, output, untested};
 use crate::adapt::json::{count, field_texts, list, text};
 use crate::adapt::{Coverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes};
-use crate::finding::Kind;
 use crate::job::observed::{Observed, Symptom, signature};
 use crate::job::{OwnJob, is_poststop};
 use crate::step::Step;
-use crate::timeline::millis;
 
 impl Seen {
     /// `failed` is the step at which the run has ended.

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::finding::Finding;
+
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
-use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
+use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
 use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
 use crate::job::observed::Symptom;
@@ -158,7 +160,7 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
         let outline = &version.lines.outline;
         match event.kind.as_str() {
             "Task hook failed" if query.template.change_mode == "script" => {
-                let why = crate::escape::words(&event.message);
+                let why = rehearse_nomad::escape::words(&event.message);
                 let place = outline.place(&query.block.join("change_script.command"));
                 Some(problem(format!("the `change_script` of `{name}` fails: {why}")).naming(place))
             }

@@ -2,19 +2,20 @@
 
 use std::path::Path;
 
+use rehearse_nomad::client::{Api, ApiError, Query, segment};
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::instance::Instance;
-use super::{Diagnosis, Finding, Group, Seen, fixable, problem};
+use super::{Diagnosis, Group, Seen, fixable, problem};
 use crate::adapt::json::{field_texts, list, text};
 use crate::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
 use crate::job::Setting;
 use crate::job::observed::Symptom;
-use crate::nomad::{Api, ApiError, Query, segment};
 use crate::report::allocations::Allocation;
-use crate::spec::AgentName;
-use crate::target::Target;
 
 /// How many folders of an allocation are listed.
 const FOLDERS_MAX: usize = 12;

@@ -1,15 +1,16 @@
 //! Times in which a group had no instance, or in which an instance was replaced.
 
+use rehearse_nomad::client::cause;
+use rehearse_nomad::finding::Finding;
 use serde_json::Value;
 
 use super::instance::Instance;
 use super::requests::{Cause, Incident, LATE_MS, Weight};
-use super::{Diagnosis, Finding, Group, Seen, fixable, problem, seconds};
+use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
 use crate::adapt::Spot;
 use crate::adapt::json::{field_texts, group_and_tasks, list};
 use crate::job::observed::Symptom;
 use crate::job::{JobKind, OwnJob, Setting};
-use crate::nomad::cause;
 use crate::report::allocations::Allocation;
 use crate::workload::Sent;
 

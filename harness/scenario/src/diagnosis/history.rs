@@ -6,20 +6,20 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures::future::join_all;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::{Directory, Read};
+use rehearse_nomad::poll;
+use rehearse_nomad::timeline::{Recorder, millis};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use tokio::task::JoinSet;
 
 use super::data;
-use crate::directory::{Directory, Read};
 use crate::job::{JobsAtStart, OwnJob};
-use crate::nomad::Api;
-use crate::nomad::types::AllocStub;
-use crate::poll;
 use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
 use crate::step::Scene;
 use crate::step::inputs::StepInputs;
-use crate::timeline::{Recorder, millis};
 
 const INTERVAL: Duration = Duration::from_millis(250);
 /// How often the folders of allocations are listed. They cannot be read after their client is lost.

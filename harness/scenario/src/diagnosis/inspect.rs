@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::adapt::Spot;
 use crate::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
-use crate::companion::Product;
 use crate::job::request::Question;
 use crate::job::{Endpoint, request_of};
 use crate::probe::http::{Port, Refusal};
 use crate::probe::service::{place, shortened};
 use crate::report::allocations::Allocation;
-use crate::spec::AgentName;
 use crate::step::Scene;
-use crate::timeline::millis;
 
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 /// Docker's name server listens in every container.
@@ -159,7 +159,7 @@ async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation, only_scripts: boo
     let path = &format!("client/allocation/{}/checks", alloc.id);
     let of_nomad = scene.agents.ask(|api| async move {
         api.timeout(ANSWER_WITHIN)
-            .get_value(path, &crate::nomad::Query::default())
+            .get_value(path, &rehearse_nomad::client::Query::default())
             .await
     });
     let of_nomad = of_nomad.await.map(|reply| reply.value).unwrap_or_default();

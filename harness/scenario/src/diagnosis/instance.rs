@@ -1,12 +1,12 @@
 //! One allocation together with its job's file, and the facts about it that a failure shows.
 
+use rehearse_nomad::finding::{Finding, Kind, Subject};
 use serde_json::Value;
 
 use super::inspect::Inspection;
 use super::{Group, Seen};
 use crate::adapt::json::{tasks, text};
 use crate::adapt::{NETWORK_TASK, Outline, Spot};
-use crate::finding::{Finding, Kind, Subject};
 use crate::report::allocations::{Allocation, Task};
 
 /// How many lines of a task's output a message has. The page has more.

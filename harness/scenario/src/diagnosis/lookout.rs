@@ -4,17 +4,19 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::poll;
+use rehearse_nomad::timeline::{Kind, millis};
+
 use super::inspect::inspect;
 use super::instance::Instance;
-use super::{Finding, Group, History, Seen, crashes, data, gaps, observe};
+use super::{Group, History, Seen, crashes, data, gaps, observe};
 use crate::adapt::NETWORK_TASK;
 use crate::failure_kind::FailureKind;
 use crate::job::{JobsAtStart, healthy_deadline};
-use crate::poll;
 use crate::probe::{Condition, own_services};
 use crate::report::allocations::{Allocation, TaskEvent, hide_secrets};
 use crate::step::{Scene, Step, StepError, StepPosition};
-use crate::timeline::{Kind, millis};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the scheduler and templates may take to react to a change.
@@ -277,8 +279,8 @@ impl Lookout {
             let Some(mut finding) = suspicion else {
                 continue;
             };
-            finding.kind = crate::finding::Kind::Doubt;
-            finding.subjects = vec![crate::finding::Subject::Job(alloc.job.clone())];
+            finding.kind = rehearse_nomad::finding::Kind::Doubt;
+            finding.subjects = vec![rehearse_nomad::finding::Subject::Job(alloc.job.clone())];
             let finding = finding.after(SUSPECTED);
             let old = self.suspicions.get(&group.title());
             if old.is_none_or(|old| old.places != finding.places) {

@@ -29,10 +29,11 @@ pub(crate) use self::lookout::Lookout;
 pub use self::lookout::SUSPECTED;
 pub(crate) use self::observe::{Seen, observe};
 pub(crate) use self::untested::{states, suspects, take_untested};
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+
 use crate::adapt::json::{list, text};
 use crate::adapt::{NETWORK_TASK, Spot};
 use crate::failure_kind::FailureKind;
-use crate::finding::{Finding, Kind, Subject};
 use crate::job::observed::{Symptom, signature};
 use crate::job::{OwnJob, Setting, Version};
 use crate::report::allocations::Allocation;

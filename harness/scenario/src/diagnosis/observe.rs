@@ -3,22 +3,22 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::client::Query;
+use rehearse_nomad::client::types::{Deployment, Evaluation};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::timeline::{Kind, Timeline, millis};
 use serde::{Deserialize, Serialize};
 
 use super::Lookout;
 use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
-use crate::directory::Directory;
 use crate::fault::Fault;
 use crate::job::request::Question;
 use crate::job::{Application, Endpoint, Mode, OwnJob};
-use crate::nomad::Query;
-use crate::nomad::types::{Deployment, Evaluation};
 use crate::probe::http::{Port, Refusal};
 use crate::probe::own_services::ask_all;
 use crate::probe::{Condition, Request, service};
 use crate::report::allocations::{Allocation, hide_secrets};
 use crate::step::{DroppedJob, Phase, Scene, Step};
-use crate::timeline::{Kind, Timeline, millis};
 use crate::workload::Sent;
 
 /// Stops that begin within this time of each other count as one event.
@@ -56,7 +56,7 @@ pub(crate) struct Seen {
     pub(crate) dropped: BTreeMap<String, DroppedJob>,
     /// What was wrong with some of them before the run, or why they cannot be tested.
     #[serde(default)]
-    pub(super) mistakes: Vec<super::Finding>,
+    pub(super) mistakes: Vec<rehearse_nomad::finding::Finding>,
     #[serde(default)]
     pub(super) mode: Mode,
     /// Whether an earlier run has started the jobs.
@@ -65,7 +65,7 @@ pub(crate) struct Seen {
     /// By the ID of the allocation.
     #[serde(default)]
     pub(super) unsaved: BTreeMap<String, Option<super::data::Unsaved>>,
-    /// See [`Target::blocked_egress`](crate::target::Target::blocked_egress).
+    /// See [`Target::blocked_egress`](rehearse_nomad::target::Target::blocked_egress).
     #[serde(default)]
     pub(super) blocked: Vec<(String, Option<String>)>,
 }
@@ -162,7 +162,8 @@ impl Seen {
             .iter()
             .filter(|finding| finding.is_about(job))
             .peekable();
-        own.peek().is_some() && own.all(|finding| finding.kind == crate::finding::Kind::Doubt)
+        own.peek().is_some()
+            && own.all(|finding| finding.kind == rehearse_nomad::finding::Kind::Doubt)
     }
 
     /// Returns whether only the steps of such jobs have failed.

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use crate::adapt::json::{list, text};
 use crate::adapt::{NETWORK_TASK, is_stand_in};
-use crate::finding::{Finding, Kind};
 use crate::job::Application;
 use crate::report::allocations::Allocation;
 use crate::report::{FullReport, Verdict};

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+
 use super::instance::Instance;
 use super::observe::WrongAnswer;
 use super::{Diagnosis, Group, Seen, problem};
 use crate::failure_kind::FailureKind;
-use crate::finding::{Finding, Kind, Subject};
 pub(super) use crate::job::observed::Cause;
 use crate::job::observed::Symptom;
 use crate::job::request::Question;

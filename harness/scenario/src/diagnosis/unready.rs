@@ -2,19 +2,20 @@
 
 use std::net::SocketAddr;
 
+use rehearse_hcl::nearest;
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
 use super::inspect::{Answer, Inspection};
 use super::instance::Instance;
-use super::{Allocation, Diagnosis, Finding, Group, Seen, problem, seconds};
+use super::{Allocation, Diagnosis, Group, Seen, problem, seconds};
 use crate::adapt::json::{blocks, list, services, strings, text};
 use crate::adapt::{Spot, has_word, queries};
 use crate::failure_kind::FailureKind;
 use crate::job::healthy_deadline;
 use crate::job::observed::Symptom;
 use crate::probe::http::{GetError, Refusal};
-use crate::spelling::nearest;
-use crate::timeline::millis;
 
 /// The ports of Nomad, Consul and its name server, which are open on every client.
 const AGENT_PORTS: [u16; 13] = [
@@ -96,7 +97,7 @@ pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> 
     );
     Some(Diagnosis::note(
         job,
-        crate::finding::Kind::NotTested.with(text),
+        rehearse_nomad::finding::Kind::NotTested.with(text),
     ))
 }
 
@@ -147,7 +148,10 @@ impl Instance<'_> {
             if let Some(place) = self.template_line(&task, &event.message, false) {
                 places = vec![place];
             }
-            let (title, why) = (self.title(&task), crate::escape::words(&event.message));
+            let (title, why) = (
+                self.title(&task),
+                rehearse_nomad::escape::words(&event.message),
+            );
             let text = format!("{title} cannot start ({}): {why}", places.join(", "));
             Some(problem(text).at_all(places))
         })

@@ -3,8 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+
 use super::instance::{Instance, InstanceTask};
-use super::{Diagnosis, Finding, Group, Kind, Seen, Subject, crashes, gaps};
+use super::{Diagnosis, Group, Seen, crashes, gaps};
 use crate::adapt::{Stage, Substitute, queries, runs_in_client_network};
 use crate::job::OwnJob;
 use crate::report::allocations::{Allocation, TaskEvent};

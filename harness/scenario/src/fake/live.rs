@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::{Method, StatusCode};
+use rehearse_nomad::spec::AgentName;
 use serde_json::{Value, json};
-
-use crate::spec::AgentName;
 
 #[derive(Default)]
 pub(crate) struct Live {

@@ -13,9 +13,9 @@ use std::time::{Duration, Instant};
 pub(crate) use live::Live;
 pub(crate) use target::FakeTarget;
 
-use crate::nomad::types::Job;
-use crate::spec::AgentName;
-use crate::target::AgentState;
+use rehearse_nomad::client::types::Job;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::AgentState;
 
 /// How long a run waits for the effect of a fault. This cluster shows it at once.
 pub(crate) const EFFECT_WITHIN: std::time::Duration = std::time::Duration::from_secs(1);

@@ -9,11 +9,11 @@ use axum::extract::{Path, RawQuery, State};
 use axum::http::{Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
+use rehearse_nomad::client::types::Job;
+use rehearse_nomad::spec::AgentName;
 use serde_json::{Value, json};
 
 use super::{AfterStart, Cluster, PANICKED, Shared, lock};
-use crate::nomad::types::Job;
-use crate::spec::AgentName;
 
 /// Starts the server, which runs until the process ends. Returns its port.
 pub(super) async fn serve(cluster: Shared) -> u16 {
@@ -66,7 +66,7 @@ async fn wait_for_more(
     };
     let enough = count() + more;
     while count() < enough {
-        crate::poll::rest(Duration::from_millis(10)).await;
+        rehearse_nomad::poll::rest(Duration::from_millis(10)).await;
     }
 }
 
@@ -74,7 +74,7 @@ async fn wait_for_more(
 async fn wait_for_stop(State(shared): State<Shared>) {
     let shows = |cluster: &Cluster| cluster.stopping && cluster.defects.stop_is_hidden == Some(0);
     while !shows(&lock(&shared)) {
-        crate::poll::rest(Duration::from_millis(10)).await;
+        rehearse_nomad::poll::rest(Duration::from_millis(10)).await;
     }
 }
 
@@ -88,7 +88,7 @@ async fn agent_api(
 ) -> Response {
     let agent = AgentName(agent);
     while lock(&shared).hanging.as_ref() == Some(&agent) {
-        crate::poll::rest(Duration::from_millis(10)).await;
+        rehearse_nomad::poll::rest(Duration::from_millis(10)).await;
     }
     let mut cluster = lock(&shared);
     if path == "agent/self" && cluster.has(&agent, AfterStart::Panics) {

@@ -7,12 +7,12 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
+use rehearse_nomad::client::{Api, ApiConfig, Token};
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
 
 use super::{AfterStart, Cluster, Defects, PANICKED, Shared, lock, nomad};
-use crate::nomad::{Api, ApiConfig, Token};
-use crate::poll;
-use crate::spec::{AgentName, Arch, Role};
-use crate::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
 
 pub(crate) struct FakeTarget {
     engine: EngineInfo,

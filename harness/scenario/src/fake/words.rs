@@ -3,18 +3,18 @@
 use std::fmt;
 
 use async_trait::async_trait;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use crate::directory::Directory;
 use crate::fault::{Effect, FaultWord};
 use crate::grammar::{Arg, Type, Word};
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::probe::evidence::{Grounds, first_hand};
 use crate::probe::{AnyProbe, Probe};
 use crate::step::Scene;
-use crate::target::Capability;
 
 const JOURNAL: ClusterNeed = ClusterNeed::Added {
     word: "test-journal",

@@ -1,8 +1,9 @@
 //! Partial network cuts: only one direction, or only one of Nomad's ports.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target, Traffic, Way};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target, Traffic, Way};
 
 pub(super) const MUTE: FaultWord = FaultWord {
     name: "mute",

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, CertificateKind, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::poll;
-use crate::spec::AgentName;
-use crate::target::{Capability, CertificateKind, ControlError, Target};
 
 /// The content of the broken file.
 const BROKEN: &str = "<html>502 Bad Gateway</html>\n";

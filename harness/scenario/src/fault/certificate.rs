@@ -1,8 +1,9 @@
 //! Invalid certificates. The agent is restarted with one; healing restarts it with a valid one.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, CertificateKind, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, CertificateKind, ControlError, Target};
 
 pub(super) const FOREIGN: FaultWord = FaultWord {
     name: "foreign-certificate",

@@ -1,9 +1,10 @@
 //! A clock that jumps ahead, so that everything that the servers issued before has expired. Only the clock of
 //! the simulated agent changes, not the machine's.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, Target};
 
 /// 30 days: longer than the lifetime of workload identities (24 h), and shorter than that of certificates.
 const AHEAD_SECONDS: u64 = 30 * 24 * 3600;

@@ -1,9 +1,10 @@
 //! A damaged disk: a part of a server's Raft log is overwritten. Nomad cannot repair this. An operator
 //! removes the server's data and lets it join as a new server.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{AgentState, Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "corrupt-log",

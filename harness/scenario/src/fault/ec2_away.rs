@@ -1,9 +1,10 @@
 //! EC2 refuses requests while a new machine uses it to find the servers. A server of `rehearse` answers in
 //! its place; AWS and its metadata service are not contacted.
 
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released, failure};
-use crate::spec::{AgentName, Role};
-use crate::target::{Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "ec2-away",

@@ -1,8 +1,9 @@
 //! A full disk: everything that an agent writes to its data folder fails until there is space again.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "full-disk",

@@ -3,11 +3,11 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{Capability, ControlError, Target};
 
 use super::{Effect, FaultWord, Released, failure};
 use crate::plural::counted;
-use crate::spec::{AgentName, Role};
-use crate::target::{Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "wrong-gossip-key",

@@ -1,8 +1,9 @@
 //! Complete network cuts between some agents.
 
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::{AgentName, Role};
-use crate::target::{Capability, ControlError, Target};
 
 /// A network cut: the agent runs, but reaches no other agent. This machine can still reach it.
 pub(super) const ISOLATE: FaultWord = FaultWord {

@@ -1,8 +1,9 @@
 //! Low memory: the agent keeps what it uses, but the kernel kills processes if they need much more.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
 
 /// How much more memory the agent may use. With less, even an idle agent is killed at once.
 const SPARE_BYTES: u64 = 8 << 20;

@@ -30,10 +30,11 @@ use futures::future::BoxFuture;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 pub(crate) use self::trace::Effect;
-use crate::companion::Product;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target};
+
 use crate::need::ClusterNeed::{self, Released};
-use crate::spec::AgentName;
-use crate::target::{AgentInfo, AgentState, ControlError, Target};
 
 pub use node::drain;
 

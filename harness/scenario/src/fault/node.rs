@@ -3,16 +3,16 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::types::DrainSpec;
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{ControlError, Target};
 use serde_json::{Value, json};
 
 use super::{Effect, FaultWord, failure};
-use crate::directory::Directory;
-use crate::nomad::types::DrainSpec;
-use crate::nomad::{Api, ApiError, Query};
-use crate::poll::{self, Look};
 use crate::probe::look::{answer, answered};
-use crate::spec::AgentName;
-use crate::target::{ControlError, Target};
 
 const NO_NODE: &str = "it has no node: only clients have one";
 
@@ -153,6 +153,6 @@ where
 pub(crate) const DRAIN_MARK: &str = "rehearse";
 
 /// Returns the metadata for a drain of this node.
-fn drain_mark(node: &crate::nomad::types::Node) -> serde_json::Value {
+fn drain_mark(node: &rehearse_nomad::client::types::Node) -> serde_json::Value {
     json!({ "message": DRAIN_MARK, "update": node.drain.to_string() })
 }

@@ -1,8 +1,9 @@
 //! A hang: the process exists and its connections are open, but it does not answer.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{AgentState, Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "pause",

@@ -1,8 +1,9 @@
 //! Ways to end an agent's process. Healing starts it.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
 
 /// A crash: the process ends at once, without a clean shutdown.
 pub(super) const KILL: FaultWord = FaultWord {

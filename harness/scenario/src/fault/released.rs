@@ -2,9 +2,10 @@
 
 use std::fmt;
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{AnyFault, Fault};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
 
 impl Fault {
     /// Returns its name, e.g. `kill`.

@@ -1,9 +1,10 @@
 //! A restart of the container engine, as in an upgrade of its package. All containers end at once, and the
 //! engine does not start them again.
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target};
+
 use super::{Effect, FaultWord, Released};
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target};
 
 pub(super) const WORD: FaultWord = FaultWord {
     name: "restart-engine",

@@ -1,11 +1,11 @@
 //! A sealed Vault runs, but refuses every request.
 
+use rehearse_nomad::companion::Companion;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ControlError, Target, Unsupported};
 use serde_json::json;
 
 use super::{Effect, FaultWord, Released, failure};
-use crate::companion::Companion;
-use crate::spec::AgentName;
-use crate::target::{Capability, ControlError, Target, Unsupported};
 
 fn find(target: &dyn Target, name: &AgentName) -> Option<Companion> {
     target

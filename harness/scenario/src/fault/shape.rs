@@ -1,7 +1,8 @@
 //! Bad network connections: what an agent sends is delayed, partly lost or slow.
 
+use rehearse_nomad::target::{Capability, Line};
+
 use super::{Effect, FaultWord, Released};
-use crate::target::{Capability, Line};
 
 pub(super) const DELAY: FaultWord = FaultWord {
     name: "delay",

@@ -1,7 +1,8 @@
 //! An overloaded machine: the agent still works, but very slowly.
 
+use rehearse_nomad::target::Capability;
+
 use super::{Effect, FaultWord, Released};
-use crate::target::Capability;
 
 /// The remaining share of a processor, which is the smallest that Docker accepts. With 3 %, a simulated leader of a
 /// release build still sends its heartbeats in time.

@@ -1,11 +1,11 @@
 //! Evidence that a fault is active: whether it has an effect, and the words for the report.
 
 use futures::future::BoxFuture;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target};
 
 use super::{AnyFault, Fault};
 use crate::lists::joined_if_any;
-use crate::spec::AgentName;
-use crate::target::{AgentState, Target};
 
 /// Prints how many packets the kernel dropped in the agent's network.
 const COUNT_DROPPED_PACKETS: [&str; 3] = ["/usr/local/bin/rehearse-agent", "net", "dropped"];
@@ -128,9 +128,10 @@ pub(super) async fn process_state(target: &dyn Target, agent: &AgentName) -> Opt
 mod tests {
     use std::time::Duration;
 
+    use rehearse_nomad::spec::Role;
+
     use super::*;
     use crate::fake::{Defects, FakeTarget};
-    use crate::spec::Role;
 
     #[tokio::test]
     async fn a_trace_shows_whether_the_fault_is_active() {

@@ -2,14 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::client::types::{AllocStub, Deployment, Job, NodeStub};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::owner::now_secs;
+use rehearse_nomad::spec::AgentName;
 use serde::de::DeserializeOwned;
 
 use crate::job::{InNamespace, JobName};
 use crate::lists::first_few;
-use crate::nomad::types::{AllocStub, Deployment, Job, NodeStub};
-use crate::nomad::{Api, ApiError, Query};
-use crate::owner::now_secs;
-use crate::spec::AgentName;
 
 /// A task that has been restarted this often, and whose allocation has changed within so many seconds, keeps crashing.
 const CRASHES: (u64, u64) = (2, 120);

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
+use rehearse_nomad::client::types::{Job, Node};
+use rehearse_nomad::client::{Api, ApiError, Query, segment};
+use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::fault::node::DRAIN_MARK;
-use crate::nomad::types::{Job, Node};
-use crate::nomad::{Api, ApiError, Query, segment};
-use crate::spec::AgentName;
 
 /// The message of a client that drains itself (`client/drain.go`).
 const SHUTDOWN_MARK: &str = "shutting down";

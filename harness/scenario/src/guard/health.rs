@@ -3,10 +3,9 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::client::types::ServerHealth;
+use rehearse_nomad::client::{Api, ApiError, Query};
 use serde::Deserialize;
-
-use crate::nomad::types::ServerHealth;
-use crate::nomad::{Api, ApiError, Query};
 
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]

@@ -1,13 +1,13 @@
 //! Keeps a run from writing over a job that somebody else has changed.
 
+use rehearse_nomad::client::types::Job;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::Directory;
 use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::Guard;
 use super::changes::{OwnJob, Stamp};
-use crate::directory::Directory;
-use crate::nomad::types::Job;
-use crate::nomad::{Api, ApiError};
 use crate::step::{Step, StepError};
 
 /// Whose a job is.

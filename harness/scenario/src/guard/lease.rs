@@ -7,17 +7,17 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use futures::future::select_ok;
+use rehearse_nomad::client::{Api, ApiError, Exchange, Query};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
 
 use super::Changes;
-use crate::directory::Directory;
 use crate::mutex::lock;
-use crate::nomad::{Api, ApiError, Exchange, Query};
-use crate::owner::Owner;
-use crate::poll;
 
 /// Its path in the namespace `default`.
 pub const LEASE: &str = "rehearse/lease";
@@ -233,7 +233,7 @@ impl Lease {
             return Err(LeaseError::Held(stored.content.holder));
         }
         let content = Content {
-            holder: format!("{who}, since {}", crate::journal::now()),
+            holder: format!("{who}, since {}", rehearse_nomad::journal::now()),
             process: Some(Owner::this().to_string()),
             renewals: 0,
             changes,

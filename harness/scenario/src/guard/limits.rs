@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::directory::Read;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+
 use super::{Census, Guard, HEALTHY_WITHIN, INTERVAL, JobName, RESPONSE_WITHIN, listed};
-use crate::directory::Read;
 use crate::fault::{AnyFault, Fault};
-use crate::poll::{self, Look};
 use crate::probe::Condition;
 use crate::probe::look::answer;
-use crate::spec::AgentName;
 use crate::step::{Scene, Step, StepError};
 use crate::workload::WRITER_JOB_PREFIX;
 

@@ -24,14 +24,16 @@ pub(crate) use self::jobs::Ownership;
 pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
 use self::limits::refusal;
 pub use self::limits::{Limits, Shown};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::finding::Finding;
+
 use self::others::Others;
-use crate::directory::Directory;
-use crate::finding::Finding;
 pub use crate::job::JobName;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+
 use crate::mutex::lock;
-use crate::poll::{self, Look};
 use crate::probe::look::answer;
-use crate::spec::AgentName;
 use crate::step::{Scene, Step, StepError};
 use crate::workload::Workload;
 

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::spec::AgentName;
+
 use super::changes::{OwnNode, is_eligible};
 use super::{Guard, INTERVAL, RESPONSE_WITHIN};
-use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
-use crate::nomad::{Api, ApiError};
-use crate::poll::{self, Look, PollError};
-use crate::spec::AgentName;
 
 /// An undo needs a leader, too, and waits as long for one.
 const LEADER_WITHIN: Duration = Duration::from_secs(60);

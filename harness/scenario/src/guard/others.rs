@@ -4,12 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spec::AgentName;
+
 use super::census::{Census, CountedJob, listed};
-use crate::finding::{Finding, Kind};
 use crate::job::JobName;
-use crate::nomad::types::AllocStub;
 use crate::plural::counted;
-use crate::spec::AgentName;
 
 /// A longer time without an answer is mentioned.
 const UNSEEN_MAX: Duration = Duration::from_secs(10);
@@ -313,7 +314,7 @@ mod tests {
             );
         }
         assert_eq!(
-            crate::finding::to_notes(&others.findings()),
+            rehearse_nomad::finding::to_notes(&others.findings()),
             [
                 "other jobs: 1 of 1 lost an allocation; for 20 s, no server could tell how they were",
                 "other jobs: `db` (namespace `team`) lost 1 allocation on a, and had too few for about 8 s (1 of 2 at worst, 2 now)"

@@ -3,18 +3,18 @@
 use futures::future::join_all;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
+use rehearse_nomad::client::Api;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::{AgentState, Target as _};
+use rehearse_nomad::timeline::Recorder;
 
 use super::*;
 use crate::fake::{self, Defects, FakeTarget, Live};
 use crate::fault::Fault;
-use crate::nomad::Api;
 use crate::pick::Pick;
 use crate::probe::Condition;
-use crate::spec::Role;
 use crate::step::inputs::StepInputs;
 use crate::step::{Ledger, StepPosition, heal_all};
-use crate::target::{AgentState, Target as _};
-use crate::timeline::Recorder;
 
 struct Cluster {
     target: FakeTarget,

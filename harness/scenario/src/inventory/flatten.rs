@@ -1,10 +1,10 @@
 //! Turns responses into dotted keys, without secrets.
 
+use rehearse_nomad::agent_config;
+use rehearse_nomad::setting::Path;
 use serde_json::{Value, json};
 
 use super::Settings;
-use crate::agent_config;
-use crate::setting::Path;
 
 /// The value of a named object itself, so that one that is missing is a single difference.
 pub(crate) const PRESENT: &str = "present";

@@ -15,7 +15,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::summary::Summary;
-use crate::finding::Kind;
+use rehearse_nomad::finding::Kind;
+
 use crate::report::inventory::Details;
 use crate::report::{AgentReport, Configuration, FullReport};
 

@@ -2,19 +2,19 @@
 
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::agent_config;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{ReadOnlyApi, segment};
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, Readable};
+use rehearse_nomad::target::Target;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
 
 use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
 use super::{Inventory, Settings};
-use crate::agent_config;
-use crate::causes::with_causes;
-use crate::nomad::{ReadOnlyApi, segment};
 use crate::report::inventory::Details;
 use crate::report::{Answer, Configuration};
-use crate::target::Target;
 
 /// Something that is stored in Raft.
 struct Part {

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_nomad::finding::{Kind, Subject};
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
 
-use crate::finding::{Kind, Subject};
 use crate::plural::counted;
 use crate::report::FullReport;
-use crate::spec::Role;
-use crate::target::EngineInfo;
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;

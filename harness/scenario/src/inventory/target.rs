@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::types::NodeStub;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::finding::Kind;
 use rehearse_nomad::readable::{ListedAgent, NodeId, Outline, Readable};
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::target::{AgentInfo, Target};
+use rehearse_nomad::token_wait::TokenWait;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-use crate::causes::with_causes;
-use crate::directory::Directory;
-use crate::finding::Kind;
-use crate::nomad::types::NodeStub;
-use crate::nomad::{Api, ApiError};
-use crate::secrets::RunSecrets;
-use crate::target::{AgentInfo, Target};
-use crate::token_wait::TokenWait;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(5);
 

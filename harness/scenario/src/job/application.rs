@@ -1,11 +1,11 @@
 //! The user's jobs, together with the requests and the test that decide whether they work.
 
 use hyper::Uri;
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spelling::suggest;
 
 use super::request::Request;
 use super::{Endpoint, OwnJob, Setting, Version, endpoint};
-use crate::finding::{Finding, Kind};
-use crate::grammar::suggest;
 
 /// What scenarios run in place of their sample service.
 #[derive(Clone, Debug, Default)]

@@ -1,5 +1,7 @@
 //! The services of a job, each with its own health check.
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::spelling::suggest;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -7,8 +9,6 @@ use super::OwnService;
 use super::request::{Question, Request};
 use crate::adapt::is_stand_in;
 use crate::adapt::json::{list, network_ports, strings, text};
-use crate::grammar::suggest;
-use crate::nomad::types::AllocStub;
 
 /// A port of a group, with its service if it has one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_nomad::finding::Place;
 use serde::{Deserialize, Serialize};
 
 use crate::adapt::{JobFile, Outline, Replaced, Substitute};
-use crate::finding::Place;
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

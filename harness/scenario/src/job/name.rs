@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use serde::{Deserialize, Serialize};
 
 use crate::lists::quoted;
-use crate::nomad::DEFAULT_NAMESPACE;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct JobName {

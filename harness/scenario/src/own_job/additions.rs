@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::spec::Role;
+
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
 use super::{Application, JobKind, JobsAtStart, Mode, OwnJob};
 use crate::fault::{AnyFault, Fault};
 use crate::pick::Pick;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
-use crate::spec::Role;
 use crate::step::{Disturbance, Phase, Poststop, Step, all_steps};
 use crate::workload::Workload;
 use crate::workload::load::Loss;

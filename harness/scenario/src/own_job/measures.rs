@@ -1,7 +1,8 @@
 //! Keeps the scenario's own names of measurements, which scripts read, if several jobs give them a prefix.
 
+use rehearse_nomad::measure::Measure;
+
 use super::{Application, as_word};
-use crate::measure::Measure;
 use crate::scenario::Scenario;
 use crate::step::Step;
 use crate::workload::rollout::{HEALTHY_LEAST, REPLACING_MOST};

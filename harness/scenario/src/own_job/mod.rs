@@ -65,7 +65,7 @@ impl Application {
 
 impl OwnJob {
     /// From now on, the ports without a check that answer must keep doing so.
-    pub async fn require_open_ports(&mut self, agents: &crate::directory::Directory) {
+    pub async fn require_open_ports(&mut self, agents: &rehearse_nomad::directory::Directory) {
         for endpoint in self
             .endpoints
             .iter_mut()

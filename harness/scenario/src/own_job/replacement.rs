@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::client;
 use serde_json::json;
 
 use super::additions::{expect, side_by_side};
 use super::{Application, Endpoint, OwnJob, as_word};
 use crate::adapt::json::{count, field_texts};
 use crate::job::request::Question;
-use crate::nomad;
 use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;
 use crate::step::{Call, Step, all_steps};
@@ -570,7 +570,9 @@ impl<'a> Replacement<'a> {
         if let (Some(pick), Some(aim)) = (step.agents_mut(), self.application.aimed_at()) {
             match pick {
                 Pick::NodeRunning { job } if job == SAMPLE_JOB => match &self.application.node {
-                    Some(node) => *pick = Pick::Named(vec![crate::spec::AgentName(node.clone())]),
+                    Some(node) => {
+                        *pick = Pick::Named(vec![rehearse_nomad::spec::AgentName(node.clone())])
+                    }
                     None => job.clone_from(&aim.id),
                 },
                 _ if *pick == CompanionPick::Beside(SAMPLE_JOB).into() => {
@@ -597,7 +599,7 @@ impl<'a> Replacement<'a> {
 /// Returns the step that reads a job as `call` reads the sample job.
 fn call_for(call: &Call, job: &OwnJob) -> Step {
     let mut call = Call {
-        path: call.path.replacen(SAMPLE_JOB, &nomad::segment(&job.id), 1),
+        path: call.path.replacen(SAMPLE_JOB, &client::segment(&job.id), 1),
         ..call.clone()
     };
     for value in call.check.values_mut().filter(|value| *value == SAMPLE_JOB) {

@@ -1,11 +1,12 @@
 //! Decides whether a difference beyond its tolerance can be chance. Nomad's timers are random, and a machine is
 //! sometimes busy, so two runs on the same cluster often differ by more than a factor of 2.
 
+use rehearse_nomad::timeline::Kind;
+
 use super::outcome::Note;
 use super::side::{Run, is_live, median};
 use super::tolerance::Tolerance;
 use crate::plural::counted;
-use crate::timeline::Kind;
 
 /// With this many runs on each side, their spread shows what chance does.
 const ENOUGH_RUNS: usize = 3;

@@ -3,15 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_jobspec::jobspec::duration;
+use rehearse_hcl::duration;
 use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
-use crate::setting::Path;
-use crate::spec::Role;
+use rehearse_nomad::setting::Path;
+use rehearse_nomad::spec::Role;
 
 /// An agent's configuration.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,12 +3,13 @@
 
 use std::iter::repeat;
 
+use rehearse_nomad::escape::{self, html as escaped, markdown as cell};
+
 use super::config::{Configurations, Difference, SourcedValue};
 use super::windows::{Span, Window};
-use crate::escape::{self, markdown as cell};
 use crate::plural::counted;
 use crate::report::html::tables::{section, table, table_row};
-use crate::report::html::{escaped, escaped_with_code, page};
+use crate::report::html::{escaped_with_code, page};
 
 /// Returns the comparison as text for a terminal.
 #[must_use]

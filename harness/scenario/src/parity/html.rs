@@ -1,12 +1,14 @@
 //! Formats a comparison of runs as an HTML page, with a column for each side.
 
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::exit::Exit;
+
 use super::outcome::{Kind, Outcome, Row};
 use super::table::{Cell, Mark, TableRow};
 use super::verdict::Decision;
-use crate::exit::Exit;
 use crate::plural::counted;
 use crate::report::html::tables::{self, enclosed, folded, list, section};
-use crate::report::html::{escaped, escaped_with_code, page};
+use crate::report::html::{escaped_with_code, page};
 use crate::report::scheduler::link_to;
 
 impl Outcome {

@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::timeline::{Kind, Standing, Timeline};
+
 use super::chance::{SOME_ARE_ALIKE, WAS_BUSY};
 use super::side::Run;
 use crate::report::windows::leaderless;
-use crate::timeline::{Kind, Standing, Timeline};
 
 const LEADERS: &str = "leaders";
 const NEVER_LOST: &str = "never lost";
@@ -126,9 +127,10 @@ fn describe_event(events: &[String], index: usize) -> String {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::{AgentName, Role};
+    use rehearse_nomad::timeline::Event;
+
     use super::*;
-    use crate::spec::{AgentName, Role};
-    use crate::timeline::Event;
 
     fn timeline(events: &[(Kind, u16)]) -> Timeline {
         let event = |&(kind, number): &(Kind, u16)| Event {

@@ -4,10 +4,11 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::timeline::Standing;
+
 use super::side::Run;
 use super::{Comparison, Side, Tolerances, compare, to_text};
 use crate::report::Verdict;
-use crate::timeline::Standing;
 
 fn sides(prefix: &str) -> Vec<Side> {
     let mut sides: BTreeMap<String, BTreeMap<String, Vec<Run>>> = BTreeMap::new();

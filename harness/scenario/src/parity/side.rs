@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::measure::quantile;
+use rehearse_nomad::timeline::{Kind, Timeline};
 use serde::de::DeserializeOwned;
 
-use crate::finding::Finding;
 use crate::inventory;
-use crate::measure::quantile;
 use crate::report::inventory::Details;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
-use crate::timeline::{Kind, Timeline};
 
 /// The runs of one side.
 #[derive(Clone, Debug)]

@@ -1,11 +1,11 @@
 //! Tests of the comparison of runs.
 
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::timeline::{Kind, Recorder, Timeline};
 use serde_json::json;
 
 use super::*;
-use crate::measure::Measure;
 use crate::report::{Report, Verdict};
-use crate::timeline::{Kind, Recorder, Timeline};
 
 /// Returns a run's report, as it is read from a file.
 pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
@@ -622,7 +622,7 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
     ] {
         assert!(text.contains(line), "{line}\n{text}");
     }
-    assert_eq!(outcome.exit(), crate::exit::Exit::Passed, "{text}");
+    assert_eq!(outcome.exit(), rehearse_nomad::exit::Exit::Passed, "{text}");
     let json = json!(outcome);
     assert_eq!(json["broken_rules"][1]["sides"][2]["seeds"], json!([1, 2]));
 }

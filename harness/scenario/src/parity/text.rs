@@ -1,8 +1,9 @@
 //! Formats a comparison of runs for a terminal, or for the summary of a build.
 
+use rehearse_nomad::escape::{self, markdown};
+
 use super::outcome::{Kind, Outcome};
 use super::table::{Cell, Mark, TableRow};
-use crate::escape::{self, markdown};
 use crate::plural::counted;
 
 /// The rows that are always shown, with their words.

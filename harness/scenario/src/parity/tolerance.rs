@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use rehearse_jobspec::wildcard::Wildcards;
+use rehearse_nomad::setting::{Path, prefixes};
 use serde::{Deserialize, Serialize};
 
 use super::outcome::Note;
-use crate::setting::{Path, prefixes};
 
 /// How a measurement is compared.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,7 +1,8 @@
 //! Decides the result of a comparison.
 
+use rehearse_nomad::exit::Exit;
+
 use super::outcome::{Area, Kind, Outcome};
-use crate::exit::Exit;
 
 /// The differences that fail a gate. A missing verdict fails every gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
 use super::config::Agent;
-use crate::spec::Role;
 
 /// An event, and the time in which it happens on each side.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -204,7 +204,7 @@ fn multiplier(server: &Agent) -> Option<u64> {
 
 fn millis(server: &Agent, key: &str) -> Option<u64> {
     let value = server.value(key)?;
-    let nanos = rehearse_jobspec::jobspec::duration::parse(value.as_str()?).ok()?;
+    let nanos = rehearse_hcl::duration::parse(value.as_str()?).ok()?;
     u64::try_from(nanos / 1_000_000).ok()
 }
 

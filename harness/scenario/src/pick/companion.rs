@@ -5,12 +5,12 @@ use std::fmt;
 
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
+use rehearse_nomad::companion::{Companion, Product, consul_leader};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::eventually;
+use rehearse_nomad::spec::AgentName;
 
 use super::{INTERVAL, LEADER_WITHIN, Pick, PickError, choose_some, first_node_running};
-use crate::companion::{Companion, Product, consul_leader};
-use crate::directory::Directory;
-use crate::poll::eventually;
-use crate::spec::AgentName;
 
 const BESIDE: &str = "consul:beside:";
 

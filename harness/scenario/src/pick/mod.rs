@@ -12,15 +12,16 @@ use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use self::companion::CompanionPick;
-use crate::companion::Product;
-use crate::directory::Directory;
+use rehearse_nomad::client::{Api, SERVER_HOLD};
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, PollError};
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::Capability;
+
 use crate::grammar::{Arg, Args, Type, Word};
 use crate::lists::{joined, quoted};
-use crate::nomad::{Api, SERVER_HOLD};
-use crate::poll::{self, PollError};
 use crate::probe::leader;
-use crate::spec::{AgentName, Role};
-use crate::target::Capability;
 
 /// A way to choose agents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,15 +4,15 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Grounds;
 use super::{Condition, client_tasks, log, node, placement, settled};
-use crate::directory::Directory;
 use crate::grammar::Word;
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::step::Scene;
 
 /// What `expect` checks. `Display` completes the sentence "expect ...".

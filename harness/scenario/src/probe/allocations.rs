@@ -2,15 +2,16 @@
 
 use std::fmt;
 
+use rehearse_nomad::client::cause;
+use rehearse_nomad::client::types::{AllocStub, Evaluation};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
 use super::{Condition, deployment};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::{joined, tally};
-use crate::nomad::cause;
-use crate::nomad::types::{AllocStub, Evaluation};
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::step::Scene;
 

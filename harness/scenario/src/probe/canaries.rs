@@ -1,9 +1,10 @@
 //! Checks whether a job's canaries wait for a promotion.
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::{Condition, deployment};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::poll::Look;
 use crate::probe::look::answer;
 
 /// The syntax in scripts.

@@ -6,22 +6,22 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use async_trait::async_trait;
 use regex::{Regex, escape};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::cause;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{Capability, ClientTask};
 use serde::{Deserialize, Serialize};
 
 use super::evidence::{Grounds, first_hand};
 use super::look::done_if;
 use super::{AnyProbe, Probe, log};
-use crate::causes::with_causes;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::need::ClusterNeed;
-use crate::nomad::cause;
 use crate::pick::Pick;
 use crate::plural::counted;
-use crate::poll::Look;
-use crate::spec::AgentName;
 use crate::step::Scene;
-use crate::target::{Capability, ClientTask};
 
 /// Each check starts Nomad's program once on each client.
 const INTERVAL: Duration = Duration::from_millis(500);

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::health::{self, Checks, Health};
 use super::{Condition, allocations};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::AllocStub;
-use crate::poll::Look;
 use crate::probe::look::answer;
 
 /// The syntax in scripts.

@@ -1,10 +1,11 @@
 //! Checks whether Consul has a leader.
 
+use rehearse_nomad::companion::consul_leader;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::Condition;
-use crate::companion::consul_leader;
-use crate::directory::Directory;
 use crate::grammar::Word;
-use crate::poll::Look;
 
 pub(super) const WORD: Word<Condition> = Word::plain(
     "consul_leader",

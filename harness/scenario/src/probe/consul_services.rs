@@ -1,15 +1,15 @@
 //! Compares Consul's catalog with what Nomad runs. Proxies and DNS only know the catalog.
 
+use rehearse_nomad::client::{ApiError, segment};
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 use serde_json::Value;
 
 use super::Condition;
 use crate::adapt::json::{list, text};
-use crate::companion::Product;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::{ApiError, segment};
 use crate::plural::counted;
-use crate::poll::Look;
 
 pub(super) const WORD: Word<Condition> = Word {
     name: "consul_services",

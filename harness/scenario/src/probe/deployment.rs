@@ -1,13 +1,13 @@
 //! Checks the state of a job's latest deployment.
 
-use crate::directory::Directory;
-use crate::grammar::{Arg, Type, Word};
-use crate::lists::joined;
-use crate::nomad::types::Deployment;
-use crate::poll::Look;
-use crate::probe::look::answer;
+use rehearse_nomad::client::types::Deployment;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 
 use super::Condition;
+use crate::grammar::{Arg, Type, Word};
+use crate::lists::joined;
+use crate::probe::look::answer;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {

@@ -1,13 +1,13 @@
 //! Checks how many nodes are completely drained.
 
+use rehearse_nomad::client::Query;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 use serde::Deserialize;
 
 use super::Condition;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::Query;
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::{answer, done_if};
 
 /// The syntax in scripts.

@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::spec::AgentName;
 
-use crate::directory::{Directory, Entry};
 use crate::fault::Fault;
-use crate::nomad::ApiError;
-use crate::spec::AgentName;
 use crate::step::{Scene, fresh, last_heartbeat};
 
 /// How long a server with a fault may take to answer.

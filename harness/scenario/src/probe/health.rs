@@ -1,7 +1,7 @@
 //! Decides whether an allocation works: its main tasks run and its checks pass, or its batch work is complete.
 
 pub use super::settled::read_health as read;
-use crate::nomad::types::{AllocStub, TaskState};
+use rehearse_nomad::client::types::{AllocStub, TaskState};
 
 /// What is known about the health checks of an allocation.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
+use rehearse_nomad::directory::Directory;
 use rehearse_nomad::relay::Relay;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -15,7 +16,6 @@ use tokio::net::TcpStream;
 
 use super::any_certificate;
 use super::service::shortened;
-use crate::directory::Directory;
 use crate::job::request::{Question, Request};
 
 /// The maximum number of bytes that are read from an answer.

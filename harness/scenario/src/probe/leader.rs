@@ -4,13 +4,13 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
 
 use super::Condition;
-use crate::directory::{Directory, Entry};
 use crate::grammar::Word;
-use crate::nomad::ApiError;
-use crate::poll::Look;
-use crate::spec::AgentName;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word::plain(

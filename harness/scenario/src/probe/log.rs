@@ -6,20 +6,20 @@ use std::time::SystemTime;
 
 use async_trait::async_trait;
 use regex::Regex;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 use super::evidence::{About, Evidence, Grounds, IfOld, instant_of};
 use super::{AnyProbe, Probe};
-use crate::causes::with_causes;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::step::Scene;
-use crate::target::Capability;
 
 pub(super) const LINES: usize = 10_000;
 

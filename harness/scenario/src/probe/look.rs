@@ -1,7 +1,7 @@
 //! The usual ways to end a check.
 
-use crate::nomad::ApiError;
-use crate::poll::Look;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::poll::Look;
 
 /// Like `?` for the result of a request, in a function that returns a [`Look`].
 macro_rules! answer {

@@ -1,15 +1,15 @@
 //! Checks which servers are alive in gossip, from each server's point of view.
 
 use futures::future::join_all;
+use rehearse_nomad::client::types::{Member, Members};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::Look;
 
 use super::Condition;
 use super::evidence::{Grounds, first_hand, of_unnoticed_fault};
-use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::joined;
-use crate::nomad::types::{Member, Members};
 use crate::plural::counted;
-use crate::poll::Look;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {

@@ -34,19 +34,18 @@ pub mod voters;
 
 use std::fmt;
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use crate::directory::Directory;
+use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
 use crate::grammar::Word;
 use crate::job::{Endpoint, Expected, OwnService};
 use crate::need::ClusterNeed;
 use crate::plural::counted;
-use crate::poll::Look;
-use crate::spec::Role;
 use crate::step::{Scene, fresh};
-use crate::target::Capability;
-
-use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub(crate) use self::allocations::evaluation_details;

@@ -1,9 +1,10 @@
 //! Checks that no server reports a leader.
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::{Condition, leader};
-use crate::directory::Directory;
 use crate::grammar::Word;
-use crate::poll::Look;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word::plain(

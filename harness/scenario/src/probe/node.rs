@@ -3,19 +3,19 @@
 use std::fmt;
 
 use async_trait::async_trait;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::{Grounds, first_hand, of_heartbeats};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::step::Scene;
-use crate::target::Capability;
 
 pub(super) const WORD: Word<AnyProbe> = Word {
     name: "node",

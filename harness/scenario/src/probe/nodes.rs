@@ -1,13 +1,14 @@
 //! Checks how many nodes can get new allocations.
 
+use rehearse_nomad::client::types::NodeStub;
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::Look;
+
 use super::Condition;
 use super::evidence::{Grounds, of_heartbeats, of_unnoticed_fault};
-use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::joined_if_any;
-use crate::nomad::types::NodeStub;
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::step::Scene;
 

@@ -4,19 +4,19 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::types::{AllocStub, Evaluation};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
 
 use super::allocations::in_words;
 use super::health::Health;
 use super::http::{Port, Refusal};
 use super::service::{Placed, place};
-use crate::directory::Directory;
 use crate::job::request::{Question, Request};
 use crate::job::{Endpoint, Expected, JobKind, OwnService};
-use crate::nomad::ApiError;
-use crate::nomad::types::{AllocStub, Evaluation};
-use crate::poll::Look;
 use crate::probe::look::{answer, done_if};
-use crate::spec::AgentName;
 
 /// How long a program of the user may take to answer.
 pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);

@@ -3,21 +3,21 @@
 use std::fmt;
 
 use async_trait::async_trait;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::{Grounds, IfOld, of_running};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::quoted;
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::poll::Look;
-use crate::spec::Role;
 use crate::step::{Scene, fresh};
-use crate::target::Capability;
 
 pub(super) const WORD: Word<AnyProbe> = Word {
     name: "placement",

@@ -3,13 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::Condition;
 use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::AllocStub;
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::step::Scene;
 
@@ -141,8 +142,9 @@ fn describe_change(alloc: &AllocStub, restarts: bool) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::client::types::{TaskEvent, TaskState};
+
     use super::*;
-    use crate::nomad::types::{TaskEvent, TaskState};
 
     fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> Look<String> {
         super::evaluate(all, 0, running, restarts)

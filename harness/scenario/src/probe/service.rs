@@ -4,18 +4,18 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::types::{AllocStub, Allocation};
+use rehearse_nomad::client::{ApiError, Query, segment};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 use serde_json::Value;
 
 use super::health::{self, Checks, Health};
 use super::own_services::instances_that;
 use super::{Condition, deployment, http};
 use crate::adapt::json::{list, text};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::nomad::types::{AllocStub, Allocation};
-use crate::nomad::{ApiError, Query, segment};
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::answer;
 
 /// The former name of [`AllocAddress`].

@@ -4,19 +4,19 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant, UNIX_EPOCH};
 
+use rehearse_nomad::client::types::{AllocStub, TaskEvent};
+use rehearse_nomad::client::{Api, ApiError, Query, Stream, segment};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
 use serde_json::Value;
 
 use super::Condition;
 use super::evidence::{About, Evidence, Grounds, IfOld, instant_of, of_running};
 use crate::adapt::json::text;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::quoted;
-use crate::nomad::types::{AllocStub, TaskEvent};
-use crate::nomad::{Api, ApiError, Query, Stream, segment};
-use crate::poll::Look;
 use crate::probe::look::done_if;
-use crate::spec::AgentName;
 use crate::step::{OutputMark, Scene, fresh};
 
 const JOB: Arg = Arg::required("job", Type::Job, "the job");

@@ -1,9 +1,10 @@
 //! Checks the current version of a job.
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::Condition;
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
-use crate::poll::Look;
 use crate::probe::look::answer;
 
 /// The syntax in scripts.

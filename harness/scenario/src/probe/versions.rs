@@ -1,12 +1,13 @@
 //! Checks how many versions of Nomad the servers run, from each server's point of view in gossip.
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
+
 use super::Condition;
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::members::{alive, check_each_view, server_of};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::{joined, tally};
-use crate::poll::Look;
 use crate::step::Scene;
 
 /// The syntax in scripts.

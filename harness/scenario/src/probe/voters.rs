@@ -4,16 +4,16 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::types::{Member, RaftServer};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::Look;
 
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::{Condition, leader};
-use crate::directory::{Directory, Entry};
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::joined_if_any;
-use crate::nomad::ApiError;
-use crate::nomad::types::{Member, RaftServer};
 use crate::plural::counted;
-use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::step::Scene;
 

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
-
-use crate::secrets::RunSecrets;
 
 /// An allocation. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! Sums up many assumptions by their kinds.
 
-use crate::finding::{Finding, Subject};
+use rehearse_nomad::finding::{Finding, Subject};
 
 /// How many jobs a line names.
 const NAMED_MAX: usize = 3;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
+use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::finding::{Finding, Kind};
 use serde::{Deserialize, Serialize};
 
 use super::scheduler::SchedulerReport;
 use super::{Report, notes};
-use crate::finding::{Finding, Kind};
 use crate::job::observed::Observed;
-use crate::nomad::types::Evaluation;
 use crate::report::inventory::Details;
 
 /// The content of `result.json`.
@@ -98,7 +98,7 @@ impl FullReport {
     /// Returns its findings of these kinds as notes.
     pub(super) fn notes_of(&self, kinds: &[Kind]) -> Vec<String> {
         let findings = self.findings.iter();
-        crate::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
+        rehearse_nomad::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
 
     pub(crate) fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {

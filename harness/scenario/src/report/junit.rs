@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::escape::xml as escape;
+use rehearse_nomad::finding::to_notes;
+
 use super::text::MINOR;
 use super::{FullReport, Verdict};
-use crate::escape::xml as escape;
-use crate::finding::to_notes;
 
 /// A test case. Its texts are not escaped yet.
 pub(super) struct Case<'r> {

@@ -1,8 +1,9 @@
 //! Reports for the summary page of a build, in GitHub's Markdown.
 
+use rehearse_nomad::escape::markdown as plain;
+
 use super::text::{failed_step, format_limits, format_number};
 use super::{FullReport, Verdict, outages};
-use crate::escape::markdown as plain;
 
 /// Returns a table of the runs, and a table with the measurements of each. The table of `job test` comes first.
 #[must_use]
@@ -60,7 +61,7 @@ fn details(report: &FullReport) -> String {
             text.push_str(&format!("Rerun: {}\n\n", plain(&format!("`{again}`"))));
         }
     }
-    let notes = crate::finding::to_notes(&report.findings);
+    let notes = rehearse_nomad::finding::to_notes(&report.findings);
     for note in &notes {
         text.push_str(&format!("- {}\n", plain(note)));
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_nomad::escape::{self, html as escaped};
+use rehearse_nomad::finding::Kind;
 use serde::Serialize;
 
-use super::html::{escaped, escaped_with_code, page, tables};
+use super::html::{escaped_with_code, page, tables};
 use super::text::details_of_cause;
 use super::{FullReport, Verdict, markdown};
-use crate::escape;
 use crate::files::PAGE;
-use crate::finding::Kind;
 use crate::parity::{Outcome, Side, Tolerances};
 
 #[derive(Serialize)]

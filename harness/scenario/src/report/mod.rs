@@ -26,14 +26,14 @@ pub mod windows;
 use std::collections::BTreeSet;
 use std::fmt;
 
+use rehearse_nomad::exit::Exit;
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::spent::Spent;
+use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use serde::{Deserialize, Serialize};
 
-use crate::exit::Exit;
-use crate::measure::Measure;
 use crate::scenario::{Incident, Scenario};
-use crate::spec::{AgentName, Arch, Role};
-use crate::spent::Spent;
-use crate::target::{AgentInfo, EngineInfo};
 
 pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
 pub use json::to_json;

@@ -1,8 +1,9 @@
 //! Reads the `notes` of a report that has no `findings`, because an earlier version or a user has made it. Nothing else
 //! may read a note.
 
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+
 use super::Report;
-use crate::finding::{Finding, Kind, Subject};
 
 const WITH_PREFIX: [Kind; 9] = [
     Kind::Problem,

@@ -1,8 +1,9 @@
 //! Answers the question "Would your cluster have survived?" for the real incidents behind the scenarios.
 
-use super::html::{escaped, escaped_with_code};
+use rehearse_nomad::escape::{html as escaped, markdown as plain};
+
+use super::html::escaped_with_code;
 use super::{FullReport, Verdict};
-use crate::escape::markdown as plain;
 
 const QUESTION: &str = "Would your cluster have survived?";
 

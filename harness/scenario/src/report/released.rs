@@ -1,8 +1,9 @@
 //! The formats of reports that come without their findings.
 
+use rehearse_nomad::timeline::Timeline;
+
 use super::app::{AppTable, JobOutcomes};
 use super::{FullReport, Report, html, junit, markdown, text};
-use crate::timeline::Timeline;
 
 fn full<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Vec<FullReport> {
     reports.into_iter().cloned().map(Into::into).collect()

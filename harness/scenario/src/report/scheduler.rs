@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::escape::html as escaped;
 use serde::{Deserialize, Serialize};
 
 use super::FullReport;
+use super::html::escaped_with_code;
 use super::html::tables::{enclosed, section, table, table_row};
-use super::html::{escaped, escaped_with_code};
 use crate::lists::first_few;
 use crate::plural::counted;
 use crate::probe::settled::{KnownBug, Violation};

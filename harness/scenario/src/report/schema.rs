@@ -52,8 +52,9 @@ fn unknown_and_invalid_fields_are_found() {
 /// The schema must contain all kinds of events, standings and verdicts.
 #[test]
 fn the_schema_contains_every_verdict_and_standing() {
+    use rehearse_nomad::timeline::Standing;
+
     use crate::report::Verdict;
-    use crate::timeline::Standing;
     let schema = include_str!("../../carried/report-schema.json");
     let mut words = Vec::new();
     for verdict in [

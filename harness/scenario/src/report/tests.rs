@@ -1,9 +1,10 @@
 //! Tests of the reports.
 
+use rehearse_nomad::spec::{AgentName, Arch, Role};
+use rehearse_nomad::target::AgentInfo;
+use rehearse_nomad::timeline::{Event, Kind};
+
 use super::*;
-use crate::spec::{AgentName, Arch, Role};
-use crate::target::AgentInfo;
-use crate::timeline::{Event, Kind};
 
 fn engine(simulated: bool) -> EngineInfo {
     EngineInfo {
@@ -161,7 +162,7 @@ fn a_live_line_contains_the_platform_if_any_agent_is_emulated() {
 #[test]
 fn the_label_of_an_emulated_engine_says_so() {
     let mut engine = engine(false);
-    engine.slowness = crate::slowness::Slowness::of_ratio(5.2);
+    engine.slowness = rehearse_nomad::slowness::Slowness::of_ratio(5.2);
     assert_eq!(engine.tag(), "nomad 1.8.3, EMULATED");
     assert!(
         engine.label().ends_with(", EMULATED: timeouts x6"),

@@ -1,14 +1,15 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
+use rehearse_nomad::escape;
+use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::spent::Spent;
+use rehearse_nomad::target::{AgentInfo, EngineInfo};
+use rehearse_nomad::timeline::{Event, Kind as EventKind};
+
 use super::full::of_kind;
 use super::{FullReport, Verdict, distinct, outages, verdict_counts};
-use crate::escape;
-use crate::finding::{Finding, Kind};
-use crate::measure::Measure;
-use crate::spec::AgentName;
-use crate::spent::Spent;
-use crate::target::{AgentInfo, EngineInfo};
-use crate::timeline::{Event, Kind as EventKind};
 
 /// Returns the line for an event during a run; `None` if the event is only written to the run's folder. Each
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the

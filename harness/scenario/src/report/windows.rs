@@ -1,7 +1,7 @@
 //! Determines periods of time from a timeline: when each fault was active, and when there was no leader.
 
-use crate::spec::AgentName;
-use crate::timeline::{Kind, Standing, Stretch, Timeline};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Kind, Standing, Stretch, Timeline};
 
 /// A fault on an agent, from its injection until it was healed.
 #[derive(Clone, Debug, PartialEq)]
@@ -105,11 +105,12 @@ fn reported_no_leader(timeline: &Timeline, from_ms: f64, to_ms: f64) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::timeline::Event;
+
     use super::*;
-    use crate::timeline::Event;
 
     fn server(number: u16) -> AgentName {
-        AgentName::new(crate::spec::Role::Server, number)
+        AgentName::new(rehearse_nomad::spec::Role::Server, number)
     }
 
     fn stretch(number: u16, standing: Standing, from_ms: f64, to_ms: f64) -> Stretch {

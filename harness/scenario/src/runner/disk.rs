@@ -7,8 +7,9 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::timeline::{Kind, Recorder};
+
 use super::gauge::Gauge;
-use crate::timeline::{Kind, Recorder};
 
 /// How often it writes.
 const INTERVAL: Duration = Duration::from_millis(500);

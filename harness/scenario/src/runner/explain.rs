@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Recorder;
+
 use super::RunRequest;
 use crate::diagnosis::{self, Diagnosis, Lookout};
-use crate::finding::Kind;
 use crate::report::text;
 use crate::step::{Scene, Step};
-use crate::target::Target;
-use crate::timeline::Recorder;
 
 /// Explains why the request's jobs are not up, outside of a scenario. They were registered `since` ago. Returns the
 /// cause, and the lines to print below it.

@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::cause_of_end;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, PollError};
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentState, Capability, Target};
 
-use crate::cause_of_end;
-use crate::directory::Directory;
 use crate::lists::joined_if_any;
-use crate::poll::{self, PollError};
 use crate::probe::Condition;
-use crate::spec::AgentName;
-use crate::spec::Role;
 use crate::step::Scene;
-use crate::target::{AgentState, Capability, Target};
 
 /// How long a cluster may take to become healthy. Autopilot considers a restarted server healthy after 10 s,
 /// a client needs at most 10 s, and there may be an election first. These are times of Nomad's normal timers.

@@ -6,13 +6,14 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::causes::with_causes;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Recorder;
+
 use crate::files::{FolderError, PAGE, write_whole};
 use crate::report::allocations::Allocation;
 use crate::report::{self, FullReport, Verdict};
-use crate::secrets::RunSecrets;
-use crate::target::Target;
-use crate::timeline::Recorder;
 
 /// How many lines of each agent's log are kept.
 const LOG_LINES: usize = 500;
@@ -38,7 +39,7 @@ struct EarlierRuns {
 
 fn add_error(report: &mut FullReport, error: &FolderError) {
     report.add_notes([with_causes(error)]);
-    report.notes = crate::finding::to_notes(&report.findings);
+    report.notes = rehearse_nomad::finding::to_notes(&report.findings);
 }
 
 impl Folder {
@@ -136,7 +137,7 @@ impl Folder {
             report.add_notes([earlier.note.clone()]);
             report.again.clone_from(&earlier.again);
             super::hide::in_report(secrets, report);
-            report.notes = crate::finding::to_notes(&report.findings);
+            report.notes = rehearse_nomad::finding::to_notes(&report.findings);
         }
     }
 

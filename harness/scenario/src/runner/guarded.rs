@@ -1,6 +1,7 @@
 //! What the guard of a live cluster adds to the report of a run.
 
-use crate::finding::Kind;
+use rehearse_nomad::finding::Kind;
+
 use crate::guard::Guard;
 use crate::report::{FullReport, Verdict};
 

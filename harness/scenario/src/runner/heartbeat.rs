@@ -4,11 +4,11 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::timeline::{Kind, Recorder, millis};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use crate::mutex::lock;
-use crate::timeline::{Kind, Recorder, millis};
 
 /// How often it runs.
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -1,11 +1,11 @@
 //! Removes a run's secrets from its results, before they are printed or written.
 
+use rehearse_nomad::finding::{Finding, Subject};
+use rehearse_nomad::secrets::RunSecrets;
 use serde_json::Value;
 
-use crate::finding::{Finding, Subject};
 use crate::report::{Configuration, FullReport};
 use crate::scenario::Scenario;
-use crate::secrets::RunSecrets;
 use crate::step::Step;
 
 impl Scenario {

@@ -5,11 +5,11 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::target::{AgentInfo, AgentState};
 
 use crate::lists::joined_if_any;
-use crate::nomad::ApiError;
 use crate::step::Scene;
-use crate::target::{AgentInfo, AgentState};
 
 /// How long an agent with this machine's own architecture may take to report its leader. It answers that
 /// without asking another server.

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Recorder;
+
 use crate::fault::AnyFault;
 use crate::pick::Pick;
-use crate::spec::AgentName;
 use crate::step::journal::{Journal, RunChange};
 use crate::step::{Ledger, Scene, StepError, inject_and_check};
-use crate::target::Target;
-use crate::timeline::Recorder;
 
 /// Injects a fault, records it in the cluster's journal, and checks its effect. Returns the agents.
 ///

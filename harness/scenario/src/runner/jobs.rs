@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look, PollError};
 use serde_json::Value;
 
 use super::restore::restore_job;
 use crate::adapt;
-use crate::directory::Directory;
 use crate::guard::Ownership;
-use crate::nomad::ApiError;
-use crate::poll::{self, Look, PollError};
 use crate::probe::look::answered;
 use crate::step::Scene;
 use crate::workload::WRITER_JOB_PREFIX;

@@ -1,5 +1,6 @@
 //! Measures during a run whether this machine works well.
 
+use rehearse_nomad::timeline::Recorder;
 use serde::{Deserialize, Serialize};
 
 use super::disk::Disk;
@@ -7,7 +8,6 @@ use super::heartbeat::Heartbeat;
 use super::strain::{self, Strain};
 use crate::step::Scene;
 use crate::step::slowdown::LoadHistory;
-use crate::timeline::Recorder;
 
 /// What was wrong with this machine during a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

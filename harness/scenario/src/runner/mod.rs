@@ -35,21 +35,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::target::{Capability, Target};
+use rehearse_nomad::timeline::{Kind, Listener, Recorder, millis};
+use rehearse_nomad::{finding, spent};
 
-use crate::causes::with_causes;
 use crate::diagnosis::{self, Lookout, reporting};
-use crate::finding;
 use crate::inventory::{self, Inventory};
-use crate::journal::JournalError;
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, FullReport, Report, Verdict};
 use crate::scenario::Scenario;
-use crate::secrets::RunSecrets;
-use crate::spent;
 use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, heal_all, last_check};
-use crate::target::{Capability, Target};
-use crate::timeline::{Kind, Listener, Recorder, millis};
 use crate::workload::StopReason;
 
 #[doc(hidden)]
@@ -196,7 +195,9 @@ async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target
 
 /// Waits until a cluster is as healthy as it must be before the first step. This only reads.
 #[doc(hidden)]
-pub async fn wait_until_healthy(target: &dyn Target) -> Result<(), crate::poll::PollError> {
+pub async fn wait_until_healthy(
+    target: &dyn Target,
+) -> Result<(), rehearse_nomad::poll::PollError> {
     fitness::wait(&Scene::without_run(target)).await
 }
 

@@ -7,17 +7,16 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::future::{join_all, join3};
+use rehearse_nomad::client::types::{Deployment, NodeStub};
+use rehearse_nomad::client::{Api, Query};
+use rehearse_nomad::directory::{Directory, Entry, Read};
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Kind, Recorder, Standing, Stretches, millis};
 use tokio::task::JoinSet;
 
-use crate::directory::{Directory, Entry, Read};
 use crate::job::{InNamespace, JobName};
 use crate::mutex::lock;
-use crate::nomad::types::Deployment;
-use crate::nomad::types::NodeStub;
-use crate::nomad::{Api, Query};
-use crate::poll;
-use crate::spec::AgentName;
-use crate::timeline::{Kind, Recorder, Standing, Stretches, millis};
 
 /// How often each server is asked for the leader. For most runs, this is more exact than the report can show.
 const SERVER_INTERVAL: Duration = Duration::from_millis(250);

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use rehearse_nomad::advisories::CRASH_ON_OOM_SCORE;
+use rehearse_nomad::client::types::{AllocStub, Evaluation};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::spec::Role;
 use semver::Version;
 use serde_json::Value;
 
 use crate::adapt::json::{list, text};
-use crate::nomad::types::{AllocStub, Evaluation};
-use crate::nomad::{Api, ApiError, Query};
 use crate::scenario::Scenario;
-use crate::spec::Role;
 use crate::step::Scene;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
@@ -155,7 +155,7 @@ fn driver_failure(allocations: &[AllocStub]) -> Option<String> {
     let failure = events.find(|event| event.event_type == "Driver Failure")?;
     Some(format!(
         "the clients cannot start any task: {}",
-        crate::escape::words(&failure.display_message)
+        rehearse_nomad::escape::words(&failure.display_message)
     ))
 }
 

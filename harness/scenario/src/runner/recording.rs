@@ -1,11 +1,11 @@
 //! Everything that the verdict of a run depends on, as a value that can be stored.
 
+use rehearse_nomad::finding::{Finding, Kind};
 use serde::{Deserialize, Serialize};
 
 use super::MachineLoad;
 use super::result::StepsResult;
 use crate::diagnosis::{self, Seen};
-use crate::finding::{Finding, Kind};
 use crate::report::Verdict;
 
 /// What a run has seen. It contains the user's jobs with their secrets.

@@ -8,14 +8,16 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Folder, Interrupt, MachineLoad, Options};
-use crate::finding::Finding;
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::timeline::Listener;
+
+use super::{Folder, MachineLoad, Options};
 use crate::guard::Guard;
 use crate::job::Application;
 use crate::report::notes;
-use crate::secrets::RunSecrets;
 use crate::step::inputs::{AgentFiles, StepInputs};
-use crate::timeline::Listener;
 
 /// How to run a scenario. The first fields are those of [`Options`].
 #[doc(hidden)]

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{ControlError, Target};
 
-use crate::causes::with_causes;
 use crate::scenario::Scenario;
-use crate::spec::AgentName;
 use crate::step::Scene;
-use crate::target::{ControlError, Target};
 
 /// The state of the agents' networks and limits, or the error why it is not known.
 pub(super) type States = BTreeMap<AgentName, Result<String, String>>;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, ApiError, Query, segment};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look, PollError};
 use serde_json::{Value, json};
 
-use crate::directory::Directory;
-use crate::nomad::{Api, ApiError, Query, segment};
-use crate::poll::{self, Look, PollError};
 use crate::probe::deployment::{lacks_healthy_canaries, needs_promotion};
 use crate::probe::look::{answered, or_error};
 

@@ -1,10 +1,10 @@
 //! The result of a run's steps, and what can change it afterwards.
 
+use rehearse_nomad::finding::{Finding, Kind};
 use serde::{Deserialize, Serialize};
 
 use crate::diagnosis::Diagnosis;
 use crate::failure_kind::FailureKind;
-use crate::finding::{Finding, Kind};
 use crate::report::Verdict;
 use crate::step::StepError;
 

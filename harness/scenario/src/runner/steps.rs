@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::timeline::millis;
+
 use super::RunRequest;
 use super::result::StepsResult;
-use crate::causes::with_causes;
 use crate::diagnosis::Lookout;
 use crate::report::{FullReport, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::soak::coverage::{self, Coverage};
 use crate::soak::purge;
 use crate::step::{Scene, Step, StepPosition};
-use crate::timeline::millis;
 
 /// Ends a soak between two rounds. The first round is always complete: without it, the run would prove nothing.
 struct TimeLimit {

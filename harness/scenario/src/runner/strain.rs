@@ -8,10 +8,10 @@ use std::hint::black_box;
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
+use rehearse_nomad::timeline::{Kind, Recorder};
 
 use super::gauge::Gauge;
 use crate::step::slowdown::{LoadHistory, WINDOW, lower_median};
-use crate::timeline::{Kind, Recorder};
 
 /// How often it computes. This uses 2 % of a core.
 const INTERVAL: Duration = Duration::from_millis(500);

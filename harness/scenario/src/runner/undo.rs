@@ -3,19 +3,18 @@
 
 use std::sync::Arc;
 
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::journal::{self, JournalError};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target;
 use serde_json::Value;
 
+use super::{fitness, jobs};
 use crate::fault::AnyFault;
 use crate::guard::{self, Guard, Ownership};
-use crate::journal::{self, JournalError};
-use crate::nomad::{Api, ApiError};
-use crate::spec::AgentName;
 use crate::step::inputs::StepInputs;
 use crate::step::journal::{Change, Journal, RunChange, RunEntry};
 use crate::step::{Left, RunJob, Scene, heal_all};
-use crate::target::Target;
-
-use super::{fitness, jobs};
 
 /// Which changes to undo.
 #[derive(Clone, Copy, Debug)]
@@ -237,15 +236,16 @@ fn add_to_scene(scene: &Scene<'_>, change: &RunChange) {
 mod tests {
     use std::time::Duration;
 
+    use rehearse_nomad::spec::Role;
+    use rehearse_nomad::timeline::Kind;
+
     use super::*;
     use crate::fake::{Defects, FakeTarget};
     use crate::fault::Fault;
     use crate::pick::Pick;
     use crate::runner::{Options, Undone, run, undo_remaining_changes};
     use crate::scenario::Scenario;
-    use crate::spec::Role;
     use crate::step::Step;
-    use crate::timeline::Kind;
 
     fn server(number: u16) -> AgentName {
         AgentName::new(Role::Server, number)
@@ -267,7 +267,7 @@ mod tests {
             .fold(Scenario::new("test", ""), Scenario::then);
         let (sender, reached) = tokio::sync::oneshot::channel();
         let sender = std::sync::Mutex::new(Some(sender));
-        let listener = move |event: &crate::timeline::Event| {
+        let listener = move |event: &rehearse_nomad::timeline::Event| {
             if event.kind == Kind::StepStarted && event.detail.contains("wait 600 s") {
                 let sender: Option<tokio::sync::oneshot::Sender<()>> =
                     sender.lock().unwrap().take();

@@ -4,14 +4,13 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-
-use crate::cause_of_end;
-use crate::poll;
-use crate::spec::AgentName;
-use crate::step::{Scene, has_panicked_natively};
-use crate::target::{AgentState, Target};
-use crate::timeline::{Kind, Recorder};
 use rehearse_nomad::emulation::fault_in_log;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target};
+use rehearse_nomad::timeline::{Kind, Recorder};
+use rehearse_nomad::{cause_of_end, poll};
+
+use crate::step::{Scene, has_panicked_natively};
 
 /// How often the agents' processes are checked.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -39,7 +38,10 @@ impl Death {
 }
 
 /// Waits until the run must end early, and returns the reason.
-pub(super) async fn wait_for_early_end(scene: Scene<'_>, interrupt: super::Interrupt) -> String {
+pub(super) async fn wait_for_early_end(
+    scene: Scene<'_>,
+    interrupt: rehearse_nomad::interrupt::Interrupt,
+) -> String {
     tokio::select! {
         biased;
         () = interrupt.raised() => "interrupted".to_owned(),

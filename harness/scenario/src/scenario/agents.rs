@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, FuncCall};
+use rehearse_nomad::spelling::suggest;
 use serde_json::Value as Json;
 
 use super::reader::{Reader, Span};
 use super::value::kind_of;
-use crate::grammar::{Arg, Args, Type, Value, suggest};
+use crate::grammar::{Arg, Args, Type, Value};
 use crate::pick::{BY_NAME, PICKS, Pick};
 use crate::plural::counted;
 
@@ -138,7 +139,7 @@ impl Reader<'_> {
                 [_, Some(number)] => (number, self.clients),
                 _ => {
                     let words = PICKS.iter().map(|known| known.name);
-                    let hint = crate::grammar::nearest(name, words)
+                    let hint = rehearse_hcl::nearest(name, words)
                         .map_or_else(String::new, |near| format!(", or the word `{near}`"));
                     let message = format!(
                         "`{name}` is not the name of an agent (expected e.g. `server-1` or `client-2`{hint})"

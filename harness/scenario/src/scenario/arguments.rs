@@ -6,13 +6,14 @@ use std::time::Duration;
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Block;
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::spelling::suggest;
 use serde_json::Value as Json;
 
 use super::duration;
 use super::reader::Reader;
 use super::value::kind_of;
-use crate::grammar::{Arg, Args, Need, Type, Value, suggest};
-use crate::nomad::DEFAULT_NAMESPACE;
+use crate::grammar::{Arg, Args, Need, Type, Value};
 use crate::step::check_path;
 
 /// What is known from other arguments of the same block.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::grammar::suggest;
+use rehearse_nomad::spelling::suggest;
 
 /// Each unit in nanoseconds.
 const UNITS: [(&str, f64); 6] = [

@@ -2,7 +2,7 @@
 //! lines, and no two empty lines in a row. It works line by line, so that comments stay where they are. Texts
 //! are not changed.
 
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 
 use super::problem::{Problem, ScriptError};
 
@@ -11,7 +11,7 @@ use super::problem::{Problem, ScriptError};
 /// # Errors
 /// [`ScriptError`] if it is not valid HCL.
 pub fn format(file: &str, text: &str) -> Result<String, ScriptError> {
-    hcl_text::parse_body(text).map_err(|error| ScriptError {
+    text::parse_body(text).map_err(|error| ScriptError {
         problems: vec![Problem::syntax(file, error)],
     })?;
     let mut lines = indent_lines(text);
@@ -35,7 +35,7 @@ pub fn format(file: &str, text: &str) -> Result<String, ScriptError> {
 
 /// Returns the content of a script without its layout.
 fn meaning(text: &str) -> Option<hcl::Body> {
-    Some(hcl_text::parse_body(text).ok()?.into())
+    Some(text::parse_body(text).ok()?.into())
 }
 
 /// A line of the script.

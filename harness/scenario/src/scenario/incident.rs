@@ -2,7 +2,7 @@
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::Block;
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 use serde::{Deserialize, Serialize};
 
 use super::library::Script;
@@ -26,7 +26,7 @@ pub struct Incident {
 /// Returns whether a script has an incident. If it cannot be parsed, it counts if it contains the word. The
 /// error is reported when the script is read.
 pub(super) fn has_incident(script: &Script) -> bool {
-    match hcl_text::parse_body(rehearse_jobspec::without_mark(&script.text)) {
+    match text::parse_body(rehearse_hcl::without_mark(&script.text)) {
         Ok(body) => body
             .get_blocks("scenario")
             .any(|scenario| scenario.body.has_blocks("incident")),

@@ -8,16 +8,17 @@ use std::path::Path;
 use hcl_edit::Span as _;
 use hcl_edit::expr::{Expression, Traversal};
 use hcl_edit::structure::{Block, Body};
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
 use rehearse_jobspec::jobspec::{self, Values, ValuesFile};
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::spelling::suggest;
 use serde_json::{Map, Value as Json};
 
 use super::library;
 use super::problem::Problem;
 use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
-use crate::grammar::{JobText, suggest};
-use crate::nomad::DEFAULT_NAMESPACE;
+use crate::grammar::JobText;
 use crate::step::Step;
 
 /// What a script must know about a job.
@@ -92,7 +93,7 @@ impl Reader<'_> {
             Ok(text) => {
                 let name = at.file_name().unwrap_or_default().to_string_lossy();
                 let name = name.split('.').next().unwrap_or_default();
-                return self.parse_job(shown, name, rehearse_jobspec::without_mark(&text));
+                return self.parse_job(shown, name, rehearse_hcl::without_mark(&text));
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 let hint = suggest_file(&at, path);
@@ -104,7 +105,7 @@ impl Reader<'_> {
     }
 
     fn parse_job(&mut self, file: String, name: &str, text: &str) -> Option<JobFile> {
-        let body = match hcl_text::parse_job(text) {
+        let body = match text::parse_job(text) {
             Ok(body) => body,
             Err(error) => {
                 self.problems.push(Problem::syntax(&file, error));
@@ -208,7 +209,7 @@ pub(super) fn first_not_simulated(steps: &[Step]) -> Option<(&str, String)> {
 
 /// Returns the ID of the job in a text.
 pub(crate) fn job_id(hcl: &str) -> Option<String> {
-    let body = hcl_text::parse_job(hcl).ok()?;
+    let body = text::parse_job(hcl).ok()?;
     body.get_blocks("job").find_map(first_label)
 }
 
@@ -245,7 +246,7 @@ fn suggest_file(at: &Path, path: &str) -> String {
         .flatten()
         .map(|entry| entry.file_name().to_string_lossy().into_owned())
         .collect();
-    let near = crate::grammar::nearest(&wanted, names.iter().map(String::as_str));
+    let near = rehearse_hcl::nearest(&wanted, names.iter().map(String::as_str));
     let built_in = library::job_names().find(|name| *name == path);
     match (near, built_in) {
         (_, Some(name)) => format!(" (did you mean `builtin.{name}`?)"),

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::wildcard::Wildcards;
 use rehearse_nomad::listing::{self, Depth, Reason};
+use rehearse_nomad::spelling::suggest;
 
 use super::incident::{self, OUTAGES};
 use super::problem::ScriptError;
 use super::{ENDING, Scenario, script};
-use crate::grammar::suggest;
 
 /// Embeds files of a folder, as pairs of name and text.
 macro_rules! embedded {
@@ -574,7 +574,7 @@ mod tests {
             assert!(
                 scenario
                     .needs()
-                    .contains(&crate::target::Capability::RealNomad)
+                    .contains(&rehearse_nomad::target::Capability::RealNomad)
             );
             assert!(!find("*").contains(&script) && !find(OUTAGES).contains(&script));
         }

@@ -21,13 +21,13 @@ mod variables;
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::spec::{DataSize, Role};
+use rehearse_nomad::target::{Capability, Target};
+use rehearse_nomad::time_scale::TimeScale;
 use semver::{Version, VersionReq};
 use serde::{Deserialize, Serialize};
 
-use crate::spec::{DataSize, Role};
 use crate::step::{ExactCluster, Step, all_steps};
-use crate::target::{Capability, Target};
-use crate::time_scale::TimeScale;
 
 #[doc(hidden)]
 pub use crate::need::ClusterNeed;

@@ -1,10 +1,11 @@
 //! Finds steps that may give an agent a second network fault, which makes a run inconclusive.
 
+use rehearse_nomad::spec::Role;
+
 use super::Problem;
 use super::reader::{Reader, Span};
 use crate::fault::AnyFault;
 use crate::pick::{Pick, has_role};
-use crate::spec::Role;
 
 /// The agents of a step. For `last` and `each`, it is the choice that they repeat.
 #[derive(Clone)]

@@ -3,9 +3,8 @@
 use std::fmt;
 use std::ops::Range;
 
-use rehearse_jobspec::hcl_text::SyntaxError;
-
-use crate::escape;
+use rehearse_hcl::text::SyntaxError;
+use rehearse_nomad::escape;
 
 /// A problem in a file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,13 +9,13 @@ use std::path::Path;
 use hcl_edit::Span as _;
 use hcl_edit::structure::Block;
 use rehearse_hcl::source::Origin;
+use rehearse_nomad::spelling::suggest;
 
 use super::Variable;
 use super::job_file::JobFacts;
 use super::network_faults::{Chosen, NetworkFault};
 use super::problem::Problem;
 use crate::fault::AnyFault;
-use crate::grammar::suggest;
 
 /// A position in the text.
 pub(super) type Span = Option<Range<usize>>;

@@ -1,14 +1,14 @@
 //! Generates `docs/scenario-reference.md` from the tables of the language.
 
+use rehearse_nomad::target::Capability;
+
+use super::library;
 use crate::fault::AnyFault;
 use crate::grammar::{Arg, Need};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
 use crate::step::{Choice, FORMS, Form, Label};
-use crate::target::Capability;
 use crate::workload::WORKLOADS;
-
-use super::library;
 
 /// Returns the reference in Markdown.
 #[must_use]

@@ -12,12 +12,12 @@ use rehearse_hcl::functions::from_json;
 use rehearse_hcl::language::SCENARIOS;
 use rehearse_hcl::source::{Origin, Site, Source};
 use rehearse_hcl::value::{Value, Why};
+use rehearse_nomad::spelling::suggest;
 use serde_json::{Map, Value as Json};
 
 use super::Variable;
 use super::problem::Problem;
 use super::reader::Reader;
-use crate::grammar::suggest;
 
 impl Reader<'_> {
     /// Returns the value of an expression. If there is a problem, reports it and returns `None`. For lists

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::measure::Measure;
+use rehearse_nomad::measure::Measure;
+
 use crate::pick::Pick;
 use crate::report::scheduler::Reached;
 use crate::step::Step;

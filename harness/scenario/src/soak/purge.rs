@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use rehearse_nomad::advisories::CRASH_ON_PURGE;
+use rehearse_nomad::poll::{self, Look};
 
 use crate::job::JobName;
-use crate::poll::{self, Look};
 use crate::step::Scene;
 
 const INTERVAL: Duration = Duration::from_millis(50);

@@ -9,15 +9,15 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use rehearse_nomad::client::{Api, ApiError, Query, segment};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
 use serde_json::Value;
 
 use super::{Scene, StepError};
-use crate::directory::{Directory, Entry};
 use crate::failure_kind::FailureKind;
 use crate::mutex::lock;
-use crate::nomad::{Api, ApiError, Query, segment};
-use crate::poll::{self, Look};
-use crate::spec::AgentName;
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(50);
 /// How long a comparison between two steps may take. The one at the end of the run waits longer.
@@ -323,16 +323,16 @@ fn last_error_of_fsm(log: &str) -> Option<String> {
         let short: String = words.chars().take(QUOTED_MAX).collect();
         error
             .contains("nomad.fsm")
-            .then(|| crate::escape::words(&short).to_string())
+            .then(|| rehearse_nomad::escape::words(&short).to_string())
     })
 }
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
     use serde_json::json;
 
     use super::*;
-    use crate::spec::Role;
 
     fn jobs(all: &[(&str, u64)]) -> Indexes {
         let entry = |(id, index): &(&str, u64)| {

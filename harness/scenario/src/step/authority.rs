@@ -4,12 +4,13 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{CertificateKind, Signer};
+
 use super::{Form, Scene, Step, StepError, rotate};
-use crate::causes::with_causes;
-use crate::nomad::ApiError;
-use crate::poll::{self, Look};
-use crate::spec::AgentName;
-use crate::target::{CertificateKind, Signer};
 
 /// How long an agent may take to trust other authorities. A reload takes only a moment.
 const TRUSTED_WITHIN: Duration = Duration::from_secs(15);

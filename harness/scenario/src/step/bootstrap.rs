@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::{AgentName, Role};
+
 use super::{Scene, Step, StepError};
 use crate::pick::agent_names;
-use crate::poll::Look;
-use crate::spec::{AgentName, Role};
 
 /// The servers must first find each other, and elect a leader.
 const WITHIN: Duration = Duration::from_secs(60);

@@ -6,22 +6,22 @@ use std::fmt;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, Exchange, Token};
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::CertificateKind;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
 use super::{Form, Scene, Statement, Step, StepError, json_path, saved};
-use crate::causes::with_causes;
-use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::mutex::lock;
-use crate::nomad::{Api, Exchange, Token};
 use crate::pick::{Pick, agent_names};
-use crate::poll::Look;
-use crate::spec::Role;
-use crate::target::CertificateKind;
 
 /// How long to retry until the reason of a refusal by TLS arrives: the server closes the connection, and the
 /// client may see that first.

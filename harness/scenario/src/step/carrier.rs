@@ -1,13 +1,14 @@
 //! Carries new words of the language in a [`Step`], which is released and cannot get variants. They travel in a private
 //! field of [`Step::Cluster`]. So ask a step with these methods: a `match` on its variant misses them.
 
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Capability;
+
 use super::table::Entry;
 use super::{AddedStep, ExactCluster, Step};
 use crate::fault::AnyFault;
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
-use crate::spec::Role;
-use crate::target::Capability;
 
 impl Step {
     pub(super) fn carrying(step: AddedStep) -> Self {

@@ -4,16 +4,16 @@ use std::fmt;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::timeline::Kind;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
 use super::check_addresses::Addresses;
 use super::{Form, Scene, Step, StepError};
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
-use crate::timeline::Kind;
 
 const WITHIN: Duration = Duration::from_secs(300);
 /// How much of the end of its output is kept.

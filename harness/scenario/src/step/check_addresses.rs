@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::directory::Directory;
 use tokio::task::JoinSet;
 
 use super::Scene;
-use crate::directory::Directory;
 use crate::job::{JobName, OwnJob, as_word};
 use crate::probe::own_services::addresses;
 

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 
 use super::{Choice, Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::scenario::agents_per_region;
-use crate::spec::Role;
-use crate::target::Target;
 
 pub(super) const FORM: Form = Form {
     name: "cluster",

@@ -4,20 +4,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use rehearse_nomad::agent_config::parse_agent_self;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::finding;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{CertificateKind, Signer};
 use serde::{Deserialize, Serialize};
 
 use super::{
     AddedStep, Choice, Form, Scene, Step, StepError, StepOptions, authority, restart, rotate,
 };
-use crate::agent_config::parse_agent_self;
-use crate::finding;
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
-use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
-use crate::poll::Look;
-use crate::spec::AgentName;
-use crate::target::{CertificateKind, Signer};
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const RELOADS_WITHIN: Duration = Duration::from_secs(15);

@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use rehearse_nomad::client::{Query, segment};
+use rehearse_nomad::poll::{self, Look};
 use semver::Version;
 use uuid::Uuid;
 
@@ -12,8 +14,6 @@ use super::options::with_options;
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
-use crate::nomad::{Query, segment};
-use crate::poll::{self, Look};
 use crate::probe::look::answer;
 
 /// The first version that recognizes a repeated dispatch by its token.

@@ -5,16 +5,16 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::try_join_all;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::poll::{self, Look};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::write::{Resend, write};
 use super::{AddedStep, Scene, Step, StepError, hold, operator};
 use crate::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
-use crate::nomad::Api;
-use crate::nomad::types::AllocStub;
 use crate::plural::counted;
-use crate::poll::{self, Look};
 use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(500);

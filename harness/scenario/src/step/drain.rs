@@ -5,15 +5,15 @@ use std::fmt;
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::client::types::DrainSpec;
+use rehearse_nomad::timeline::Kind;
 
 use super::evidence::Unchecked;
 use super::{Form, Scene, Step, StepError};
 use crate::fault::{self, Fault};
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
-use crate::nomad::types::DrainSpec;
 use crate::pick::Pick;
-use crate::timeline::Kind;
 
 pub(super) const FORM: Form = Form {
     name: "drain",

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 
 use super::{Scene, Step, StepError};
-use crate::poll;
 
 const INTERVAL: Duration = Duration::from_millis(200);
 

@@ -1,13 +1,14 @@
 //! Why a step did not pass: it failed, or its result is unknown.
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::poll::PollError;
+use rehearse_nomad::target::ControlError;
+
 use super::Scene;
-use crate::causes::with_causes;
 use crate::failure_kind::FailureKind;
-use crate::journal::JournalError;
 use crate::pick::PickError;
-use crate::poll::PollError;
 use crate::scenario::USE_NOMAD;
-use crate::target::ControlError;
 
 /// The HTTP status with which simulated agents answer what they do not simulate.
 pub(super) const NOT_IMPLEMENTED: u16 = 501;

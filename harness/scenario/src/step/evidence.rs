@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+
 use super::{ActiveFault, Scene, StepError};
 use crate::fault::{AnyFault, Fault};
-use crate::poll::{Look, eventually};
-use crate::spec::AgentName;
 
 /// How long an effect may take to show. Some faults restart the agent, which must answer first.
 const SHOWS_WITHIN: Duration = Duration::from_secs(15);

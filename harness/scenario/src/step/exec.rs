@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+
 use super::options::with_options;
 use super::{Form, Scene, Step, StepError, saved};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
 use crate::pick::Pick;
-use crate::poll::{Look, eventually};
-use crate::spec::AgentName;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 

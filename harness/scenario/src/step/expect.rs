@@ -3,18 +3,18 @@
 
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 
 use super::reasons::with_reasons;
 use super::{
     AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, agreement, fresh, hold,
 };
-use crate::finding::Kind;
 use crate::grammar::{Arg, Type};
-use crate::measure::Measure;
 use crate::pick::Pick;
 use crate::probe::{AnyProbe, Condition, Probe};
-use crate::timeline::millis;
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
 const INTERVAL: Duration = Duration::from_millis(100);

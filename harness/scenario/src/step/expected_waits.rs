@@ -1,9 +1,10 @@
 //! Records the groups of which a scenario has expected that they do not run. `expect "settled"` accepts their wait.
 
+use rehearse_nomad::client::Api;
+
 use super::expect::When;
 use super::{AddedStep, Call, Scene, Step};
 use crate::job::JobName;
-use crate::nomad::Api;
 use crate::probe::{AnyProbe, Condition, deployment};
 
 /// The fields and values with which Nomad's API says that an allocation waits for a node.

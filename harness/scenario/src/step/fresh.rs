@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::poll::Look;
 
 use super::expect::When;
 use super::heartbeats::LONGEST;
 use super::{Scene, StepError};
-use crate::directory::Directory;
-use crate::finding::Kind;
 use crate::lists::joined;
-use crate::poll::Look;
 use crate::probe::evidence::{About, Evidence, IfOld};
 use crate::probe::{Condition, Probe};
 

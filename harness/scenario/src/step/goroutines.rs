@@ -3,14 +3,15 @@
 use std::path::Path;
 use std::time::Duration;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, Exchange};
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::ControlError;
+
 use super::{Scene, StepError};
-use crate::causes::with_causes;
 use crate::failure_kind::FailureKind;
 use crate::files::write_whole;
-use crate::nomad::{Api, Exchange};
-use crate::poll;
-use crate::spec::AgentName;
-use crate::target::ControlError;
 
 /// How long before the kill they are read. The target kills the agent, and does not wait for us.
 const BEFORE_KILL: Duration = Duration::from_secs(10);
@@ -79,8 +80,9 @@ async fn read(api: &Api) -> Result<String, String> {
 mod tests {
     use std::cell::Cell;
 
+    use rehearse_nomad::target::{Killed, STOP_WITHIN};
+
     use super::*;
-    use crate::target::{Killed, STOP_WITHIN};
 
     /// Stops an agent that would end after `takes`, and answers after `answers` unless it is gone by then. Returns the
     /// error, the saved file, and whether the agent was asked.

@@ -1,15 +1,15 @@
 //! Heals faults, the newest first.
 
 use futures::FutureExt as _;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::ControlError;
+use rehearse_nomad::timeline::Kind;
 
 use super::{ActiveFault, Form, Label, Scene, Step, StepError};
-use crate::causes::with_causes;
 use crate::fault::{AnyFault, Fault, failure};
 use crate::grammar::{Arg, Type};
 use crate::pick;
-use crate::spec::Role;
-use crate::target::ControlError;
-use crate::timeline::Kind;
 
 pub(super) const FORM: Form = Form {
     name: "heal",

@@ -4,10 +4,10 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::poll::{self, Look};
 
 use super::{Form, Scene, Step, StepError};
-use crate::directory::Entry;
-use crate::poll::{self, Look};
 
 /// A client sends a heartbeat every 10 to 20 s, and repeats a failed one after 1 to 30 s.
 pub(super) const LONGEST: Duration = Duration::from_secs(50);

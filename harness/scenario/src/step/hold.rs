@@ -3,12 +3,13 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::poll::{self, Look, PollError};
+
 use super::reasons::with_reasons;
 use super::{Form, Scene, Step, StepError, fresh};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::mutex::lock;
-use crate::poll::{self, Look, PollError};
 use crate::probe::Probe;
 
 /// How often to check the condition.

@@ -1,20 +1,20 @@
 //! Injects a fault into all chosen agents at once.
 
 use futures::future::join_all;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{self, Capability};
+use rehearse_nomad::timeline::Kind;
 
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
 use super::{Form, Label, Scene, Step, StepError};
-use crate::companion::Product;
 use crate::fault::{AnyFault, Fault};
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::probe::leader;
-use crate::spec::AgentName;
-use crate::target::{self, Capability};
-use crate::timeline::Kind;
 
 pub(super) const FORM: Form = Form {
     name: "inject",

@@ -4,15 +4,15 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::journal::JournalError;
 use serde_json::Value;
 
 use super::submitted::replaces_deployment;
 use super::{AddedStep, Scene, Step, StepError};
 use crate::adapt::json::{list, services, text};
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::job::JobName;
-use crate::journal::JournalError;
 use crate::probe::{AnyProbe, Condition};
 use crate::workload::Workload;
 

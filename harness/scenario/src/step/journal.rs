@@ -5,15 +5,15 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Mutex;
 
+use rehearse_nomad::journal::{self, JournalError, Numbered};
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{ActiveFault, Left, RunJob};
 use crate::fault::{AnyFault, Fault};
-use crate::journal::{self, JournalError, Numbered};
 use crate::mutex::lock;
-use crate::owner::Owner;
-use crate::spec::AgentName;
 
 pub use crate::former_types::{Entry, changes_of_dead_runs};
 

@@ -4,14 +4,14 @@
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::Role;
 
 use super::agreement::{self, Comparison, INTERVAL, RaftState};
 use super::{Scene, StepError};
-use crate::directory::{Directory, Entry};
-use crate::finding::Kind;
-use crate::nomad::{Api, ApiError, Query};
-use crate::poll::Look;
-use crate::spec::Role;
 
 /// How long agents may need after a start. This includes an election.
 const WITHIN: Duration = Duration::from_secs(60);

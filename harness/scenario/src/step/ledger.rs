@@ -7,11 +7,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::spec::AgentName;
+
 use super::evidence::Unchecked;
-use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
 use crate::mutex::lock;
-use crate::spec::AgentName;
 
 /// A fault on an agent.
 #[derive(Clone, Debug, PartialEq)]

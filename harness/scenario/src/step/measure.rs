@@ -2,11 +2,12 @@
 
 use std::fmt;
 
+use rehearse_nomad::measure::Measure;
+
 use super::{Choice, Form, Label, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::lists::joined;
-use crate::measure::Measure;
 
 pub(super) const FORM: Form = Form {
     name: "measure",

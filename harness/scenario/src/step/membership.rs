@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
 use super::{ActiveFault, AddedStep, Form, Scene, Step, StepError, configure, inject};
@@ -9,7 +10,6 @@ use crate::fault::Fault;
 use crate::grammar::{Arg, Args, Type};
 use crate::lists::quoted;
 use crate::pick::Pick;
-use crate::spec::Role;
 
 pub(super) const ADD_CLIENT: Form = Form {
     name: "add_client",

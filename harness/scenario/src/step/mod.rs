@@ -79,6 +79,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use self::expect::When;
@@ -87,8 +89,6 @@ use crate::fault::{AnyFault, Fault};
 use crate::need::ClusterNeed;
 use crate::pick::Pick;
 use crate::probe::{AnyProbe, Condition, Probe};
-use crate::spec::Role;
-use crate::target::Capability;
 use crate::workload::{Load, Workload};
 
 pub use crate::former_types::Injection;

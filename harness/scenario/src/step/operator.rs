@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, Query, segment};
+use rehearse_nomad::poll::{Look, eventually};
 use serde_json::{Value, json};
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
-use crate::nomad::{Api, Query, segment};
-use crate::poll::{Look, eventually};
 
 /// How long the scheduler may take to begin a deployment.
 const BEGINS_WITHIN: Duration = Duration::from_secs(15);

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 
 use super::{Scene, Step, StepError, goroutines};
 use crate::grammar::{Arg, Args, Type};
-use crate::spec::AgentName;
 
 /// The argument of steps that stop agents.
 pub(super) const STOP_WITHIN: Arg = Arg::optional(
@@ -113,7 +113,7 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
 pub(super) async fn stop(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
     let target = scene.target;
     let within = scene.options.within;
-    let limit = scene.allowed(within.unwrap_or(crate::target::STOP_WITHIN));
+    let limit = scene.allowed(within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
     let stop = match within {
         _ if keeps_tasks(scene, agent) => target.stop_keeping_tasks(agent, limit),
         Some(_) => target.stop_within(agent, limit),

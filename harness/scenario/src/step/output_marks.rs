@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::{Api, Stream};
+
 use super::{Scene, Step};
-use crate::nomad::{Api, Stream};
 use crate::probe::Condition;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);

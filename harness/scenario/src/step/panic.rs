@@ -1,10 +1,11 @@
 //! A panic of Nomad fails a run, whatever step came before.
 
+use rehearse_nomad::cause_of_end;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target};
+
 use super::{Scene, StepError};
-use crate::cause_of_end;
 use crate::failure_kind::FailureKind;
-use crate::spec::AgentName;
-use crate::target::{AgentState, Target};
 
 /// The exit code of a Go program that has panicked.
 const EXIT_CODE: i64 = 2;

@@ -2,10 +2,10 @@
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::timeline::Kind;
 
 use super::{Scene, Step, StepError};
-use crate::causes::with_causes;
-use crate::timeline::Kind;
 
 /// The position of a step in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,14 +3,14 @@
 use std::fmt;
 use std::time::Duration;
 
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::poll::{self, Look};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::write::{Resend, write};
 use super::{AddedStep, Scene, Step, StepError};
-use crate::nomad::types::AllocStub;
 use crate::plural::counted;
-use crate::poll::{self, Look};
 use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(250);

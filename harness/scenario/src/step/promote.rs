@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::types::Deployment;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look};
+
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
-use crate::nomad::types::Deployment;
-use crate::poll::{self, Look};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries, needs_promotion};
 
 const INTERVAL: Duration = Duration::from_millis(200);

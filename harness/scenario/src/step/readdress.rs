@@ -4,6 +4,9 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::Kind;
 
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
@@ -11,9 +14,6 @@ use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
 use crate::pick::Pick;
-use crate::poll::{Look, eventually};
-use crate::spec::AgentName;
-use crate::timeline::Kind;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(50);

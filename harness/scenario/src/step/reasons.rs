@@ -2,14 +2,15 @@
 
 use std::time::{Duration, SystemTime};
 
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::cause::Reason;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::spec::AgentName;
+
 use super::{Scene, StepError};
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
-use crate::nomad::ApiError;
-use crate::nomad::cause::Reason;
-use crate::nomad::types::AllocStub;
 use crate::probe::{Condition, Probe};
-use crate::spec::AgentName;
 
 /// The types of events with which a client reports that it cannot start a task.
 const START_ERRORS: [&str; 4] = [

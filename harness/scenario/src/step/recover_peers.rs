@@ -1,10 +1,11 @@
 //! Recovers servers that cannot elect a leader, as Nomad's guide "Outage recovery" describes it: writes their
 //! addresses to `peers.json`.
 
+use rehearse_nomad::spec::Role;
+
 use super::readdress::while_stopped;
 use super::{Form, Scene, Step, StepError};
 use crate::pick::agent_names;
-use crate::spec::Role;
 
 const TIMELINE_NAME: &str = "recover peers";
 

@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::CertificateKind;
 
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
-use crate::nomad::{Api, ApiError};
 use crate::pick::Pick;
-use crate::poll::{self, Look};
 use crate::probe::look::{answer, answered, done_if};
-use crate::spec::AgentName;
-use crate::target::CertificateKind;
 
 /// How long an agent may take to use its new certificate. A reload takes only a moment.
 const USED_WITHIN: Duration = Duration::from_secs(15);

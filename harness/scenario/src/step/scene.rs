@@ -9,6 +9,14 @@ use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, join_all};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::{Kind, Recorder};
 use semver::Version;
 
 use super::inputs::StepInputs;
@@ -16,21 +24,13 @@ use super::jobs::{Registered, RunJob};
 use super::journal::Journal;
 use super::slowdown::LoadHistory;
 use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
-use crate::companion::Product;
-use crate::directory::Directory;
 use crate::fault::{AnyFault, Fault};
-use crate::finding::Finding;
 use crate::guard::Guard;
 use crate::job::JobName;
-use crate::journal::JournalError;
-use crate::measure::Measure;
 use crate::mutex::lock;
 use crate::pick::{Pick, PickError, agent_names};
 use crate::probe::Probe;
 use crate::probe::settled::Violations;
-use crate::spec::{AgentName, Role};
-use crate::target::Target;
-use crate::timeline::{Kind, Recorder};
 use crate::workload::{Losses, Outcome, Running, StopReason};
 
 /// Completes when the run must end at once, and returns the reason.

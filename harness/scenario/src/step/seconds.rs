@@ -16,7 +16,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(d: D) -> Result<Duration, D
 /// Returns seconds for a sentence: to a tenth, or to a thousandth if that would hide too much.
 pub(super) fn rounded(duration: Duration) -> f64 {
     // `as_secs_f64` adds two numbers, which can leave a long tail of digits.
-    crate::poll::rounded(duration).as_millis() as f64 / 1000.0
+    rehearse_nomad::poll::rounded(duration).as_millis() as f64 / 1000.0
 }
 
 #[cfg(test)]

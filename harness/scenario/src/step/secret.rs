@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::companion::Product;
+
 use super::{Form, Scene, Step, StepError};
-use crate::companion::Product;
 use crate::grammar::{Arg, Type};
 
 pub(super) const FORM: Form = Form {

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use rehearse_nomad::client::types::{AllocStub, TaskState};
+use rehearse_nomad::poll::Look;
+
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
-use crate::nomad::types::{AllocStub, TaskState};
-use crate::poll::Look;
 use crate::probe::look::answer;
 
 /// A client reports its allocations five times a second.

@@ -5,12 +5,13 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, ApiError, Token};
+use rehearse_nomad::poll::Look;
+
 use super::write::{Resend, write};
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::mutex::lock;
-use crate::nomad::{Api, ApiError, Token};
-use crate::poll::Look;
 
 /// How long restoring may take. A cluster without state must first elect a leader.
 const RESTORED_WITHIN: Duration = Duration::from_secs(30);

@@ -1,6 +1,8 @@
 //! Registers a job from its text. The cluster parses it, so that each version of Nomad applies its own
 //! syntax.
 
+use rehearse_nomad::client::types::JobRegistered;
+use rehearse_nomad::client::{Api, ApiError};
 use serde_json::{Value, json};
 
 use super::error::NOT_IMPLEMENTED;
@@ -10,8 +12,6 @@ use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Type};
 use crate::guard::Ownership;
-use crate::nomad::types::JobRegistered;
-use crate::nomad::{Api, ApiError};
 use crate::scenario::is_built_in_job;
 
 pub(super) const FORM: Form = Form {

@@ -3,13 +3,13 @@
 //! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
 //! after the scenario has expected the failure, or has changed the job again.
 
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::Look;
 use serde_json::Value;
 
 use super::{Call, Scene, Step};
 use crate::adapt::json::text;
-use crate::directory::Directory;
 use crate::job::JobName;
-use crate::poll::Look;
 use crate::probe::look::answer;
 use crate::probe::{Condition, deployment};
 

@@ -1,10 +1,11 @@
 //! Adapts steps to clusters with faster timers and to slow agents. Scripts contain times as on a normal Nomad
 //! cluster. They are converted here.
 
+use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::time_scale::TimeScale;
+
 use super::{AddedStep, Scene, Step, When};
 use crate::probe::Condition;
-use crate::slowness::Slowness;
-use crate::time_scale::TimeScale;
 
 /// Measurements whose name ends like this are times. The others are counts, which do not depend on the time
 /// scale.

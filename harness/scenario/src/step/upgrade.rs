@@ -3,6 +3,10 @@
 use std::time::Duration;
 
 use futures::future::join_all;
+use rehearse_nomad::poll::Look;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::AgentState;
+use rehearse_nomad::timeline::Kind;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
 use super::{AddedStep, Form, Scene, Step, StepError};
@@ -10,11 +14,7 @@ use crate::fault::Fault;
 use crate::grammar::{Arg, Type};
 use crate::lists::quoted;
 use crate::pick::Pick;
-use crate::poll::Look;
 use crate::probe::look::{answer, done_if};
-use crate::spec::AgentName;
-use crate::target::AgentState;
-use crate::timeline::Kind;
 
 /// If a client's first registration fails, it tries again after 15 to 30 s.
 const REGISTERS_WITHIN: Duration = Duration::from_secs(60);

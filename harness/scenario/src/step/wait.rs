@@ -4,12 +4,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::poll::{Look, PollError, eventually, rounded};
+use rehearse_nomad::timeline;
 
 use super::{Scene, StepError};
 use crate::failure_kind::FailureKind;
-use crate::finding::Kind;
-use crate::poll::{Look, PollError, eventually, rounded};
-use crate::timeline;
 
 /// Below this slowdown, a limit holds as it is written.
 const SLOWDOWN_MIN: f64 = 2.0;

@@ -4,11 +4,12 @@
 use std::future::Future;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spent;
+
 use super::{Scene, StepError};
 use crate::failure_kind::FailureKind;
-use crate::nomad::{Api, ApiError};
-use crate::poll::{self, Look};
-use crate::spent;
 
 /// How long to retry if the cluster has no leader. An election takes 1 to 4 s in
 /// Nomad, and more if the votes are split.

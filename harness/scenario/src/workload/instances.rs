@@ -7,16 +7,16 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::directory::Read;
+use rehearse_nomad::poll;
 use tokio::sync::Notify;
 
 use super::{Context, Load};
-use crate::directory::Read;
 use crate::job::Endpoint;
 use crate::job::request::Question;
 use crate::mutex::lock;
-use crate::nomad::Api;
-use crate::nomad::types::AllocStub;
-use crate::poll;
 use crate::probe::http::Port;
 use crate::probe::service::{self, Placed};
 

@@ -10,17 +10,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Kind, millis};
 use tokio::sync::oneshot;
 use tokio::time::MissedTickBehavior;
 
 use super::{Context, Outcome, Workload};
-use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
-use crate::measure::Measure;
 use crate::plural::counted;
-use crate::spec::AgentName;
-use crate::timeline::{Kind, millis};
 
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
@@ -131,7 +131,10 @@ async fn sample(
     }
 }
 
-fn parse_answer(context: &Context, answer: Result<Option<String>, crate::nomad::ApiError>) -> View {
+fn parse_answer(
+    context: &Context,
+    answer: Result<Option<String>, rehearse_nomad::client::ApiError>,
+) -> View {
     match answer {
         Ok(Some(address)) => match context.agents().at(&address) {
             Some(leader) => View::Leader(leader.info.name.clone()),
@@ -384,8 +387,9 @@ fn longest_silence<'a>(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
+
     use super::*;
-    use crate::spec::Role;
 
     fn server(number: u16) -> AgentName {
         AgentName::new(Role::Server, number)

@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::measure::{Measure, longest_pause};
+use rehearse_nomad::timeline::{Kind, Recorder, Sample, Series, millis};
 use serde::{Deserialize, Serialize};
 
 use super::instances::{Instance, Instances};
@@ -15,10 +17,8 @@ use super::{Context, Outcome};
 use crate::failure_kind::FailureKind;
 use crate::job::Endpoint;
 use crate::lists::{joined, tally};
-use crate::measure::{Measure, longest_pause};
 use crate::mutex::lock;
 use crate::probe::http::{GetError, Refusal};
-use crate::timeline::{Kind, Recorder, Sample, Series, millis};
 
 /// The longest time without an answer that does not count as a gap. Nomad needs at least 10 s to notice a lost client.
 const GAP_MAX: Duration = Duration::from_secs(3);

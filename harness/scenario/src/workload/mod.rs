@@ -19,20 +19,20 @@ use std::future::Future;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
+use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::measure::{Measure, quantile};
+use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::time_scale::TimeScale;
+use rehearse_nomad::timeline::{Kind, Recorder, millis};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
-use crate::directory::{Directory, Entry};
 use crate::failure_kind::FailureKind;
 use crate::grammar::Word;
 use crate::job::{Endpoint, OwnService};
-use crate::measure::{Measure, quantile};
-use crate::slowness::Slowness;
 use crate::step::Ledger;
-use crate::target::Target;
-use crate::time_scale::TimeScale;
-use crate::timeline::{Kind, Recorder, millis};
 
 pub use load::Load;
 pub(crate) use load_result::{Failure, Losses, Sent};
@@ -239,7 +239,7 @@ impl Context {
             }
             tokio::select! {
                 result = running.next() => results.extend(result),
-                () = crate::poll::rest(LOOK_FOR_SERVERS) => {}
+                () = rehearse_nomad::poll::rest(LOOK_FOR_SERVERS) => {}
             }
         }
     }

@@ -5,17 +5,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::client::types::{AllocStub, Job};
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::Kind;
 use tokio::sync::oneshot;
 
 use super::{Breach, Context, Outcome, StopReason, Workload};
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
-use crate::measure::Measure;
-use crate::nomad::ApiError;
-use crate::nomad::types::{AllocStub, Job};
-use crate::poll;
-use crate::spec::AgentName;
-use crate::timeline::Kind;
 
 pub(crate) const HEALTHY_LEAST: &str = "healthy_least";
 pub(crate) const REPLACING_MOST: &str = "replacing_most";
@@ -298,9 +298,9 @@ fn group_limits(job: &Job) -> Vec<(String, GroupLimits)> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::client::types::{AllocDeploymentStatus, TaskGroup, UpdateStrategy};
+
     use super::*;
-    use crate::nomad::types::TaskGroup;
-    use crate::nomad::types::{AllocDeploymentStatus, UpdateStrategy};
 
     fn job(version: u64) -> Job {
         let group = TaskGroup {

@@ -1,18 +1,18 @@
 //! A test's way to all instances of a service: for requests at a fixed rate, or for its own connections.
 
+use rehearse_nomad::client::SERVER_HOLD;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::target::Target;
+use rehearse_nomad::timeline::Recorder;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
 use super::instances::Instances;
 use super::load::{self, CONNECT_WITHIN, Loss};
 use super::{Context, Load, Outcome, Running};
-use crate::directory::Directory;
 use crate::job::request::{Question, Request};
 use crate::job::{Endpoint, JobName};
-use crate::nomad::SERVER_HOLD;
 use crate::probe::http::Port;
-use crate::target::Target;
-use crate::timeline::Recorder;
 
 /// Requests per second, as in the built-in scenarios.
 const RATE: u32 = 50;

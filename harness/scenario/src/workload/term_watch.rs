@@ -7,16 +7,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use rehearse_nomad::client::types::AgentSelf;
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::measure::Measure;
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+
 use super::{Breach, Context, Outcome, Workload};
-use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Number, Word};
 use crate::lists::quoted;
-use crate::measure::Measure;
-use crate::nomad::types::AgentSelf;
 use crate::plural::counted;
-use crate::poll;
-use crate::spec::AgentName;
 
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {
@@ -124,8 +125,9 @@ fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
+
     use super::*;
-    use crate::spec::Role;
 
     fn led_terms(all: &[(u16, &[u64])]) -> Vec<(AgentName, LedTerms)> {
         let led_by_server = |(number, terms): &(u16, &[u64])| {

@@ -8,19 +8,19 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use futures::{FutureExt as _, StreamExt as _, stream};
+use rehearse_nomad::client::{ApiError, SERVER_HOLD};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::measure::{Measure, longest_pause};
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::timeline::{Kind, Recorder, Sample, Series, millis};
 use tokio::sync::oneshot;
 
 use super::writer_book::JobWrites;
 use super::writer_lane::{Lane, Observations, SharedObservations};
 use super::{Breach, Context, Outcome, Workload};
-use crate::directory::Directory;
 use crate::failure_kind::FailureKind;
 use crate::grammar::{Arg, Number, Type, Word};
-use crate::measure::{Measure, longest_pause};
-use crate::nomad::{ApiError, SERVER_HOLD};
 use crate::plural::counted;
-use crate::poll::{self, Look};
-use crate::timeline::{Kind, Recorder, Sample, Series, millis};
 
 /// The syntax in scripts.
 pub(super) const WORD: Word<Workload> = Word {

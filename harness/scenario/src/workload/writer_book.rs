@@ -6,7 +6,7 @@
 //! increases its version by exactly one, starting at 0. So the version is the number of stored writes, and a
 //! lost write is also found if later ones were stored.
 
-use crate::nomad::types::Job;
+use rehearse_nomad::client::types::Job;
 
 /// The key of the counter in the job's metadata.
 pub(super) const COUNTER: &str = "counter";

@@ -10,20 +10,20 @@ use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use rehearse_nomad::client::{ApiError, SERVER_HOLD};
+use rehearse_nomad::directory::Entry;
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Kind, Recorder, millis};
+use rehearse_nomad::token_wait::TokenWait;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use super::writer_book::{COUNTER, JobWrites};
 use super::{Breach, Context};
-use crate::directory::Entry;
 use crate::failure_kind::FailureKind;
 use crate::mutex::lock;
-use crate::nomad::{ApiError, SERVER_HOLD};
-use crate::poll;
-use crate::spec::AgentName;
-use crate::timeline::{Kind, Recorder, millis};
-use crate::token_wait::TokenWait;
 
 /// The time limit of a write: as long as a server may hold it, plus one second.
 const WRITE_WITHIN: Duration = SERVER_HOLD.saturating_add(Duration::from_secs(1));

@@ -3,10 +3,10 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::Watched;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun};
+use rehearse_nomad::escape;
 
 use crate::context::Context;
 use crate::print::output;

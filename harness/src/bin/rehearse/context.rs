@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use nomad_harness::docker::{self, Docker};
-use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::user_data::Workbench;
 use nomad_harness::host::Host;
-use nomad_harness::runner::{TestInputs, UndoScope};
 use nomad_harness::runs::{ClusterSource, NewClusters};
-use nomad_harness::target::docker::{
+use rehearse_cluster::backend::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
+use rehearse_cluster::docker::{self, Docker};
+use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_scenario::runner::{TestInputs, UndoScope};
 
 use crate::command_line::settings;
 use crate::leftovers;

@@ -1,14 +1,14 @@
 //! Faults and jobs that a killed run left on a cluster that the user keeps. Commands warn about them; `heal`, `start`
 //! and the next run undo them.
 
-use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::fault::AnyFault;
-use nomad_harness::runner::{self, UndoScope};
-use nomad_harness::spec::AgentName;
-use nomad_harness::step::journal::{Change, RunChange, left_by_dead_runs};
-use nomad_harness::target::Target;
-use nomad_harness::target::docker::Folder;
+use rehearse_cluster::backend::Folder;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target;
+use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::runner::{self, UndoScope};
+use rehearse_scenario::step::journal::{Change, RunChange, left_by_dead_runs};
 
 use crate::print::output;
 
@@ -76,9 +76,10 @@ pub async fn undo(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
+    use rehearse_scenario::fault::Fault;
+
     use super::*;
-    use nomad_harness::fault::Fault;
-    use nomad_harness::spec::Role;
 
     #[test]
     fn the_warning_names_the_killed_run_and_what_it_left() {

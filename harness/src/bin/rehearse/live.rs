@@ -8,13 +8,11 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{data_dir, named_workspace};
-use nomad_harness::live::{
-    Attached, Description, MachineSearch, Operator, PlannedRun, Reporting, Request, Session, Survey,
-};
+use nomad_harness::live::{PlannedRun, Reporting, Request, Session};
 use nomad_harness::runs::{Reporter, ScenarioRun, secrets};
-use nomad_harness::target::Target as _;
-use nomad_harness::terraform::workspace;
-use rehearse_live::attach::Keys;
+use rehearse_live::attach::{Attached, Description, Keys, MachineSearch, Operator, Survey};
+use rehearse_nomad::target::Target as _;
+use rehearse_terraform::workspace;
 use serde_json::{Value, json};
 
 use crate::command_line::effect::{Invocation, is_in};
@@ -162,7 +160,7 @@ fn read(path: &Path) -> Result<Description, Failure> {
     };
     let text = bytes
         .map_err(|error| error.to_string())
-        .and_then(agent::jobspec::decode);
+        .and_then(rehearse_jobspec::jobspec::decode);
     let text = text.map_err(|why| {
         Failure::input(format!("cannot read `{file}`: {why}"))
             .hint("terraform show -json | rehearse ... --attach -")

@@ -16,8 +16,8 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{FromArgMatches as _, Parser};
-use nomad_harness::environment::Environment;
 use nomad_harness::failure::Failure;
+use rehearse_nomad::environment::Environment;
 use rehearse_nomad::exit::Exit;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::layer::SubscriberExt as _;
@@ -66,7 +66,7 @@ fn log_libraries() {
 
 fn main() -> ExitCode {
     // Inside containers this program runs as the agent, the sample web server or one of the tools.
-    let args = agent::tools::arguments();
+    let args = rehearse_tools::tools::arguments();
     if let Some(first) = args.first()
         && agent::is_part(first)
     {

@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::client::Api;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::spec::AgentName;
+use rehearse_scenario::adapt::json::list;
 use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
 
 use super::Risk;
-use crate::adapt::json::list;
-use crate::nomad::Api;
-use crate::nomad::types::AllocStub;
-use crate::spec::AgentName;
 
 /// By default, Nomad accepts 100 connections from one address.
 const READS_AT_ONCE: usize = 16;

@@ -9,12 +9,13 @@ use rehearse_live::attach::{Abilities, Group};
 use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
 
 pub(super) use self::losses::read_disks;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{Capability, Target};
+use rehearse_scenario::fault::Fault;
+use rehearse_scenario::report::ranges;
+
 use super::protected;
 use super::reach::{Agents, Hit, Reach};
-use crate::fault::Fault;
-use crate::report::ranges;
-use crate::spec::{AgentName, Role};
-use crate::target::{Capability, Target};
 
 /// What an agent's settings make it do when it is stopped.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Tests of the plan's decisions, on three servers and three clients.
 
+use rehearse_nomad::client::types::AllocStub;
+
 use super::*;
-use crate::nomad::types::AllocStub;
 
 /// A job's namespace and ID, its type, and the numbers of its clients.
 type Placed<'a> = (&'a str, &'a str, &'a [u16]);
@@ -32,7 +33,8 @@ fn reach(steps: &str, avoided: BTreeSet<AgentName>) -> Reach {
     let text = format!(
         "scenario \"t\" {{\ndescription = \"a\"\nsubmit {{ job = builtin.whoami }}\n{steps}\n}}"
     );
-    let scenario = crate::scenario::read("t.hcl", &text, None, &Default::default()).unwrap();
+    let scenario =
+        rehearse_scenario::scenario::read("t.hcl", &text, None, &Default::default()).unwrap();
     let names = |role| Vec::from_iter((1..=3).map(|number| AgentName::new(role, number)));
     let agents = Agents {
         servers: names(Role::Server),

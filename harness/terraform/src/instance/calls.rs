@@ -6,14 +6,14 @@ use std::rc::Rc;
 
 use hcl_edit::Span;
 use hcl_edit::structure::Block;
+use rehearse_hcl::eval::{EvalError, Scope, fault};
+use rehearse_hcl::functions::cleaned;
+use rehearse_hcl::value::{Unknown, Why};
 
 use super::{CalledModule, ModuleInstance, ModuleLocation};
 use crate::definition::{Declared, Definition};
-use crate::eval::{EvalError, Scope, fault};
-use crate::functions::cleaned;
 use crate::provider::Providers;
 use crate::resource::{Key, eval_or_unknown};
-use crate::value::{Unknown, Why};
 use crate::variables::{self, Variable, VariableError};
 
 /// The maximum depth of modules. A deeper one probably contains itself.

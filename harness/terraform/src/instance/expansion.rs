@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use hcl_edit::Span;
 use hcl_edit::structure::Block;
+use rehearse_hcl::eval::{EvalError, Evaluated, Scope, eval, fault, text_of};
 use rehearse_hcl::outdated::bool_as_number;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Unknown, Value};
 
 use super::ModuleInstance;
 use crate::definition::Declared;
-use crate::eval::{EvalError, Evaluated, Scope, eval, fault, text_of};
 use crate::resource::Key;
-use crate::source::Site;
-use crate::value::{Unknown, Value};
 
 /// The instances of one resource or module block.
 #[derive(Clone)]
@@ -73,7 +73,7 @@ impl ModuleInstance {
                 Value::Unknown(why) => return Ok(unknown_count(why, "count")),
                 value => value
                     .as_number()
-                    .and_then(crate::Number::as_usize)
+                    .and_then(rehearse_hcl::Number::as_usize)
                     .ok_or_else(|| {
                         let written = text_of(&count.value, origin);
                         self.count_error(site, "`count` must be a whole number", &written, &value)

@@ -10,15 +10,15 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
+use rehearse_hcl::eval::{EvalError, Scope, eval, fault};
 use rehearse_hcl::order::compute;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Unknown, Value};
 
 use super::definition::{Definition, ResourceId};
-use super::eval::{EvalError, Scope, eval, fault};
 use super::order::{Cache, Part};
 use super::provider::{self, Providers};
 use super::resource::{Resource, eval_or_unknown};
-use super::source::Site;
-use super::value::{Unknown, Value};
 use super::variables::{Variable, VariableError};
 
 pub(super) use self::expansion::Expanded;

@@ -4,17 +4,17 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use rehearse_hcl::eval::{EvalError, Evaluated, Found, Names, Scope, eval, fault};
+use rehearse_hcl::functions::cleaned;
 use rehearse_hcl::order::Compute;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 
 use super::{CalledModule, ModuleInstance};
 use crate::definition::ResourceId;
-use crate::eval::{EvalError, Evaluated, Found, Names, Scope, eval, fault};
-use crate::functions::cleaned;
 use crate::order::{EarlyValues, Part, references};
 use crate::private_files::is_private;
 use crate::resource::Resource;
-use crate::source::Site;
-use crate::value::Value;
 use crate::variables::PLACEHOLDER;
 
 impl Names for ModuleInstance {

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hcl_edit::structure::Block;
+use rehearse_hcl::eval::{Names as _, Scope, fault};
+use rehearse_hcl::value::{ResourceValue, Unknown, Value, Why};
 
 use super::ModuleInstance;
-use crate::data;
 use crate::definition::{Declared, ResourceId};
-use crate::eval::{Names as _, Scope, fault};
-use crate::provider;
 use crate::resource::{self, Key, Resource};
-use crate::value::{ResourceValue, Unknown, Value, Why};
 use crate::variables::PLACEHOLDER;
+use crate::{data, provider};
 
 /// The data source that reads the outputs of another configuration.
 const READS_STATE: &str = "terraform_remote_state";

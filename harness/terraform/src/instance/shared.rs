@@ -6,15 +6,16 @@ use std::path::{Path, PathBuf};
 use std::rc::{Rc, Weak};
 use std::sync::Arc;
 
+use rehearse_hcl::eval::{EvalError, fault};
+use rehearse_hcl::provenance::Provenance;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+
 use super::ModuleInstance;
 use crate::definition::{Definition, DefinitionError};
-use crate::eval::{EvalError, fault};
 use crate::fetched::DownloadedModules;
 use crate::order::{EarlyValues, Part};
-use crate::provenance::Provenance;
 use crate::remote_state::OtherStates;
-use crate::source::Site;
-use crate::value::Value;
 use crate::{MissingNames, limits};
 
 /// Data that all modules of a configuration share.

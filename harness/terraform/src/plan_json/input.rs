@@ -1,10 +1,10 @@
 //! Determines whether a text is a plan, a state or the output of a test.
 
+use rehearse_hcl::source::Source;
 use serde_json::Value as Json;
 
 use super::{FORMAT, PlanJsonError, WITHOUT_PLAN};
 use crate::Basis;
-use crate::source::Source;
 
 /// Determines whether the text is a plan, a state or a test.
 pub(super) fn detect_input(source: &Source) -> Result<(Basis, Json), PlanJsonError> {

@@ -17,13 +17,13 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
+use rehearse_hcl::source::{Site, Source};
 use serde_json::Value as Json;
 
 use self::input::detect_input;
 use self::references::References;
 use self::settings::{outputs, providers, remarks, requirements, variables};
 use super::resource::Resource;
-use super::source::{Site, Source};
 use super::{Basis, Configuration, Unevaluated};
 
 pub use self::error::PlanJsonError;

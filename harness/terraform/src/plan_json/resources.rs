@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_hcl::functions::from_json;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, ResourceValue, Unknown, Value, Why};
 use serde_json::Value as Json;
 
 use super::PlanReader;
 use crate::definition::ResourceId;
-use crate::functions::from_json;
 use crate::resource::{Key, Lifecycle, Resource};
-use crate::source::Site;
-use crate::value::{Cause, ResourceValue, Unknown, Value, Why};
 use crate::{Basis, Unevaluated};
 
 /// Attributes that contain IDs of other resources. They are replaced with addresses.

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::Type;
+use rehearse_hcl::functions::from_json;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 use serde_json::Value as Json;
 
-use crate::Type;
-use crate::functions::from_json;
 use crate::resource::Resource;
-use crate::source::Site;
-use crate::value::Value;
 use crate::variables::Variable;
 use crate::{Provider, Remark, Requirements};
 

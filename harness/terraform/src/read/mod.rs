@@ -5,13 +5,14 @@ use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use rehearse_hcl::eval::EvalError;
+use rehearse_hcl::provenance::Provenance;
+
 use crate::collector::Collector;
 use crate::definition::{Definition, DefinitionError};
-use crate::eval::EvalError;
 use crate::fetched::DownloadedModules;
 use crate::instance::{DefinitionCache, ModuleInstance, SharedState};
 use crate::order::EarlyValues;
-use crate::provenance::Provenance;
 use crate::remote_state::OtherStates;
 use crate::requirements::requirements;
 use crate::variables::{self, Inputs, VariableError};

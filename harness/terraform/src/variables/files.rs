@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use hcl_edit::Span;
+use rehearse_hcl::eval::{EvalError, Scope, eval, fault};
+use rehearse_hcl::functions::{cleaned, from_json};
+use rehearse_hcl::source::{Origin, Site, Source, parse_body};
+use rehearse_hcl::value::Value;
 
 use super::VariableError;
-use crate::eval::{EvalError, Scope, eval, fault};
-use crate::functions::{cleaned, from_json};
-use crate::source::{Origin, Site, Source, parse_body};
-use crate::value::Value;
 
 #[derive(Clone)]
 pub(super) struct RawValue {

@@ -8,14 +8,13 @@ use std::sync::Arc;
 
 use hcl_edit::Span;
 use hcl_edit::structure::Block;
-use rehearse_hcl::nearest;
+use rehearse_hcl::eval::{EvalError, Scope, eval, fault, text_of};
+use rehearse_hcl::source::{Origin, Site, Source};
+use rehearse_hcl::value::{Unknown, Value, Why};
+use rehearse_hcl::{Type, nearest};
 
 use self::files::{RawValue, automatic_files, read_file};
-use super::Type;
 use super::definition::{Declared, Definition};
-use super::eval::{EvalError, Scope, eval, fault, text_of};
-use super::source::{Origin, Site, Source};
-use super::value::{Unknown, Value, Why};
 
 pub use self::files::examples;
 

@@ -1,9 +1,11 @@
 //! Judges each run of `mistakes.rs` from its recording, and records it again on real Nomad.
 
-use nomad_harness::finding::{Finding, Kind, Subject, to_notes};
-use nomad_harness::report::Verdict;
-use nomad_harness::runner::{MachineLoad, RunRecording};
-use rand::{SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::SeedableRng as _;
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
+use rehearse_nomad::finding::{Finding, Kind, Subject, to_notes};
+use rehearse_scenario::report::Verdict;
+use rehearse_scenario::runner::{MachineLoad, RunRecording};
 use serde_json::{Value, json};
 
 use super::mistakes::{CASES, Case, Expected, LIVE};

@@ -539,7 +539,7 @@ async fn an_image_for_another_architecture_is_a_mistake_only_if_one_was_named() 
     assert_eq!(code, 0, "{text}");
     assert_line(&text, &["stand-in", "docker pull --platform linux/riscv64"]);
 
-    let arch = format!("--arch={}", nomad_harness::spec::Arch::host().unwrap());
+    let arch = format!("--arch={}", rehearse_nomad::spec::Arch::host().unwrap());
     let (code, text) = run(&sandbox, &[&START_WITH_PULLS[..], &[&arch]].concat()).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["was found only for riscv64"]);

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use nomad_harness::finding::Kind;
-use nomad_harness::runner::MachineLoad;
+use rehearse_nomad::finding::Kind;
+use rehearse_scenario::runner::MachineLoad;
 
 use super::judged::{file, findings};
 use super::mistakes::CASES;

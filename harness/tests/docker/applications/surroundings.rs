@@ -145,7 +145,7 @@ async fn the_closed_network_excuses_only_a_task_that_it_has_blocked() {
         "up egress --engine=simulator --format=json --job-network=closed --servers=1 --clients=1";
     let up = sandbox.run_ok(&Vec::from_iter(up.split(' '))).await;
     let up: serde_json::Value = serde_json::from_str(&up).unwrap();
-    let subnet: nomad_harness::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
+    let subnet: rehearse_nomad::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
     let image = containers::image(&sandbox, "egress").await;
     // Nothing listens there, so no query leaves the container.
     let config = format!("image = \"{image}\"\n dns_servers = [\"127.0.0.1\"]");
@@ -206,7 +206,7 @@ async fn assert_tasks_stay_inside(cluster: &str, options: &[&str], client: &str)
     );
     let up = Vec::from_iter(up.split(' ').chain(options.iter().copied()));
     let up: serde_json::Value = serde_json::from_str(&sandbox.run_ok(&up).await).unwrap();
-    let subnet: nomad_harness::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
+    let subnet: rehearse_nomad::spec::Subnet = up["subnet"].as_str().unwrap().parse().unwrap();
     let image = format!("image = \"{}\"", containers::image(&sandbox, cluster).await);
     let in_host_network = format!("{image}\n network_mode = \"host\"");
     let mut groups = String::new();

@@ -1,10 +1,11 @@
 //! Judges each boot of `mistakes.rs` from its recording, and records it again on real Nomad.
 
-use nomad_harness::boot::from_terraform::{Draft, FromError, FromOptions};
 use nomad_harness::failure::Failure;
-use nomad_harness::spec::{Arch, ClusterSpec};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{self, Inputs};
+use nomad_harness::terraform;
+use rehearse_first_boot::from_terraform::{Draft, FromError, FromOptions};
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_terraform::Inputs;
 use serde_json::Value;
 
 use super::mistakes::{
@@ -83,7 +84,7 @@ pub(super) fn judge_with_images(
     images: &[(String, String)],
     recording: Value,
 ) -> (i32, String) {
-    let configuration = terraform::read(dir, &Inputs::default()).unwrap();
+    let configuration = rehearse_terraform::read(dir, &Inputs::default()).unwrap();
     let mut aws = AwsCluster::of(&configuration, dir);
     aws.name_images(images, dir).unwrap();
     let options = FromOptions {

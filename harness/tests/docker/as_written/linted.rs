@@ -1,11 +1,12 @@
 //! `lint` and `up --from` agree. The boots are recordings, so no test here needs a container.
 
-use nomad_harness::boot::from_terraform::{Draft, FromError, FromOptions};
 use nomad_harness::failure::Failure;
-use nomad_harness::lint::{self, Effect, Finding, Severity};
-use nomad_harness::spec::{Arch, ClusterSpec};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{self, Inputs};
+use nomad_harness::terraform;
+use rehearse_first_boot::from_terraform::{Draft, FromError, FromOptions};
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::lint::{self, Effect, Finding, Severity};
+use rehearse_terraform::Inputs;
 
 use super::mistakes::{DOUBTFUL, HEALTHY, OF_FILES, OF_JOINING, OF_SCRIPTS};
 use super::{CLIENT, DATA, Edit, MAIN, SERVER, configuration};
@@ -49,7 +50,7 @@ type SetOption = fn(&mut FromOptions<'_>);
 fn verdicts(edits: &[Edit<'_>], recording: &str, set_option: SetOption) -> Verdicts {
     let folder = configuration(edits);
     let dir = folder.path();
-    let configuration = terraform::read(dir, &Inputs::default()).unwrap();
+    let configuration = rehearse_terraform::read(dir, &Inputs::default()).unwrap();
     let aws = AwsCluster::of(&configuration, dir);
     let mut errors = lint::check(&configuration, &aws, &[]);
     errors.retain(|finding| finding.severity == Severity::Error && finding.effect == Effect::Start);
@@ -192,7 +193,7 @@ fn a_setting_that_an_option_or_a_download_may_give_is_not_called_missing() {
             (SERVER, "systemctl", command),
             (CLIENT, "systemctl", command),
         ]);
-        let configuration = terraform::read(folder.path(), &Inputs::default()).unwrap();
+        let configuration = rehearse_terraform::read(folder.path(), &Inputs::default()).unwrap();
         let aws = AwsCluster::of(&configuration, folder.path());
         let mut findings = lint::check(&configuration, &aws, &[]);
         findings.retain(|finding| ["expect-mismatch", "join-absent"].contains(&finding.rule));

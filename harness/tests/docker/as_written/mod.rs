@@ -11,8 +11,8 @@ pub mod runs;
 
 use std::net::TcpListener;
 
-use nomad_harness::spec::{Arch, ClusterSpec, Subnet};
-use nomad_harness::tls::Authority;
+use rehearse_nomad::spec::{Arch, ClusterSpec, Subnet};
+use rehearse_nomad::tls::Authority;
 
 use super::{Sandbox, needs};
 

@@ -1,7 +1,8 @@
 //! Verdicts that follow from what the configuration says about AWS. They use the healthy recording with other files.
 
-use nomad_harness::terraform::aws::pem_body;
-use nomad_harness::terraform::{self, Inputs};
+use nomad_harness::terraform;
+use rehearse_plan::aws::pem_body;
+use rehearse_terraform::Inputs;
 use serde_json::Value;
 
 use super::judged::judge_edited;
@@ -99,7 +100,8 @@ resource "tls_locally_signed_cert" "agent" {
 
 fn certificates_of_terraform_need_their_names_uses_and_issuer() {
     let resources = (MAIN, "provider", CERTIFICATES);
-    let read = terraform::read(configuration(&[resources]).path(), &Inputs::default()).unwrap();
+    let read =
+        rehearse_terraform::read(configuration(&[resources]).path(), &Inputs::default()).unwrap();
     let mut recording = healthy();
     for machine in ["server", "client"] {
         replace(

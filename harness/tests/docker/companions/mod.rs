@@ -5,8 +5,8 @@ pub mod scenarios;
 use std::os::unix::fs::PermissionsExt as _;
 
 use nomad_harness::Source;
-use nomad_harness::docker::labels;
-use nomad_harness::poll::{Look, eventually};
+use rehearse_cluster::docker::labels;
+use rehearse_nomad::poll::{Look, eventually};
 
 use super::needs::find;
 use super::{COMMAND_MAX, Sandbox};
@@ -131,7 +131,7 @@ async fn the_library_starts_both_beside_nomad_itself_and_they_need_a_token() {
     ] {
         let mut one = cluster.companion(name).unwrap();
         one.put(path, &body).await.unwrap();
-        one.token = nomad_harness::nomad::Token::new("anonymous".to_owned());
+        one.token = rehearse_nomad::client::Token::new("anonymous".to_owned());
         assert_eq!(
             one.put(path, &body).await.unwrap_err().status(),
             Some(403),

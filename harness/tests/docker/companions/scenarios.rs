@@ -1,6 +1,6 @@
 //! Each scenario for Consul and Vault passes, and fails without what protects the cluster.
 
-use nomad_harness::report::{Report, Verdict};
+use rehearse_scenario::report::{Report, Verdict};
 
 use crate::Sandbox;
 use crate::needs::{Need, Test};

@@ -7,15 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::future::join_all;
-use nomad_harness::engine::EngineRequest;
-use nomad_harness::probe::probe_words;
-use nomad_harness::scenario::{self, Scenario};
-use nomad_harness::spec::Arch;
-use nomad_harness::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
-use nomad_harness::target::Capability;
-use nomad_harness::timeline::Recorder;
-use nomad_harness::workload::{Outcome, WORKLOADS};
-use nomad_harness::{Cluster, Source, process};
+use nomad_harness::{Cluster, Source};
+use rehearse_cluster::engine::EngineRequest;
+use rehearse_cluster::process;
+use rehearse_nomad::spec::Arch;
+use rehearse_nomad::target::Capability;
+use rehearse_nomad::timeline::Recorder;
+use rehearse_scenario::probe::probe_words;
+use rehearse_scenario::scenario::{self, Scenario};
+use rehearse_scenario::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
+use rehearse_scenario::workload::{Outcome, WORKLOADS};
 
 use self::table::SITUATIONS;
 use crate::Sandbox;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use nomad_harness::poll;
+use rehearse_nomad::poll;
 use serde_json::{Value, json};
 
 use super::AWS;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use nomad_harness::poll::{self, Look};
+use rehearse_nomad::poll::{self, Look};
 use serde_json::{Value, json};
 
 use super::machines::Machines;

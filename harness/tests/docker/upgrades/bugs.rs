@@ -1,6 +1,6 @@
 //! Each scenario of the group `bugs` fails at its last step on a version with the bug, and passes on a fixed one.
 
-use nomad_harness::report::Verdict;
+use rehearse_scenario::report::Verdict;
 
 use crate::Sandbox;
 use crate::needs::{Need, Test, find};
@@ -35,7 +35,7 @@ pub(crate) fn tests() -> Vec<Test> {
 
 async fn check((name, affected, fixed): (&str, &str, Option<&str>)) {
     let sandbox = Sandbox::new().await;
-    let script = nomad_harness::scenario::chosen(&[name.to_owned()], sandbox.folder.path())
+    let script = rehearse_scenario::scenario::chosen(&[name.to_owned()], sandbox.folder.path())
         .unwrap()
         .remove(0);
     let report = super::run(

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use nomad_harness::nomad::{Api, ApiError, Query};
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::report::Verdict;
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_scenario::report::Verdict;
 use serde_json::{Value, json};
 
 use super::snapshots::up;

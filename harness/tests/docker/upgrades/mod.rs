@@ -5,7 +5,7 @@ pub mod forecast;
 pub mod snapshots;
 pub mod stored;
 
-use nomad_harness::report::{Report, Verdict};
+use rehearse_scenario::report::{Report, Verdict};
 
 use super::needs::find;
 use super::{Sandbox, containers};

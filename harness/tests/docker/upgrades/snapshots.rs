@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::time::Duration;
 
-use nomad_harness::nomad::{Api, Query};
-use nomad_harness::poll::{Look, eventually};
-use nomad_harness::report::Verdict;
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::{DockerCluster, StateRoot};
+use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_nomad::client::{Api, Query};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::target::Target as _;
+use rehearse_scenario::report::Verdict;
 use serde_json::{Value, json};
 
 use super::nomad;

@@ -1,7 +1,7 @@
 //! A step leaves the same state in the servers as the command of Nomad that it stands for. Otherwise, an upgrade would
 //! be tested with a state that no real cluster has.
 
-use nomad_harness::report::Verdict;
+use rehearse_scenario::report::Verdict;
 use serde_json::Value;
 
 use super::{HERE, nomad, run};

@@ -11,9 +11,11 @@ use std::sync::Arc;
 
 pub use policy::{Level, Policy, PolicyError};
 
-use crate::plant::{self, Plant};
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{AclToken, TokenType};
+use rehearse_tools::plant::{self, Plant};
+
 use crate::state::State;
-use crate::types::{AclToken, Nanos, TokenType};
 
 /// The name of the policy for requests without a token.
 const ANONYMOUS: &str = "anonymous";
@@ -164,8 +166,9 @@ fn rules<'a>(state: &State, names: impl IntoIterator<Item = &'a str>) -> Policy 
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::AclPolicy;
+
     use super::*;
-    use crate::types::AclPolicy;
 
     fn state(rules: &[(&str, &str)]) -> State {
         let mut state = State::default();

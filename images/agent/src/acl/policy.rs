@@ -2,9 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::text;
 use rehearse_jobspec::wildcard::Wildcards;
-
-use crate::hcl_text;
 
 /// A level of permission.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -91,7 +90,7 @@ impl Policy {
     /// # Errors
     /// If the text is not valid HCL, or if Nomad does not support a block, key or value.
     pub fn parse(rules: &str) -> Result<Self, PolicyError> {
-        let body: hcl::Body = hcl_text::parse_body(rules)
+        let body: hcl::Body = text::parse_body(rules)
             .map_err(|error| PolicyError(error.to_string()))?
             .into();
         if let Some(attribute) = body.attributes().next() {

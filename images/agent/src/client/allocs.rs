@@ -6,6 +6,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Allocation, Node};
 use tokio::sync::{mpsc, watch};
 
 use super::Servers;
@@ -14,10 +16,8 @@ use super::runner::{AllocRunner, LastContact, Message, Setup, View};
 use super::store::{Record, Store};
 use super::task::AllocContext;
 use super::updates::Updates;
-use crate::clock;
 use crate::drivers::TaskHandle;
 use crate::drivers::docker::Docker;
-use crate::types::{Allocation, Node};
 
 /// How long one blocking query waits. Nomad waits 5 minutes. A shorter time costs little, and the
 /// client notices sooner if a server hangs.
@@ -49,7 +49,7 @@ pub(super) struct Allocs {
     pub(super) dir: PathBuf,
     pub(super) store: Store,
     pub(super) updates: Updates,
-    /// When a server last answered ([`crate::types::Nanos`] since the epoch); 0 if none did yet.
+    /// When a server last answered ([`rehearse_hcl::duration::Nanos`] since the epoch); 0 if none did yet.
     pub(super) last_contact: LastContact,
     /// The container engine, if the client has one.
     pub(super) docker: Option<Docker>,
@@ -288,7 +288,7 @@ impl Allocs {
             view: runner.view(),
         };
         runners.insert(id, handle);
-        crate::task::spawn(runner.run());
+        rehearse_tools::task::spawn(runner.run());
     }
 
     fn delete_data(&self, id: &str) {

@@ -14,6 +14,10 @@ use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use hyper::client::conn::http1;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Allocation, SECOND, Service, ServiceCheck};
+use rehearse_tools::{stream, task};
 use serde::Serialize;
 use sha2::{Digest as _, Sha256};
 use tokio::net::TcpStream;
@@ -21,11 +25,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::runner::View;
-use crate::clock;
 use crate::rpc::in_gos_words;
-use crate::stream;
-use crate::task;
-use crate::types::{Allocation, Nanos, SECOND, Service, ServiceCheck};
 
 /// The maximum size in bytes of a stored HTTP answer. It is only stored if its status is not 200.
 const MAX_OUTPUT: usize = 3 << 10;
@@ -347,11 +347,11 @@ fn check_id(alloc: &Allocation, service: &Service, check: &ServiceCheck) -> Stri
 mod tests {
     use std::sync::Arc;
 
+    use rehearse_jobspec::types::{AllocatedPort, Job, TaskGroup};
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::TcpListener;
 
     use super::*;
-    use crate::types::{AllocatedPort, Job, TaskGroup};
 
     /// Starts a server that always sends this reply. Returns its port and the last request.
     async fn start_server(reply: &'static str) -> (u16, Arc<std::sync::Mutex<String>>) {

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::clock;
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{TaskEvent, TaskState};
+
 use crate::drivers::raw_exec::Exit;
-use crate::jobspec::duration;
-use crate::types::{Nanos, TaskEvent, TaskState};
 
 /// The number of events that are kept for each task (Nomad's `maxTaskEvents`).
 const MAX_EVENTS: usize = 10;

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{DriverInfo, Node, NodeEligibility, NodeResources, NodeStatus};
+
 use super::ClientConfig;
 use super::identity::Identity;
-use crate::clock;
-use crate::types::{DriverInfo, Node, NodeEligibility, NodeResources, NodeStatus};
 
 /// The speed of a core if the kernel does not report it (virtual machines, s390x).
 const ASSUMED_MHZ: i64 = 1000;

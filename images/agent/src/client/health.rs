@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use crate::clock;
-use crate::jobspec::duration;
-use crate::plant::{self, Plant};
-use crate::types::{Allocation, Hook, JobType, Nanos, Task, TaskState, TaskStateKind};
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Allocation, Hook, JobType, Task, TaskState, TaskStateKind};
+use rehearse_tools::plant::{self, Plant};
 
 /// The result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,8 +137,9 @@ impl HealthRule {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::{Lifecycle, SECOND};
+
     use super::*;
-    use crate::types::{Lifecycle, SECOND};
 
     const RULE: HealthRule = HealthRule {
         min_healthy_time: 10 * SECOND,
@@ -180,7 +181,7 @@ mod tests {
     #[test]
     fn the_defect_min_healthy_time_ignored_reports_healthy_immediately() {
         use TaskStateKind::Running;
-        let _planted = crate::plant::trial::plant(Plant::MinHealthyTimeIgnored);
+        let _planted = rehearse_tools::plant::trial::plant(Plant::MinHealthyTimeIgnored);
         assert_eq!(evaluate(Running, false, Some(105), 105), Verdict::Healthy);
     }
 

@@ -1,11 +1,11 @@
 //! Tests the order of tasks with `lifecycle` hooks, using real processes that write a log.
 
+use rehearse_jobspec::template::Question;
+use rehearse_jobspec::types::{AllocClientStatus, AllocDesiredStatus, Job, TaskStateKind};
 use serde_json::json;
 
-use super::template::Question;
 use super::tests::{Rig, alloc};
 use crate::scheduler::world::from_hcl;
-use crate::types::{AllocClientStatus, AllocDesiredStatus, Job, TaskStateKind};
 
 /// Returns a job whose group has these tasks: name, content of the `lifecycle` block (empty for a main
 /// task), script.
@@ -117,7 +117,7 @@ async fn a_failed_prestart_task_prevents_the_main_task() {
         ("after", POSTSTOP, "say runs"),
     ];
     rig.servers.set_alloc(alloc("a1", job("service", &tasks)));
-    let all_dead = |a: &crate::types::Allocation| {
+    let all_dead = |a: &rehearse_jobspec::types::Allocation| {
         let mut tasks = a.task_states.values();
         a.task_states.len() == 3 && tasks.all(|task| task.state == TaskStateKind::Dead)
     };
@@ -139,7 +139,7 @@ async fn a_stopped_allocation_runs_its_poststop_task() {
         ("after", POSTSTOP, "say runs"),
     ];
     rig.servers.set_alloc(alloc("a1", job("service", &tasks)));
-    let runs = |_: &crate::types::Allocation| logged_lines(&rig, "a1") == ["main runs"];
+    let runs = |_: &rehearse_jobspec::types::Allocation| logged_lines(&rig, "a1") == ["main runs"];
     rig.servers.wait_until("a1", "running", runs).await;
     rig.servers
         .change_alloc("a1", |a| a.desired_status = AllocDesiredStatus::Stop);
@@ -159,7 +159,7 @@ async fn a_restart_can_include_ended_tasks() {
     rig.servers.set_alloc(alloc("a1", job("service", &tasks)));
     let lines = |n: usize| {
         let rig = &rig;
-        move |_: &crate::types::Allocation| logged_lines(rig, "a1").len() == n
+        move |_: &rehearse_jobspec::types::Allocation| logged_lines(rig, "a1").len() == n
     };
     rig.servers.wait_until("a1", "running", lines(2)).await;
     rig.client().restart("a1", None, false).expect("it runs");
@@ -194,7 +194,7 @@ async fn a_dispatched_payload_is_in_the_tasks_directory() {
         )],
     );
     job.payload = Some("aGVsbG8K".to_owned());
-    job.task_groups[0].tasks[0].dispatch_payload = Some(crate::types::DispatchPayload {
+    job.task_groups[0].tasks[0].dispatch_payload = Some(rehearse_jobspec::types::DispatchPayload {
         file: "in/data".to_owned(),
     });
     rig.servers.set_alloc(alloc("a1", job));
@@ -215,11 +215,11 @@ async fn templates_are_written_before_the_task_starts() {
             "cat local/conf >> \"$NOMAD_ALLOC_DIR/turns\"; echo $COLOUR >> \"$NOMAD_ALLOC_DIR/turns\"",
         )],
     );
-    let template = |path: &str, text: &str, envvars| crate::types::Template {
+    let template = |path: &str, text: &str, envvars| rehearse_jobspec::types::Template {
         dest_path: path.to_owned(),
         embedded_tmpl: text.to_owned(),
         envvars,
-        ..crate::types::Template::default()
+        ..rehearse_jobspec::types::Template::default()
     };
     job.task_groups[0].tasks[0].templates = Some(vec![
         template(
@@ -237,15 +237,15 @@ async fn templates_are_written_before_the_task_starts() {
 }
 
 /// Returns a template that prints a service's ports and a variable.
-fn template_with_data(change_mode: &str) -> crate::types::Template {
-    crate::types::Template {
+fn template_with_data(change_mode: &str) -> rehearse_jobspec::types::Template {
+    rehearse_jobspec::types::Template {
         dest_path: "local/conf".to_owned(),
         embedded_tmpl: "{{ with nomadVar \"nomad/jobs/j\" }}{{ .colour }}{{ end }}\
                         {{ range nomadService \"db\" }} {{ .Port }}{{ end }}\n"
             .to_owned(),
         change_mode: change_mode.to_owned(),
         change_signal: "SIGHUP".to_owned(),
-        ..crate::types::Template::default()
+        ..rehearse_jobspec::types::Template::default()
     }
 }
 
@@ -271,7 +271,7 @@ async fn a_template_waits_for_its_data_and_is_updated() {
         rig.servers
             .set_template_data(service(), json!([{ "Port": 1 }]));
         rig.servers.set_alloc(alloc("a1", job));
-        let waits = |a: &crate::types::Allocation| {
+        let waits = |a: &rehearse_jobspec::types::Allocation| {
             let mut events = a.task_states.values().flat_map(|task| &task.events);
             events.any(|event| event.display_message == "Missing: nomad.var.block(nomad/jobs/j)")
         };
@@ -281,7 +281,7 @@ async fn a_template_waits_for_its_data_and_is_updated() {
             .set_template_data(variable, json!({ "colour": "red" }));
         let lines = |n: usize| {
             let rig = &rig;
-            move |_: &crate::types::Allocation| logged_lines(rig, "a1").len() == n
+            move |_: &rehearse_jobspec::types::Allocation| logged_lines(rig, "a1").len() == n
         };
         rig.servers.wait_until("a1", "running", lines(1)).await;
         rig.servers
@@ -302,7 +302,7 @@ async fn a_task_that_waits_for_template_data_can_be_stopped() {
     let mut job = job("service", &[("main", "", "exec sleep 1000")]);
     job.task_groups[0].tasks[0].templates = Some(vec![template_with_data("noop")]);
     rig.servers.set_alloc(alloc("a1", job));
-    let waits = |a: &crate::types::Allocation| {
+    let waits = |a: &rehearse_jobspec::types::Allocation| {
         let mut events = a.task_states.values().flat_map(|task| &task.events);
         events.any(|event| event.event_type == "Template")
     };

@@ -5,8 +5,9 @@ use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use rehearse_tools::plant::{self, Plant};
+
 use super::StartError;
-use crate::plant::{self, Plant};
 
 /// The ID of a node, and the secret that proves its identity.
 #[derive(Clone, Debug, PartialEq, Eq)]

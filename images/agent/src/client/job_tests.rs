@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_jobspec::types::{AllocClientStatus, DeploymentStatus, JobStatus};
 use serde_json::json;
 
 use super::tests::config;
 use super::*;
 use crate::solo;
-use crate::types::{AllocClientStatus, DeploymentStatus, JobStatus};
 
 /// The RPC interface of a server in this process.
 pub(super) struct InProcessServers(pub(super) Arc<solo::Server>);

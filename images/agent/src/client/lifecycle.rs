@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::types::{Hook, Task, TaskState, TaskStateKind};
+use rehearse_jobspec::types::{Hook, Task, TaskState, TaskStateKind};
 
 /// When a task runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -40,14 +40,14 @@ pub use allocs::AllocRequestError;
 pub use checks::CheckResult;
 pub use runner::View;
 
+use rehearse_jobspec::types::{Allocation, Node, NodeStatus};
+
+use crate::drivers::docker::Docker;
 use allocs::Allocs;
 use identity::Identity;
 use registration::Registration;
-use store::Store;
-
-use crate::drivers::docker::Docker;
-use crate::types::{Allocation, Node, NodeStatus};
 pub use rehearse_jobspec::template;
+use store::Store;
 
 /// The client's configuration. The agent fills it from its configuration files.
 #[derive(Clone, Debug)]
@@ -165,8 +165,8 @@ pub struct ClientStats {
     pub known_servers: Vec<SocketAddr>,
     /// The number of allocations on this node that are not garbage.
     pub num_allocations: usize,
-    /// When a server last accepted a heartbeat ([`crate::types::Nanos`] since the epoch); 0 if none did yet.
-    pub last_heartbeat: crate::types::Nanos,
+    /// When a server last accepted a heartbeat ([`rehearse_hcl::duration::Nanos`] since the epoch); 0 if none did yet.
+    pub last_heartbeat: rehearse_hcl::duration::Nanos,
     /// The time to live from the last heartbeat.
     pub heartbeat_ttl: Duration,
 }
@@ -235,9 +235,9 @@ impl Client {
             }
         };
         let background_tasks = vec![
-            crate::task::spawn(registration.keep_registered()),
-            crate::task::spawn(update_loop),
-            crate::task::spawn(follow_servers),
+            rehearse_tools::task::spawn(registration.keep_registered()),
+            rehearse_tools::task::spawn(update_loop),
+            rehearse_tools::task::spawn(follow_servers),
         ];
         Ok(Self {
             identity,

@@ -4,13 +4,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use rand::Rng as _;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Node, NodeStatus};
+use rehearse_tools::plant::{self, Plant};
 use tokio::sync::watch;
 
 use super::identity::Identity;
 use super::{ClientStats, HeartbeatReply, Servers, ServersError};
-use crate::clock;
-use crate::plant::{self, Plant};
-use crate::types::{Node, NodeStatus};
 
 /// The pause between attempts while a cluster starts, and their number. After that, Nomad's pause of 15
 /// to 30 s is used. (Nomad uses it immediately, which would make tests slow.)

@@ -6,6 +6,9 @@ use std::net::SocketAddr;
 use axum::body::Body;
 use axum::http::{HeaderMap, Request};
 use http_body_util::BodyExt as _;
+use rehearse_jobspec::types::{AllocClientStatus, TaskStateKind};
+use rehearse_tools::connection::{Kind, Listener};
+use rehearse_tools::task;
 use serde_json::json;
 use tokio::task::JoinHandle;
 use tower::ServiceExt as _;
@@ -14,10 +17,8 @@ use super::job_tests::InProcessServers;
 use super::tests::config;
 use super::*;
 use crate::http::{ClientContext, Settings, client_router, own_router};
-use crate::rpc::{Callee, Kind, Listener, Pool};
+use crate::rpc::{Callee, Pool};
 use crate::solo::{self, Relay, Solo};
-use crate::task;
-use crate::types::{AllocClientStatus, TaskStateKind};
 
 /// A server, and a client that is connected to it.
 struct ConnectedClient {
@@ -105,7 +106,7 @@ impl ConnectedClient {
             if std::fs::read_to_string(&path).is_ok_and(|text| text == "two\n") {
                 return id;
             }
-            crate::clock::sleep(Duration::from_millis(10)).await;
+            rehearse_jobspec::clock::sleep(Duration::from_millis(10)).await;
         }
         panic!("the task wrote nothing");
     }

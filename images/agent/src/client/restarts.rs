@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use rand::Rng as _;
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::RestartPolicy;
+use rehearse_tools::plant::{self, Plant};
 
-use crate::clock;
 use crate::drivers::raw_exec::Exit;
-use crate::jobspec::duration;
-use crate::plant::{self, Plant};
-use crate::types::{Nanos, RestartPolicy};
 
 /// The random part of the delay (Nomad's `jitter`).
 const JITTER: f64 = 0.25;
@@ -109,8 +109,9 @@ fn with_jitter(delay: Nanos) -> Nanos {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::SECOND;
+
     use super::*;
-    use crate::types::SECOND;
 
     const FAILED: Exit = Exit::of(1, 0);
     const SUCCEEDED: Exit = Exit::of(0, 0);

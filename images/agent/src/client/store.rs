@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use rehearse_jobspec::types::{AllocDeploymentStatus, Allocation, TaskState};
 use serde::{Deserialize, Serialize};
 
 use crate::drivers::TaskHandle;
-use crate::types::{AllocDeploymentStatus, Allocation, TaskState};
 
 /// The last known state of an allocation.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

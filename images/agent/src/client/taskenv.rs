@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use rehearse_jobspec::types::{Allocation, Job, Node, Task, TaskGroup};
+
 use crate::scheduler::combined_meta;
-use crate::types::{Allocation, Job, Node, Task, TaskGroup};
 
 /// Variables of the host that Nomad does not pass on (`env.denylist`).
 const DENIED_VARIABLES: &[&str] = &[
@@ -125,7 +126,7 @@ impl TaskEnv {
     /// Returns a variable or the node's address for a template.
     pub(super) fn template_value(&self, name: &str) -> Option<String> {
         let values = match name {
-            super::template::ADDRESS => &self.node,
+            rehearse_jobspec::template::ADDRESS => &self.node,
             _ => &self.vars,
         };
         values.get(name).cloned()
@@ -258,9 +259,10 @@ fn node_values(node: &Node) -> BTreeMap<String, String> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::AllocatedPort;
+
     use super::*;
     use crate::scheduler::world::job;
-    use crate::types::AllocatedPort;
 
     fn env() -> TaskEnv {
         let mut job = job(

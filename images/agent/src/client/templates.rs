@@ -5,9 +5,10 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Component, Path, PathBuf};
 
+use rehearse_jobspec::template::{self, Answers, Outcome, Question};
+use rehearse_jobspec::types::{Task, Template};
+
 use super::taskenv::{TaskDirs, TaskEnv};
-use super::template::{self, Answers, Outcome, Question};
-use crate::types::{Task, Template};
 
 /// The result of writing templates.
 pub(super) enum Written {

@@ -3,12 +3,13 @@
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use super::*;
-use crate::clock;
-use crate::scheduler::world::from_hcl;
-use crate::types::{
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
     AllocClientStatus, AllocDesiredStatus, AllocatedPort, Job, SECOND, Service, TaskStateKind,
 };
+
+use super::*;
+use crate::scheduler::world::from_hcl;
 
 /// Returns a client's configuration for tests.
 pub(crate) fn config(data_dir: &Path) -> ClientConfig {
@@ -779,9 +780,9 @@ async fn stop_on_client_after_stops_allocations_without_contact_to_servers() {
     let rig = Rig::start();
     let unlimited = job("service", "exec sleep 1000", "", "");
     let mut limited = unlimited.clone();
-    limited.task_groups[0].disconnect = Some(crate::types::Disconnect {
+    limited.task_groups[0].disconnect = Some(rehearse_jobspec::types::Disconnect {
         stop_on_client_after: Some(SECOND),
-        ..crate::types::Disconnect::default()
+        ..rehearse_jobspec::types::Disconnect::default()
     });
     for (id, job) in [("a1", limited), ("a2", unlimited)] {
         rig.servers.set_alloc(alloc(id, job));

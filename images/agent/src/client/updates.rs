@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::Allocation;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Servers;
 use super::identity::Identity;
-use crate::clock;
-use crate::types::Allocation;
 
 /// Nomad's `allocSyncIntv`.
 const BATCH: Duration = Duration::from_millis(200);
@@ -84,10 +84,10 @@ mod tests {
     use std::sync::Mutex;
 
     use async_trait::async_trait;
+    use rehearse_jobspec::types::{AllocClientStatus, Node, NodeStatus};
 
     use super::super::{HeartbeatReply, ServersError};
     use super::*;
-    use crate::types::{AllocClientStatus, Node, NodeStatus};
 
     /// Simulated servers that accept reports after rejecting `refusals_left` of them.
     #[derive(Default)]
@@ -145,7 +145,7 @@ mod tests {
             _: &str,
             _: &str,
             _: &str,
-            _: &crate::client::template::Question,
+            _: &rehearse_jobspec::template::Question,
         ) -> Result<Option<serde_json::Value>, ServersError> {
             unreachable!("only reports are sent here")
         }

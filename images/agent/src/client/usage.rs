@@ -7,10 +7,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
-use serde_json::{Value, json};
-
-use crate::clock;
+use rehearse_jobspec::clock;
 use rehearse_tools::proc::ProcessStat;
+use serde_json::{Value, json};
 
 /// On Linux, processor times have units of 1/100 second (`USER_HZ`).
 const TICKS_PER_SECOND: f64 = 100.0;

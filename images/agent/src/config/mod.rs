@@ -21,7 +21,7 @@ use reader::ConfigRemarks;
 use rehearse_jobspec::config::values;
 pub use rehearse_jobspec::config::{Part, hcl};
 
-use crate::rpc::TlsSettings;
+use rehearse_tools::connection::TlsSettings;
 
 /// The addresses of an agent's services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

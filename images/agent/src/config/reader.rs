@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_hcl::duration;
+use rehearse_jobspec::config::hcl::{Block, Item, Value};
 use rehearse_jobspec::config::keys::Key;
-use rehearse_jobspec::jobspec::duration;
-
-use super::hcl::{Block, Item, Value};
-use crate::version;
+use rehearse_jobspec::version;
 
 /// Accepted in every followed version, although the table of Nomad's keys has them only in later ones, or not at all.
 const TOLERATED: &[&str] = &[

@@ -183,7 +183,7 @@ fn configurations_that_nomad_refuses_are_refused() {
 
 #[test]
 fn keys_without_an_effect_are_those_of_the_followed_version() {
-    crate::version::follow_in_this_test(1, 10, 1);
+    rehearse_jobspec::version::follow_in_this_test(1, 10, 1);
     for (text, inert) in [
         ("server { start_timeout = 1 }", Some("server.start_timeout")),
         ("rpc { accept_backlog = 1 }", Some("rpc")),

@@ -10,16 +10,17 @@
 
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    Allocation, Deployment, DeploymentState, DeploymentStatus, DesiredTransition, EvalStatus,
+    EvalTrigger, Evaluation, Job,
+};
+use rehearse_jobspec::version;
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
-use crate::plant::{self, Plant};
 use crate::scheduler::{EvalRng, has_attempts_left};
 use crate::state::{Command, State};
-use crate::types::{
-    Allocation, Deployment, DeploymentState, DeploymentStatus, DesiredTransition, EvalStatus,
-    EvalTrigger, Evaluation, Job, Nanos,
-};
-use crate::version;
 
 const UNHEALTHY: &str = "Failed due to unhealthy allocations";
 const NO_PROGRESS: &str = "Failed due to progress deadline";

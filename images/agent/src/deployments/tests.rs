@@ -1,6 +1,7 @@
+use rehearse_jobspec::types::{AllocDesiredStatus, SECOND};
+
 use super::*;
 use crate::scheduler::world::{World, job};
-use crate::types::{AllocDesiredStatus, SECOND};
 
 const CANARY: &str = "update {\n max_parallel = 1\n canary = 1\n }";
 const AUTO_CANARY: &str = "update {\n max_parallel = 1\n canary = 1\n auto_promote = true\n }";
@@ -348,7 +349,7 @@ fn paused(extra: &str) -> World {
 
 #[test]
 fn before_2_0_1_a_paused_deployment_misses_its_deadline() {
-    crate::version::follow_in_this_test(2, 0, 0);
+    rehearse_jobspec::version::follow_in_this_test(2, 0, 0);
     let mut world = paused("");
     let deadline = world.now + 600 * SECOND;
     assert_eq!(advance(&world.state, world.now).wake_at, Some(deadline));
@@ -369,7 +370,7 @@ fn an_unhealthy_allocation_without_a_replacement_fails_a_paused_deployment() {
 #[test]
 fn before_2_0_5_the_end_of_a_deployment_has_no_time() {
     for (patch, has_time) in [(4, false), (5, true)] {
-        crate::version::follow_in_this_test(2, 0, patch);
+        rehearse_jobspec::version::follow_in_this_test(2, 0, patch);
         let mut world = World::with_nodes(1);
         world.register(&job(1, "1", ""));
         world.settle_healthy();

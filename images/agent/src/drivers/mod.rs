@@ -13,7 +13,7 @@ use raw_exec::Exit;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum TaskHandle {
-    Process(raw_exec::ProcessHandle),
+    Process(rehearse_tools::proc::ProcessHandle),
     /// A container. It also provides the exit code.
     Container(docker::ContainerHandle),
 }

@@ -21,8 +21,8 @@ use tokio::process::{Child, Command};
 
 use super::logs::RotatedFile;
 pub use super::logs::Rotation;
-use crate::clock;
-use crate::task;
+use rehearse_jobspec::clock;
+use rehearse_tools::task;
 
 /// How long the output of an ended task is still read, if a child process keeps the pipe open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -282,7 +282,7 @@ fn find_program(command: &str, dir: &Path) -> Result<PathBuf, StartError> {
         candidates.extend(
             std::env::current_exe()
                 .ok()
-                .filter(|_| command == crate::BUILT_IN),
+                .filter(|_| command == rehearse_jobspec::BUILT_IN),
         );
     } else {
         candidates.push(dir.join("local").join(command));
@@ -339,7 +339,7 @@ pub fn config_problem(
         return None;
     };
     let errors = ["failed to parse config: ".to_owned(), problem];
-    Some(crate::state::multierror(&errors))
+    Some(rehearse_jobspec::multierror(&errors))
 }
 
 /// Returns the signal with this name, with or without `SIG`; `None` if it does not exist.
@@ -413,7 +413,7 @@ mod tests {
             if let Ok(pid) = text.trim().parse::<i32>() {
                 break Pid::from_raw(pid);
             }
-            crate::clock::sleep(Duration::from_millis(5)).await;
+            rehearse_jobspec::clock::sleep(Duration::from_millis(5)).await;
         };
         end(&process);
         let exit = process.wait().await;
@@ -427,7 +427,7 @@ mod tests {
             if gone() {
                 return;
             }
-            crate::clock::sleep(Duration::from_millis(10)).await;
+            rehearse_jobspec::clock::sleep(Duration::from_millis(10)).await;
         }
         panic!("the grandchild {child} still runs");
     }

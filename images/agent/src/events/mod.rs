@@ -14,8 +14,10 @@ use tokio::sync::mpsc;
 
 pub use from_commands::{Removed, created, removed};
 
-use crate::plant::{self, Plant};
-use crate::types::{AclPolicy, AclRole, AclToken, Allocation, Deployment, Evaluation, Job, Node};
+use rehearse_jobspec::types::{
+    AclPolicy, AclRole, AclToken, Allocation, Deployment, Evaluation, Job, Node,
+};
+use rehearse_tools::plant::{self, Plant};
 
 /// The number of batches that are kept (`event_buffer_size`).
 const BATCHES_MAX: usize = 100;

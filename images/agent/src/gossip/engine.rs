@@ -9,6 +9,9 @@ use std::time::Duration;
 use foca::{AccumulatingRuntime, Foca, NoCustomBroadcast, OwnedNotification, Timer};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
+use rehearse_jobspec::clock;
+use rehearse_tools::cloud::{self, Discovery};
+use rehearse_tools::plant::{self, Plant};
 use tokio::net::UdpSocket;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout_at};
@@ -17,11 +20,8 @@ use super::codec::Json;
 use super::requests::{JoinResult, Joining, Request};
 use super::streams::{self, Received};
 use super::{GossipSettings, Identity, Keyring, MESSAGE_MAX, timing};
-use crate::clock;
-use crate::cloud::{self, Discovery};
 use crate::config;
 use crate::consensus::Member;
-use crate::plant::{self, Plant};
 
 /// How often missing servers are asked to join at the beginning, when all of them start at about the
 /// same time.

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
+use rehearse_jobspec::clock;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::GossipSettings;
-use crate::clock;
 use crate::consensus::Member;
 
 /// A server's identity. If several have the same address, the newest one is used, so that a restarted
@@ -51,7 +51,7 @@ impl Identity {
             name: settings.name.clone(),
             region: settings.region.clone(),
             datacenter: settings.datacenter.clone(),
-            build: crate::version::announced(),
+            build: rehearse_jobspec::version::announced(),
             id: settings.id,
             rpc: Some(settings.rpc),
             expect: settings.expect,

@@ -22,13 +22,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use foca::{Config, PeriodicParams};
+use rehearse_jobspec::clock;
+use rehearse_tools::task;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::sync::{mpsc, watch};
 use uuid::Uuid;
 
-use crate::clock;
 use crate::consensus::Member;
-use crate::task;
 use engine::Engine;
 pub use identity::Identity;
 pub use keyring::{Keyring, KeyringError};

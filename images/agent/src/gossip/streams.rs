@@ -4,13 +4,13 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use rehearse_tools::task;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::MESSAGE_MAX;
-use crate::task;
 
 /// The timeout of a message.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -71,7 +71,10 @@ async fn servers_find_each_other_and_notice_a_death_and_a_return() {
             (tags["rpc_addr"].as_str(), tags["port"].as_str()),
             ("127.0.0.1", "4647")
         );
-        assert_eq!(tags["build"], crate::version::followed().to_string());
+        assert_eq!(
+            tags["build"],
+            rehearse_jobspec::version::followed().to_string()
+        );
     }
     drop(servers.pop());
     let failed = [ALL[0], ALL[1], "server-3.global failed"];
@@ -171,7 +174,8 @@ async fn servers_stay_connected_while_the_key_is_rotated() {
 
 #[tokio::test]
 async fn with_the_defect_gossip_key_ignored_other_servers_can_join() {
-    let _planted = crate::plant::trial::plant(crate::plant::Plant::GossipKeyIgnored);
+    let _planted =
+        rehearse_tools::plant::trial::plant(rehearse_tools::plant::Plant::GossipKeyIgnored);
     let at = addresses(2);
     let first = Gossip::start(settings(0, &at, 1)).await.unwrap();
     let _stranger = Gossip::start(settings(1, &at, 2)).await.unwrap();

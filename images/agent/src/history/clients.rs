@@ -11,12 +11,12 @@ use bytes::Bytes;
 use http_body_util::BodyExt as _;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
+use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 
 use super::cluster::TestCluster;
 use super::register::{Call, Operation};
-use crate::clock;
 use crate::rpc::{Pool, RpcError};
 
 const CLIENTS: u64 = 4;

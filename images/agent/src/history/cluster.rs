@@ -3,17 +3,16 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::mpsc;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+use rehearse_tools::plant::{self, Plant};
 use tokio::sync::oneshot;
 
-use crate::clock;
 use crate::config::{self, AgentConfig};
 use crate::consensus::Consensus as _;
 use crate::http::AgentInfo;
-use crate::plant::{self, Plant};
 use crate::raft::{Replica, Store};
 use crate::rpc::Pool;
 use crate::server::Server;
@@ -276,7 +275,7 @@ fn serve(
             name: config.name.clone(),
             region: config.region.clone(),
             datacenter: config.datacenter.clone(),
-            version: crate::version::followed().to_string(),
+            version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: config.advertise.rpc,
             http_addr: config.advertise.http,
             bootstrap_expect: 3,

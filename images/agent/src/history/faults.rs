@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
+use rehearse_jobspec::clock;
 
 use super::cluster::TestCluster;
-use crate::clock;
 
 /// The number of faults in a history.
 const FAULTS: usize = 4;

@@ -24,8 +24,8 @@ mod faults;
 mod register;
 
 use futures::StreamExt as _;
+use rehearse_tools::plant::Plant;
 
-use crate::plant::Plant;
 use cluster::TestCluster;
 use faults::Schedule;
 

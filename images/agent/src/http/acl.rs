@@ -6,6 +6,9 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::{delete, get};
 use bytes::Bytes;
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{AclPolicy, AclToken, RoleLink, SECOND, TokenType};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -17,10 +20,7 @@ use super::reply::{self, ApiError, Reply};
 use super::submitted_job::is_empty;
 use super::{roles, shape, write};
 use crate::acl::{Policy, policies_of};
-use crate::clock;
-use crate::jobspec::duration;
 use crate::state::{Command, State, Table};
-use crate::types::{AclPolicy, AclToken, Nanos, RoleLink, SECOND, TokenType};
 
 pub fn routes() -> Router<Context> {
     Router::new()

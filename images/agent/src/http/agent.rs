@@ -7,15 +7,15 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{any, get};
+use rehearse_jobspec::clock;
+use rehearse_tools::plant;
 use serde_json::{Value, json};
 
 use super::call::Call;
 use super::context::{AgentInfo, Context};
 use super::reply::{self, ApiError, Reply};
 use crate::acl::Level;
-use crate::clock;
 use crate::consensus::{Leadership, Member};
-use crate::plant;
 
 pub fn routes() -> Router<Context> {
     Router::new()

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Allocation, DesiredTransition, EvalTrigger};
 use serde_json::json;
 
 use super::call::Call;
@@ -13,10 +15,8 @@ use super::listing::{Listing, PageToken};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::{job_writes, shape, write};
-use crate::clock;
 use crate::leader::new_eval;
 use crate::state::{Command, Table};
-use crate::types::{Allocation, DesiredTransition, EvalTrigger};
 
 pub fn routes() -> Router<Context> {
     Router::new()

@@ -4,13 +4,14 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::FromRequestParts;
-use axum::extract::Query;
+use axum::extract::{FromRequestParts, Query};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use axum::response::Response;
 use bytes::Bytes;
 use rand::Rng;
+use rehearse_jobspec::clock;
+use rehearse_tools::plant::{self, Plant};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::Instant;
@@ -18,8 +19,6 @@ use tokio::time::Instant;
 use super::context::Context;
 use super::reply::{self, ApiError, Reply};
 use crate::acl::{Acl, Level};
-use crate::clock;
-use crate::plant::{self, Plant};
 use crate::state::{Applied, Command, State};
 
 /// The longest time that a blocking query waits in Nomad. It is also the default.
@@ -304,7 +303,7 @@ fn parameters(uri: &Uri) -> Result<HashMap<String, String>, ApiError> {
 }
 
 fn parse_wait(text: &str) -> Result<Duration, ApiError> {
-    let nanos = crate::jobspec::duration::parse(text)
+    let nanos = rehearse_hcl::duration::parse(text)
         .ok()
         .and_then(|nanos| u64::try_from(nanos).ok());
     let nanos = nanos.ok_or_else(|| ApiError::bad("Invalid wait time"))?;

@@ -11,14 +11,14 @@ use axum::routing::{any, get};
 use bytes::Bytes;
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
+use rehearse_hcl::duration;
+use rehearse_jobspec::clock;
 use serde_json::json;
 
 use super::context::ClientContext;
 use super::gate::{MAX_BODY, outgoing, relayed};
 use super::reply::{self, ApiError};
 use super::{agent, client_requests, compression, unknown, with_simulated_header};
-use crate::clock;
-use crate::jobspec::duration;
 use crate::leader::MayRequest;
 
 /// Returns the API of a client agent.

@@ -8,9 +8,9 @@ use async_trait::async_trait;
 use axum::body::Body;
 use axum::http::{Request, Response};
 use bytes::Bytes;
+use rehearse_jobspec::clock;
 
 use crate::client::Client;
-use crate::clock;
 use crate::consensus::{Consensus, KeyRequest, Membership};
 use crate::leader::{AutopilotConfig, LeaderState};
 use crate::rpc::{Reverse, RpcError};

@@ -6,6 +6,8 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Deployment, DeploymentStatus};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -15,10 +17,8 @@ use super::listing::{Listing, PageToken};
 use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::{shape, write};
-use crate::clock;
 use crate::deployments::{failure_command, watcher_eval};
 use crate::state::{Command, Table};
-use crate::types::{Deployment, DeploymentStatus};
 
 pub fn routes() -> Router<Context> {
     Router::new()

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use axum::Router;
 use axum::extract::Path;
 use bytes::Bytes;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{DrainStrategy, Node, NodeEligibility};
 use serde::Deserialize;
 
 use super::call::{self, Call};
@@ -13,10 +16,8 @@ use super::nodes::{changed, found};
 use super::reply::{ApiError, Reply};
 use super::write;
 use crate::acl::Level;
-use crate::clock;
 use crate::leader::node_evals;
 use crate::state::{Command, DrainChange};
-use crate::types::{DrainStrategy, Nanos, Node, NodeEligibility};
 
 pub fn routes() -> Router<Context> {
     Router::new().route("/v1/node/{id}/drain", write(drain))

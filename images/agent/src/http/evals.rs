@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
+use rehearse_jobspec::types::Evaluation;
 use serde_json::json;
 
 use super::call::Call;
@@ -14,7 +15,6 @@ use super::nodes::check_prefix;
 use super::reply::{ApiError, Reply};
 use super::shape;
 use crate::state::Table;
-use crate::types::Evaluation;
 
 pub fn routes() -> Router<Context> {
     Router::new()

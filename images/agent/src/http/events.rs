@@ -15,6 +15,7 @@ use axum::response::Response;
 use axum::routing::get;
 use bytes::Bytes;
 use futures::stream;
+use rehearse_jobspec::{clock, version};
 use semver::Version;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
@@ -25,10 +26,8 @@ use super::context::Context;
 use super::reply::{ApiError, Reply};
 use super::shape;
 use crate::acl::{Acl, Level};
-use crate::clock;
 use crate::events::{Batch, Event, Subject};
 use crate::state::{State, Table};
-use crate::version;
 
 /// The time between two heartbeats. The time scale does not apply to it, because it keeps the
 /// connection open.

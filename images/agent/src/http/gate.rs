@@ -16,12 +16,12 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use rand::Rng;
+use rehearse_tools::plant::{self, Plant};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::call::is_stale;
 use super::context::{Context, Forwarded, HOP_HEADER, NOT_LEADER_HEADER};
 use super::reply::{ApiError, NotLeader};
-use crate::plant::{self, Plant};
 
 /// The maximum size of a request's body. Job files are much smaller.
 pub(super) const MAX_BODY: usize = 16 << 20;

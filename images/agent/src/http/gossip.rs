@@ -66,7 +66,7 @@ async fn join(call: Call, uri: Uri) -> Reply {
     let error = if failures.is_empty() {
         String::new()
     } else {
-        crate::state::multierror(&failures)
+        rehearse_jobspec::multierror(&failures)
     };
     call.plain(&json!({ "num_joined": joined, "error": error }))
 }

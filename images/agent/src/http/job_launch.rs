@@ -8,6 +8,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use rand::Rng as _;
+use rehearse_jobspec::types::{EvalTrigger, Job, Parameterized, SECOND};
+use rehearse_jobspec::{clock, periodic, version};
 use semver::Version;
 use serde::Deserialize;
 use serde_json::json;
@@ -16,12 +18,8 @@ use super::call::{self, Call};
 use super::context::Context;
 use super::reply::{ApiError, Reply};
 use super::write;
-use crate::clock;
 use crate::leader::{launch, new_eval};
-use crate::periodic;
 use crate::state::Command;
-use crate::types::{EvalTrigger, Job, Parameterized, SECOND};
-use crate::version;
 
 /// Nomad's `DispatchPayloadSizeLimit`.
 const PAYLOAD_LIMIT: usize = 16 * 1024;

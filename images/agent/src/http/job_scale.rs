@@ -7,6 +7,11 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::types::{
+    AllocClientStatus, Allocation, EvalTrigger, Job, JobType, ScalingEvent, TaskGroup,
+};
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -16,14 +21,8 @@ use super::context::Context;
 use super::job_writes::{check, registered};
 use super::reply::{ApiError, Reply};
 use super::{jobs, shape, write};
-use crate::clock;
 use crate::leader::new_eval;
-use crate::plant::{self, Plant};
 use crate::state::{Command, State};
-use crate::types::{
-    AllocClientStatus, Allocation, EvalTrigger, Job, JobType, ScalingEvent, TaskGroup,
-};
-use crate::version;
 
 pub fn routes() -> Router<Context> {
     Router::new().route("/v1/job/{id}/scale", get(status).merge(write(scale)))

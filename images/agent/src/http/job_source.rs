@@ -3,12 +3,12 @@
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
+use rehearse_jobspec::types::JobSubmission;
 use serde_json::json;
 
 use super::call::Call;
 use super::context::Context;
 use super::reply::{ApiError, Reply};
-use crate::types::JobSubmission;
 
 /// The maximum size of a stored source in bytes, including flags and variables. In Nomad, it is
 /// `server.job_max_source_size` with a default of 1 MB; here it is fixed.

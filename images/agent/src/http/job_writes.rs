@@ -2,22 +2,18 @@
 
 use axum::extract::Path;
 use bytes::Bytes;
+use rehearse_jobspec::types::{DesiredTransition, EvalTrigger, Job, JobSubmission, JobType};
+use rehearse_jobspec::{clock, jobspec, multierror, version};
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::call::{self, Call};
-use super::job_source;
 use super::reply::{ApiError, Reply};
-use super::submitted_job;
-use super::warnings;
-use crate::clock;
-use crate::jobspec;
+use super::{job_source, submitted_job, warnings};
 use crate::leader::new_eval;
-use crate::plant::{self, Plant};
-use crate::state::{Command, State, multierror};
-use crate::types::{DesiredTransition, EvalTrigger, Job, JobSubmission, JobType};
-use crate::version;
+use crate::state::{Command, State};
 
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "PascalCase", default)]
@@ -386,7 +382,7 @@ pub async fn evaluate(call: Call, Path(id): Path<String>, body: Bytes) -> Reply 
     let eval_id = eval.id.clone();
     let failed = state
         .allocs_of_job(&call.namespace, &id)
-        .filter(|alloc| alloc.client_status == crate::types::AllocClientStatus::Failed)
+        .filter(|alloc| alloc.client_status == rehearse_jobspec::types::AllocClientStatus::Failed)
         .filter(|_| given.eval_options.force_reschedule);
     let command = Command::AllocTransition {
         ids: failed.map(|alloc| alloc.id.clone()).collect(),

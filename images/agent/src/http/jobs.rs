@@ -7,6 +7,9 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::jobspec::{self, JobspecError, Problem};
+use rehearse_jobspec::types::{Allocation, Deployment, Job};
+use rehearse_jobspec::{multierror, version};
 use semver::Version;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -17,10 +20,7 @@ use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::{job_writes, shape, submitted_job, warnings, write};
 use crate::job_diff::JobDiff;
-use crate::jobspec::{self, JobspecError, Problem};
-use crate::state::{State, Table, multierror};
-use crate::types::{Allocation, Deployment, Job};
-use crate::version;
+use crate::state::{State, Table};
 
 pub fn routes() -> Router<Context> {
     Router::new()
@@ -105,7 +105,7 @@ fn unparsed(errors: &[JobspecError]) -> ApiError {
 
 /// Parses the text of a variables file, with one `name = value` per line.
 fn variables(text: &str) -> Result<BTreeMap<String, String>, ApiError> {
-    let body: hcl::Body = crate::hcl_text::parse_body(text)
+    let body: hcl::Body = rehearse_hcl::text::parse_body(text)
         .map(Into::into)
         .map_err(|error| ApiError::bad(format!("failed to parse variables: {error}")))?;
     let value = |attribute: &hcl::Attribute| match attribute.expr() {

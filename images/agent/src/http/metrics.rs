@@ -4,14 +4,14 @@ use axum::Router;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::routing::get;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{EvalStatus, JobStatus};
 use serde_json::{Value, json};
 
 use super::context::Context;
 use super::reply::{self, ApiError, Reply};
 use super::shape;
-use crate::clock;
 use crate::leader::autopilot_health;
-use crate::types::{EvalStatus, JobStatus};
 
 pub fn routes() -> Router<Context> {
     Router::new().route("/v1/metrics", get(metrics))

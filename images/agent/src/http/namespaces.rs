@@ -7,6 +7,8 @@ use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::multierror;
+use rehearse_jobspec::types::{JobStatus, Namespace};
 use serde_json::{Value, json};
 
 use super::call::{self, Call};
@@ -15,8 +17,7 @@ use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::submitted_job::is_empty;
 use super::write;
-use crate::state::{Command, State, Table, multierror};
-use crate::types::{JobStatus, Namespace};
+use crate::state::{Command, State, Table};
 
 /// The maximum length of a description.
 const DESCRIPTION_MAX: usize = 256;

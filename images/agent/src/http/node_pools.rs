@@ -7,6 +7,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
+use rehearse_jobspec::types::{Job, Node};
 use serde_json::{Value, json};
 
 use super::call::Call;
@@ -17,7 +18,6 @@ use super::shape;
 use super::unsupported_objects::not_simulated;
 use crate::acl::Level;
 use crate::state::{State, Table};
-use crate::types::{Job, Node};
 
 pub fn routes() -> Router<Context> {
     Router::new()

@@ -6,6 +6,9 @@ use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Evaluation, Node, NodeEligibility};
+use rehearse_tools::plant::{self, Plant};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -15,11 +18,8 @@ use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::{shape, write};
 use crate::acl::Level;
-use crate::clock;
 use crate::leader::node_evals;
-use crate::plant::{self, Plant};
 use crate::state::{Command, Table};
-use crate::types::{Evaluation, Node, NodeEligibility};
 
 pub fn routes() -> Router<Context> {
     Router::new()

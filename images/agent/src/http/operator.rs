@@ -4,6 +4,7 @@ use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_hcl::duration;
 use serde_json::{Value, json};
 
 use super::call::{self, Call};
@@ -11,7 +12,6 @@ use super::context::Context;
 use super::reply::{ApiError, Reply};
 use super::write;
 use crate::acl::Level;
-use crate::jobspec::duration;
 use crate::leader::{AutopilotConfig, autopilot_config, autopilot_health, scheduler_config};
 use crate::state::Command;
 

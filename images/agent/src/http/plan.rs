@@ -2,6 +2,8 @@
 
 use axum::extract::Path;
 use bytes::Bytes;
+use rehearse_jobspec::types::EvalTrigger;
+use rehearse_jobspec::{clock, periodic};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -9,13 +11,10 @@ use super::call::{self, Call};
 use super::job_writes::{check, job_of};
 use super::reply::{ApiError, Reply};
 use super::warnings;
-use crate::clock;
 use crate::job_diff::JobDiff;
 use crate::leader::new_eval;
-use crate::periodic;
 use crate::scheduler;
 use crate::state::{Command, State};
-use crate::types::EvalTrigger;
 
 #[derive(Deserialize, Default)]
 #[serde(rename_all = "PascalCase", default)]

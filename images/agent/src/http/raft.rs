@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
 use axum::routing::{delete, get};
+use rehearse_jobspec::version;
 use semver::Version;
 use serde_json::{Value, json};
 
@@ -14,7 +15,6 @@ use super::context::Context;
 use super::reply::{self, ApiError, NoLeader, Reply};
 use super::{gate, invalid_method, write};
 use crate::consensus::{ConsensusError, Peer, PeerChange};
-use crate::version;
 
 pub fn routes() -> Router<Context> {
     Router::new()

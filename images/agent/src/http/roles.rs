@@ -7,6 +7,8 @@ use axum::extract::Path;
 use axum::response::Response;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::multierror;
+use rehearse_jobspec::types::{AclRole, PolicyLink, RoleLink};
 use serde::Deserialize;
 use serde_json::json;
 
@@ -16,8 +18,7 @@ use super::context::Context;
 use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use super::write;
-use crate::state::{Command, State, Table, multierror};
-use crate::types::{AclRole, PolicyLink, RoleLink};
+use crate::state::{Command, State, Table};
 
 /// The maximum length of a description.
 const DESCRIPTION_MAX: usize = 256;

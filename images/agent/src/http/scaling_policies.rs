@@ -8,6 +8,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::get;
+use rehearse_jobspec::types::{Job, Scaling};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -16,7 +17,6 @@ use super::context::Context;
 use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{State, Table};
-use crate::types::{Job, Scaling};
 
 pub fn routes() -> Router<Context> {
     Router::new()

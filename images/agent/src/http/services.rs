@@ -7,6 +7,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::Path;
 use axum::routing::{delete, get};
+use rehearse_jobspec::types::ServiceInstance;
 use serde_json::json;
 
 use super::call::Call;
@@ -14,7 +15,6 @@ use super::context::Context;
 use super::listing::{Listing, PageToken};
 use super::reply::{ApiError, Reply};
 use crate::state::{Command, Table};
-use crate::types::ServiceInstance;
 
 pub fn routes() -> Router<Context> {
     Router::new()

@@ -8,15 +8,15 @@ use axum::routing::get;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use rehearse_jobspec::clock;
+use rehearse_tools::task;
 use sha2::{Digest, Sha256};
 
 use super::call::Call;
 use super::context::Context;
 use super::reply::{self, ApiError, Reply};
 use super::write;
-use crate::clock;
 use crate::state::{ArchiveMeta, Command, is_of_nomad, pack, unpack, wrap};
-use crate::task;
 
 pub fn routes() -> Router<Context> {
     Router::new().route("/v1/operator/snapshot", get(save).merge(write(restore)))

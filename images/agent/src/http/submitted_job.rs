@@ -1,14 +1,12 @@
 //! Reads a job as clients send it: Go's JSON, with `null` for missing values and with fields that the
 //! simulator does not support. These are refused by name, never ignored.
 
+use rehearse_jobspec::types::{Job, Task};
+use rehearse_jobspec::{jobspec, multierror, template};
 use serde_json::{Value, json};
 
 use super::reply::ApiError;
-use crate::client::template;
 use crate::drivers::{docker, raw_exec};
-use crate::jobspec;
-use crate::state::multierror;
-use crate::types::{Job, Task};
 
 /// The types of jobs. If it is missing, the job is a service.
 const TYPES: &[&str] = &["", "service", "batch", "system", "sysbatch"];
@@ -125,7 +123,7 @@ fn task_not_simulated(task: &Task) -> Vec<String> {
         found.push("a network".to_owned());
     }
     let options = match task.driver.as_str() {
-        "raw_exec" => raw_exec::NOT_SIMULATED,
+        "raw_exec" => rehearse_jobspec::RAW_EXEC_NOT_SIMULATED,
         "docker" => docker::NOT_SIMULATED,
         _ => &[],
     };

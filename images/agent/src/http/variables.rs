@@ -11,6 +11,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use axum::routing::get;
 use bytes::Bytes;
+use rehearse_jobspec::types::Variable;
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -20,11 +23,7 @@ use super::context::Context;
 use super::listing::{Listing, PageToken};
 use super::reply::{self, ApiError, Reply};
 use super::write;
-use crate::clock;
-use crate::plant::{self, Plant};
 use crate::state::{Command, State, Table};
-use crate::types::Variable;
-use crate::version;
 
 /// The maximum size of all keys and values together (`maxVariableSize`).
 const SIZE_MAX: usize = 64 << 10;

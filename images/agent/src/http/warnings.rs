@@ -2,10 +2,9 @@
 //! planning and validating a job).
 
 use rehearse_jobspec::jobspec::warnings::{promotes_only_some, without_shutdown_delay};
+use rehearse_jobspec::types::Job;
+use rehearse_jobspec::version;
 use semver::Version;
-
-use crate::types::Job;
-use crate::version;
 
 /// Returns the warnings about a job.
 pub(super) fn of(job: &Job) -> Vec<String> {
@@ -40,9 +39,10 @@ pub(super) fn joined(warnings: &[String]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::version::follow_in_this_test;
+
     use super::*;
     use crate::scheduler::world;
-    use crate::version::follow_in_this_test;
 
     #[test]
     fn a_missing_shutdown_delay_causes_a_warning_from_2_0_1_on() {

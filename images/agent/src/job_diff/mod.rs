@@ -17,8 +17,9 @@ use serde_json::{Value, json};
 pub use fields::{FieldDiff, Kind};
 pub use objects::ObjectDiff;
 
+use rehearse_jobspec::types::Job;
+
 use crate::scheduler::DesiredUpdates;
-use crate::types::Job;
 use fields::{differences, simple_fields};
 use objects::{
     diff_all_values, diff_fields, diff_networks, diff_object, diff_services, diff_templates,

@@ -1,9 +1,9 @@
 //! Tests with readable differences.
 
+use rehearse_jobspec::jobspec;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::jobspec;
 
 const JOB: &str = r#"
 job "web" {

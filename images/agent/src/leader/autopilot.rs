@@ -4,15 +4,14 @@
 
 use std::time::Duration;
 
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
 use serde::{Deserialize, Serialize};
 
 use super::commit;
-use crate::clock;
 use crate::consensus::{Member, Peer};
 use crate::http::Context;
-use crate::jobspec::duration;
 use crate::state::Command;
-use crate::types::Nanos;
 
 /// The update interval in Nomad (`autopilot.UpdateInterval`).
 const INTERVAL: Duration = Duration::from_secs(2);

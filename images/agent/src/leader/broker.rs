@@ -10,15 +10,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{EvalStatus, Evaluation, Node, NodeEligibility, NodeStatus};
+use rehearse_tools::plant::{self, Plant};
 use tokio::time::timeout;
 
 use super::commit;
-use crate::clock;
 use crate::http::Context;
-use crate::plant::{self, Plant};
 use crate::scheduler;
 use crate::state::{Command, State};
-use crate::types::{EvalStatus, Evaluation, Nanos, Node, NodeEligibility, NodeStatus};
 
 /// The maximum number of attempts if a plan is outdated (`maxServiceScheduleAttempts`).
 const ATTEMPTS: u32 = 5;

@@ -3,16 +3,18 @@
 //! The last start of each job is in the replicated state. If starts were missed because there was no
 //! leader, the job is started once.
 
-use super::wait::wait_for_change;
-use super::{commit, new_eval};
-use crate::clock;
-use crate::http::Context;
-use crate::periodic;
-use crate::plant::{self, Plant};
-use crate::state::{Command, State, Table};
-use crate::types::{EvalTrigger, Job, JobStatus, Nanos, SECOND};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{EvalTrigger, Job, JobStatus, SECOND};
+use rehearse_jobspec::{clock, periodic};
+use rehearse_tools::plant::{self, Plant};
+
+use super::wait::wait_for_change;
+use super::{commit, new_eval};
+use crate::http::Context;
+use crate::state::{Command, State, Table};
 
 pub(super) async fn run(ctx: Context) {
     let mut applied = ctx.consensus.applied();
@@ -117,9 +119,10 @@ pub fn launch(job: &Job, at: Nanos, now: Nanos) -> Command {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::AllocClientStatus;
+
     use super::*;
     use crate::scheduler::world::{World, from_hcl};
-    use crate::types::AllocClientStatus;
 
     /// Noon of a day. [`World`] starts at another time.
     const NOON: Nanos = 1_772_366_400 * SECOND;
@@ -223,7 +226,7 @@ job "report" {{
         world.settle();
         world.now = NOON + 120 * MINUTE;
         assert!(check(&mut world, &mut skipped).is_empty());
-        let mut done = crate::types::Allocation::clone(&world.wanted()[0]);
+        let mut done = rehearse_jobspec::types::Allocation::clone(&world.wanted()[0]);
         done.client_status = AllocClientStatus::Complete;
         world.report(done);
         world.now += MINUTE;

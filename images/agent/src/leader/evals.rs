@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{EvalStatus, EvalTrigger, Evaluation, Job, JobType, Node};
+use rehearse_jobspec::version;
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 use uuid::Uuid;
 
-use crate::plant::{self, Plant};
 use crate::state::State;
-use crate::types::{EvalStatus, EvalTrigger, Evaluation, Job, JobType, Nanos, Node};
-use crate::version;
 
 /// Returns a pending evaluation of a job.
 #[must_use]

@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocDesiredStatus, Allocation, EvalStatus, Job, JobStatus, JobType, SECOND,
+};
+
 use super::commit;
-use crate::clock;
 use crate::http::Context;
 use crate::state::{Command, State};
-use crate::types::{
-    AllocDesiredStatus, Allocation, EvalStatus, Job, JobStatus, JobType, Nanos, SECOND,
-};
 
 /// How often it runs (`eval_gc_interval`).
 const INTERVAL: Duration = Duration::from_secs(300);

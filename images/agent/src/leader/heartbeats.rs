@@ -5,14 +5,15 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use rand::Rng;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Node, NodeStatus};
+use rehearse_tools::plant::{self, Plant};
 use tokio::time::{Instant, timeout_at};
 
 use super::{Deadline, commit, node_evals};
-use crate::clock;
 use crate::http::Context;
-use crate::plant::{self, Plant};
 use crate::state::{Command, State};
-use crate::types::{Nanos, Node, NodeStatus};
 
 /// The maximum time until the deadlines are checked again.
 const IDLE: Duration = Duration::from_secs(3600);

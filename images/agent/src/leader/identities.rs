@@ -12,13 +12,12 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
-use crate::clock;
 use crate::http::{ApiError, Context};
-use crate::plant::{self, Plant};
-use crate::types::Nanos;
-use crate::version;
 
 /// The header with the time at which an identity expires, in [`Nanos`] since the epoch. In a request, it is the current
 /// identity of the client, and in a reply a new one.

@@ -9,14 +9,13 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use rehearse_hcl::duration::{self, Nanos};
+use rehearse_jobspec::clock;
 use tokio::time::Instant;
 
 use super::autopilot::{AutopilotConfig, Health, autopilot_config, autopilot_health};
-use crate::clock;
 use crate::consensus::{Member, Peer, PeerChange};
 use crate::http::Context;
-use crate::jobspec::duration;
-use crate::types::Nanos;
 
 /// How often gossip is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);

@@ -40,13 +40,14 @@ pub use rpc::{
     rpc_routes,
 };
 
-use crate::clock;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::RootKey;
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::task;
+
 use crate::consensus::Leadership;
 use crate::http::Context;
 use crate::state::Command;
-use crate::task;
-use crate::types::{Nanos, RootKey};
-use crate::version;
 
 /// The state that only a leader has.
 #[derive(Debug, Default)]

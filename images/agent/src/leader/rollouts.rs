@@ -3,9 +3,10 @@
 
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+
 use super::commit;
 use super::wait::wait_for_change;
-use crate::clock;
 use crate::deployments;
 use crate::http::Context;
 use crate::state::{State, Table};

@@ -13,6 +13,13 @@ use axum::middleware::from_fn_with_state;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::template::Question;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDesiredStatus, Allocation, EvalTrigger, Evaluation, Node, NodeStatus,
+};
+use rehearse_tools::plant::{self, Plant};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::{Instant, timeout_at};
@@ -20,17 +27,10 @@ use tokio::time::{Instant, timeout_at};
 use super::{evals, heartbeats, identities};
 use crate::acl::{Acl, Level};
 use crate::client::HeartbeatReply;
-use crate::client::template::Question;
-use crate::clock;
 use crate::http::{ApiError, Context, gate};
-use crate::plant::{self, Plant};
 use crate::rpc::{Message, REVERSE_PATH, Reverse};
 use crate::scheduler;
 use crate::state::{Command, State};
-use crate::types::{
-    AllocClientStatus, AllocDesiredStatus, Allocation, EvalTrigger, Evaluation, Nanos, Node,
-    NodeStatus,
-};
 
 /// The maximum time that `/client/allocs` blocks.
 const MAX_WAIT: Duration = Duration::from_secs(300);

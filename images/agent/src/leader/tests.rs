@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDesiredStatus, Allocation, DeploymentStatus, EvalStatus, EvalTrigger,
+    Evaluation, JobStatus, NodeStatus,
+};
 use serde_json::{Value, json};
 
 use super::{Age, AllocsReply, garbage};
 use crate::client::HeartbeatReply;
-use crate::clock;
 use crate::consensus::Consensus as _;
 use crate::http::Settings;
 use crate::solo::{OTHER, OWN, Server, Solo, service};
 use crate::state::{Command, State};
-use crate::types::{
-    AllocClientStatus, AllocDesiredStatus, Allocation, DeploymentStatus, EvalStatus, EvalTrigger,
-    Evaluation, JobStatus, NodeStatus,
-};
 
 async fn submit(server: &Server, job: &Value) -> Value {
     server.put("/v1/jobs", &json!({ "Job": job })).await.json()
@@ -195,7 +195,7 @@ async fn a_node_without_heartbeats_is_down_and_its_allocations_move() {
             break;
         }
         server.heartbeat(&alive).await;
-        crate::clock::sleep(std::time::Duration::from_millis(500)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_millis(500)).await;
     }
     let took = began.elapsed().as_secs_f64();
     assert!(
@@ -231,12 +231,12 @@ async fn a_new_leader_waits_five_minutes_for_heartbeats() {
     let server = Server::leading().on_duty();
     let node = server.add_node("client-1").await;
     server.solo.elect(Some(OTHER));
-    crate::clock::sleep(std::time::Duration::from_secs(100)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(100)).await;
     assert_eq!(server.state().nodes[&node].status, NodeStatus::Ready);
     server.solo.elect(Some(OWN));
     let began = tokio::time::Instant::now();
     while server.state().nodes[&node].status != NodeStatus::Down {
-        crate::clock::sleep(std::time::Duration::from_secs(1)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(1)).await;
     }
     let took = began.elapsed().as_secs_f64();
     assert!((300.0..302.0).contains(&took), "{took}");
@@ -244,26 +244,28 @@ async fn a_new_leader_waits_five_minutes_for_heartbeats() {
 
 #[tokio::test(start_paused = true)]
 async fn new_leader_loses_nodes_marks_them_as_down_immediately() {
-    let _planted = crate::plant::trial::plant(crate::plant::Plant::NewLeaderLosesNodes);
+    let _planted =
+        rehearse_tools::plant::trial::plant(rehearse_tools::plant::Plant::NewLeaderLosesNodes);
     let server = Server::leading().on_duty();
     let node = server.add_node("client-1").await;
     server.solo.elect(Some(OTHER));
-    crate::clock::sleep(std::time::Duration::from_secs(1)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(1)).await;
     assert_eq!(server.state().nodes[&node].status, NodeStatus::Ready);
     server.solo.elect(Some(OWN));
-    crate::clock::sleep(std::time::Duration::from_secs(1)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(1)).await;
     assert_eq!(server.state().nodes[&node].status, NodeStatus::Down);
 }
 
 #[tokio::test(start_paused = true)]
 async fn silence_unnoticed_keeps_silent_nodes_after_a_failover() {
-    let _planted = crate::plant::trial::plant(crate::plant::Plant::SilenceUnnoticed);
+    let _planted =
+        rehearse_tools::plant::trial::plant(rehearse_tools::plant::Plant::SilenceUnnoticed);
     let server = Server::leading().on_duty();
     let node = server.add_node("client-1").await;
     server.solo.elect(Some(OTHER));
-    crate::clock::sleep(std::time::Duration::from_secs(1)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(1)).await;
     server.solo.elect(Some(OWN));
-    crate::clock::sleep(std::time::Duration::from_secs(600)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(600)).await;
     assert_eq!(server.state().nodes[&node].status, NodeStatus::Ready);
 }
 
@@ -444,7 +446,7 @@ async fn only_objects_that_have_ended_are_removed() {
         .until("stopping", |state| live(state).is_empty())
         .await;
     act_as_client(&server, &node).await;
-    let command = garbage(&server.state(), Age::Usual(crate::clock::now()));
+    let command = garbage(&server.state(), Age::Usual(rehearse_jobspec::clock::now()));
     assert!(command.is_none(), "{command:?}");
     server.put("/v1/system/gc", &json!({})).await;
     let state = server.state();
@@ -515,7 +517,7 @@ async fn roll_out(server: &Server, nodes: &[String], version: u64, check: impl F
         for node in nodes {
             act_as_client(server, node).await;
         }
-        crate::clock::sleep(std::time::Duration::from_millis(20)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_millis(20)).await;
     }
     panic!("no success: {:#?}", server.state().deployments);
 }
@@ -613,7 +615,7 @@ async fn a_deployment_is_continued_by_the_next_leader() {
         })
         .await;
     server.solo.elect(Some(OTHER));
-    crate::clock::sleep(std::time::Duration::from_secs(3)).await;
+    rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(3)).await;
     server.solo.elect(Some(OWN));
     roll_out(&server, &[node], 1, |_| {}).await;
     assert!(
@@ -641,7 +643,7 @@ async fn the_allocations_of_a_drained_node_move_and_the_drain_completes() {
         }
         act_as_client(&server, &leaving).await;
         act_as_client(&server, &staying).await;
-        crate::clock::sleep(std::time::Duration::from_millis(20)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_millis(20)).await;
     }
     let state = server.state();
     assert!(!state.nodes[&leaving].drain);
@@ -659,7 +661,7 @@ async fn the_allocations_of_a_drained_node_move_and_the_drain_completes() {
 #[tokio::test(start_paused = true)]
 async fn a_silent_node_is_disconnected_if_its_allocations_support_it() {
     // Later versions wait for the `reschedule` delay, which this test's paused time does not shorten.
-    crate::version::follow_in_this_test(1, 11, 1);
+    rehearse_jobspec::version::follow_in_this_test(1, 11, 1);
     let server = Server::leading().on_duty();
     let silent = server.add_node("client-1").await;
     let mut job = service(1);
@@ -669,7 +671,7 @@ async fn a_silent_node_is_disconnected_if_its_allocations_support_it() {
     let alive = server.add_node("client-2").await;
     while server.state().nodes[&silent].status == NodeStatus::Ready {
         server.heartbeat(&alive).await;
-        crate::clock::sleep(std::time::Duration::from_millis(500)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_millis(500)).await;
     }
     assert_eq!(
         server.state().nodes[&silent].status,

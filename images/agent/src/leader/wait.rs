@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::clock;
 use crate::http::Context;
 use crate::state::State;
-use crate::types::Nanos;
 
 /// The maximum time until the clock is checked again.
 const IDLE: Duration = Duration::from_secs(3600);

@@ -9,13 +9,13 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use openraft::{RaftMetrics, ServerState};
+use rehearse_tools::task;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::{BasicNode, Handle, Uuid};
 use crate::consensus::Leadership;
 use crate::state::Command;
-use crate::task;
 
 /// Starts watching. It ends when Raft stops.
 pub(super) fn watch(

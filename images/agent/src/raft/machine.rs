@@ -10,12 +10,12 @@ use openraft::storage::{RaftStateMachine, Snapshot};
 use openraft::{
     AnyError, EntryPayload, OptionalSend, RaftSnapshotBuilder, RaftTypeConfig, StorageIOError,
 };
+use rehearse_tools::task;
 use tokio::sync::watch;
 
 use super::{LogId, Membership, SnapshotMeta, StorageError, Store, TypeConfig, encode};
 use crate::events::{self, EventLog};
 use crate::state::{Applied, Command, State, unwrap};
-use crate::task;
 
 /// The state of this server, shared with its readers.
 #[derive(Debug)]

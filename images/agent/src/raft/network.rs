@@ -19,6 +19,7 @@ use openraft::raft::{
 };
 use openraft::storage::Snapshot;
 use openraft::{AnyError, BasicNode, LogId, OptionalSend, Vote};
+use rehearse_tools::task;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::task::{JoinError, JoinHandle};
@@ -29,7 +30,6 @@ use super::contacts::Contacts;
 use super::recovery::Addresses;
 use super::{TypeConfig, encode};
 use crate::rpc::{Pool, RpcError};
-use crate::task;
 
 /// The pause before an unreachable server is tried again, because it may be restarting.
 const RETRY: Duration = Duration::from_millis(200);
@@ -376,11 +376,11 @@ mod tests {
     use axum::Router;
     use axum::routing::post;
     use openraft::{CommittedLeaderId, Entry, EntryPayload};
+    use rehearse_jobspec::clock;
+    use rehearse_tools::connection::{Kind, Listener, Tls};
 
     use super::*;
-    use crate::clock;
     use crate::rpc::trial::Authority;
-    use crate::rpc::{Kind, Listener, Tls};
 
     fn entries(last: u64) -> AppendEntriesRequest<TypeConfig> {
         let id = |index| LogId::new(CommittedLeaderId::new(1, Uuid::nil()), index);

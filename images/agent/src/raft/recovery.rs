@@ -11,12 +11,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use openraft::{BasicNode, ChangeMembers, ServerState};
+use rehearse_jobspec::clock;
+use rehearse_tools::plant::{self, Plant};
 use serde::Deserialize;
 use uuid::Uuid;
 
 use super::{Handle, ReplicaError};
-use crate::clock;
-use crate::plant::{self, Plant};
 
 /// The addresses of servers, by their IDs.
 pub(super) type Addresses = BTreeMap<Uuid, SocketAddr>;

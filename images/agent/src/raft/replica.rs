@@ -10,23 +10,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 use openraft::error::{CheckIsLeaderError, ClientWriteError, RaftError};
 use openraft::{BasicNode, Config, SnapshotPolicy};
+use rehearse_jobspec::clock;
+use rehearse_tools::plant::{self, Plant};
+use rehearse_tools::task;
 use tokio::sync::watch;
 use uuid::Uuid;
 
 use super::contacts::Contacts;
-use super::leadership;
 use super::machine::{Machine, View};
 use super::network::Network;
-use super::recovery;
 use super::store::{Store, StoreError};
-use super::{Handle, LogId, ended};
-use crate::clock;
+use super::{Handle, LogId, ended, leadership, recovery};
 use crate::consensus::{Consensus, ConsensusError, Leadership, Member, Peer, PeerChange};
 use crate::events::EventLog;
-use crate::plant::{self, Plant};
 use crate::rpc::Pool;
 use crate::state::{Applied, Command, State};
-use crate::task;
 
 /// The maximum time that a write or a barrier waits for a quorum. This is Nomad's limit for applying an
 /// entry. Nomad's leader steps down long before.

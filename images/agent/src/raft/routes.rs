@@ -14,13 +14,13 @@ use axum::{Extension, Json, Router};
 use openraft::Vote;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use openraft::storage::Snapshot;
+use rehearse_tools::connection::Caller;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::network::unpack;
 use super::{Handle, Replica, SnapshotMeta, TypeConfig};
-use crate::rpc::Caller;
 
 /// The response of `/raft/status`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

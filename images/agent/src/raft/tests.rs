@@ -7,18 +7,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::Job;
+use rehearse_tools::connection::{Kind, Listener, Tls};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use uuid::Uuid;
 
 use super::{RaftSettings, Replica, Store, routes};
-use crate::clock;
 use crate::consensus::{Consensus, ConsensusError, PeerChange};
+use crate::rpc::Pool;
 use crate::rpc::trial::Authority;
-use crate::rpc::{Kind, Listener, Pool, Tls};
 use crate::state::{ArchiveMeta, Command, State, pack, wrap};
 use crate::test_ports::free_port;
-use crate::types::Job;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -440,7 +441,7 @@ async fn a_removed_server_can_join_again() {
 
 #[tokio::test]
 async fn the_defect_no_failover_leaves_the_cluster_without_a_leader() {
-    let _planted = crate::plant::trial::plant(crate::plant::Plant::NoFailover);
+    let _planted = rehearse_tools::plant::trial::plant(rehearse_tools::plant::Plant::NoFailover);
     let mut trio = Trio::start().await;
     let first = trio.leader(None).await;
     trio.write(first, 1).await;

@@ -10,14 +10,13 @@ use axum::http::{HeaderValue, Request, Response, header};
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::client::conn::http1::{self, SendRequest};
+use rehearse_tools::connection::Tls;
+use rehearse_tools::stream::{self, Stream};
+use rehearse_tools::task;
 use rustls::pki_types::ServerName;
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio_rustls::TlsConnector;
-
-use super::Tls;
-use crate::stream::{self, Stream};
-use crate::task;
 
 /// The timeout for connecting, including the TLS handshake. Servers are on the same network, and a
 /// paused one must not block requests to others for long.

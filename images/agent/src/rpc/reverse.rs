@@ -21,13 +21,12 @@ use hyper::service::service_fn;
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
+use rehearse_jobspec::clock;
+use rehearse_tools::{stream, task};
 use tokio::sync::Notify;
 use tokio::task::JoinSet;
 
 use super::Pool;
-use crate::clock;
-use crate::stream;
-use crate::task;
 
 /// The path on a server for such connections.
 pub const PATH: &str = "/client/connect";

@@ -9,15 +9,16 @@ use async_trait::async_trait;
 use axum::http::{Method, Request, StatusCode};
 use bytes::Bytes;
 use http_body_util::BodyExt;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::template::Question;
+use rehearse_jobspec::types::{Allocation, Node, NodeStatus};
+use rehearse_tools::plant::{self, Plant};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::{Pool, RpcError};
-use crate::client::template::Question;
 use crate::client::{HeartbeatReply, Servers, ServersError};
 use crate::leader::identities;
-use crate::plant::{self, Plant};
-use crate::types::{Allocation, Nanos, Node, NodeStatus};
 
 /// The maximum time to wait for a reply. If there is no leader, servers wait 5 s before they answer.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(7);

@@ -8,12 +8,13 @@ use axum::routing::get;
 use axum::{Extension, Router};
 use bytes::Bytes;
 use http_body_util::BodyExt;
+use rehearse_tools::connection::{Caller, Kind, Listener, Tls, TlsError, TlsSettings};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
 use super::trial::Authority;
-use super::{Caller, Kind, Listener, Pool, RpcError, Tls, TlsError, TlsSettings};
+use super::{Pool, RpcError};
 
 fn tls(settings: TlsSettings) -> Arc<Tls> {
     Arc::new(Tls::load(settings).unwrap())
@@ -205,7 +206,8 @@ fn errors_in_tls_files_contain_the_name_of_the_file() {
 #[tokio::test]
 async fn with_the_defect_no_client_certificate_none_is_required() {
     let authority = Authority::new();
-    let _planted = crate::plant::trial::plant(crate::plant::Plant::NoClientCertificate);
+    let _planted =
+        rehearse_tools::plant::trial::plant(rehearse_tools::plant::Plant::NoClientCertificate);
     let stranger = Authority::new();
     let mut settings = stranger.settings("c", &["cli.global.nomad"]);
     settings.ca_file = authority.folder().join("ca.pem");

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_jobspec::types::{Job, Network, Task, TaskGroup};
+use rehearse_jobspec::version;
 use semver::Version;
-
-use crate::types::{Job, Network, Task, TaskGroup};
-use crate::version;
 
 /// Returns whether the change from `old` to `new` replaces the allocations of `group` (a destructive
 /// update). Everything that is not compared here is updated in place.
@@ -63,7 +62,7 @@ pub(crate) fn combined_meta(job: &Job, group: &TaskGroup, task: &Task) -> BTreeM
 }
 
 /// Returns the affinities of the job, the group and its tasks, as the scheduler uses them.
-pub(super) fn affinities(job: &Job, group: &TaskGroup) -> Vec<crate::types::Affinity> {
+pub(super) fn affinities(job: &Job, group: &TaskGroup) -> Vec<rehearse_jobspec::types::Affinity> {
     let tasks = group
         .tasks
         .iter()
@@ -73,7 +72,7 @@ pub(super) fn affinities(job: &Job, group: &TaskGroup) -> Vec<crate::types::Affi
 }
 
 /// Returns the spreads of the group, followed by those of the job.
-pub(super) fn spreads(job: &Job, group: &TaskGroup) -> Vec<crate::types::Spread> {
+pub(super) fn spreads(job: &Job, group: &TaskGroup) -> Vec<rehearse_jobspec::types::Spread> {
     group
         .spreads
         .iter()

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::matches_datacenter;
-use super::operand;
+use rehearse_jobspec::constraint::{matches_datacenter, operand};
+use rehearse_jobspec::types::{Constraint, Job, Node, NodeEligibility, NodeStatus, TaskGroup};
+use rehearse_tools::plant::{self, Plant};
+
 use super::usage::Usage;
-use crate::plant::{self, Plant};
 use crate::state::State;
-use crate::types::{Constraint, Job, Node, NodeEligibility, NodeStatus, TaskGroup};
 
 /// Returns whether a node accepts new allocations.
 pub(super) fn is_ready(node: &Node) -> bool {
@@ -97,7 +97,7 @@ impl<'a> Requirements<'a> {
             let failed = match constraint.operand.as_str() {
                 "distinct_hosts" => false,
                 "distinct_property" => !self.property_is_free(constraint, node, usage, ignored),
-                _ => !super::meets_constraint(constraint, node),
+                _ => !rehearse_jobspec::constraint::meets_constraint(constraint, node),
             };
             if failed && !plant::is(Plant::ConstraintsIgnored) {
                 return Some(constraint_text(constraint));

@@ -3,20 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::Outcome;
-use super::diff;
-use super::feasible;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, EvalTrigger,
+    Evaluation, Job, Node, NodeStatus, TaskGroup,
+};
+
 use super::ids::EvalRng;
 use super::outcome::{self, PlacementResults};
 use super::place::{Choice, Placer, group_resources};
 use super::reconcile::{Decisions, LOST, Placement, Reconciler, Stop, UPDATING, UpdateKind};
-use super::reschedule;
 use super::rollout::Rollout;
+use super::{Outcome, diff, feasible, reschedule};
 use crate::state::{Plan, State};
-use crate::types::{
-    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, EvalTrigger,
-    Evaluation, Job, Nanos, Node, NodeStatus, TaskGroup,
-};
 
 /// Processes an evaluation of a service or batch job.
 pub(super) fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {

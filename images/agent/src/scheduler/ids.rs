@@ -6,9 +6,8 @@
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 use rand::{Rng, SeedableRng};
+use rehearse_hcl::duration::Nanos;
 use sha2::{Digest, Sha256};
-
-use crate::types::Nanos;
 
 /// The source of UUIDs, shuffled lists and dynamic ports for an evaluation.
 pub(crate) struct EvalRng(StdRng);

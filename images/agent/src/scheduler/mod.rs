@@ -24,12 +24,13 @@ mod usage;
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{EvalStatus, Evaluation, Job, JobType};
+use rehearse_jobspec::version;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::state::{Plan, State};
-use crate::types::{EvalStatus, Evaluation, Job, JobType, Nanos};
-use crate::version;
 
 pub(crate) use diff::combined_meta;
 pub(crate) use ids::EvalRng;

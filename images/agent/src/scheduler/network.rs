@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_jobspec::types::{AllocatedPort, Allocation, Node, Port, TaskGroup};
+use rehearse_tools::plant::{self, Plant};
+
 use super::ids::EvalRng;
-use crate::plant::{self, Plant};
-use crate::types::{AllocatedPort, Allocation, Node, Port, TaskGroup};
 
 /// How many random ports are tried before Nomad searches from the lowest one (`maxRandPortAttempts`).
 const RANDOM_TRIES: usize = 20;
@@ -83,8 +84,9 @@ fn dynamic_port_range(node: &Node) -> (u16, u16) {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::{Network, NodeResources};
+
     use super::*;
-    use crate::types::{Network, NodeResources};
 
     fn node(low: u16, high: u16) -> Node {
         Node {

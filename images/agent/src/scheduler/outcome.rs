@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocMetrics, Allocation, EvalStatus, EvalTrigger, Evaluation, SECOND,
+};
+
 use super::ids::EvalRng;
-use crate::clock;
 use crate::state::State;
-use crate::types::{AllocMetrics, Allocation, EvalStatus, EvalTrigger, Evaluation, Nanos, SECOND};
 
 /// Delayed reschedules within this time share one evaluation (Nomad's `batchedFailedAllocWindowSize`).
 const BATCH_WINDOW: Nanos = 5 * SECOND;

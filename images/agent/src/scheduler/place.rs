@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{
+    AllocMetrics, AllocatedPort, Allocation, Hook, Job, JobType, Lifecycle, Node, NodeScoreMeta,
+    TaskGroup,
+};
+
 use super::feasible::{self, Requirements};
 use super::ids::EvalRng;
 use super::network;
 use super::rank::Ranking;
 use super::usage::Usage;
 use crate::state::State;
-use crate::types::{
-    AllocMetrics, AllocatedPort, Allocation, Hook, Job, JobType, Lifecycle, Node, NodeScoreMeta,
-    TaskGroup,
-};
 
 /// How many candidates with a score of 0 or less are skipped at first, because better ones may follow
 /// (Nomad's `maxSkip`).

@@ -4,10 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_jobspec::constraint::operand;
+use rehearse_jobspec::types::{Affinity, Job, Node, Spread, TaskGroup};
+
 use super::diff;
-use super::operand;
 use super::usage::Usage;
-use crate::types::{Affinity, Job, Node, Spread, TaskGroup};
 
 /// The highest score for bin packing in Nomad, before it is scaled to 0..1.
 const BINPACK_MAX: f64 = 18.0;
@@ -103,7 +104,7 @@ impl<'a> Ranking<'a> {
         score.clamp(0.0, BINPACK_MAX) / BINPACK_MAX
     }
 
-    fn is_in_group(&self, alloc: &crate::types::Allocation) -> bool {
+    fn is_in_group(&self, alloc: &rehearse_jobspec::types::Allocation) -> bool {
         alloc.job_id == self.job.id
             && alloc.namespace == self.job.namespace
             && alloc.task_group == self.group.name

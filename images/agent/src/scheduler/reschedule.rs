@@ -1,11 +1,11 @@
 //! Determines when a failed allocation can be replaced, according to the `reschedule` policy of its group.
 
-use crate::clock;
-use crate::plant::{self, Plant};
-use crate::types::{
-    AllocClientStatus, AllocDesiredStatus, Allocation, Nanos, RescheduleEvent, ReschedulePolicy,
-    SECOND,
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDesiredStatus, Allocation, RescheduleEvent, ReschedulePolicy, SECOND,
 };
+use rehearse_tools::plant::{self, Plant};
 
 /// An allocation that is due within this time is replaced now (Nomad's `rescheduleWindowSize`).
 const WINDOW: Nanos = SECOND;
@@ -156,8 +156,9 @@ fn fibonacci(n: usize) -> i64 {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_jobspec::types::{Job, TaskGroup};
+
     use super::*;
-    use crate::types::{Job, TaskGroup};
 
     fn failed(policy: ReschedulePolicy, reschedules: &[Nanos]) -> Allocation {
         Allocation {

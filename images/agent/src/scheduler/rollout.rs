@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    Allocation, Deployment, DeploymentState, DeploymentStatus, Job, TaskGroup,
+};
+
 use super::ids::EvalRng;
 use super::reconcile::Decisions;
 use crate::state::State;
-use crate::types::{
-    Allocation, Deployment, DeploymentState, DeploymentStatus, Job, Nanos, TaskGroup,
-};
 
 pub(super) const RUNNING: &str = "Deployment is running";
 pub(super) const NEEDS_PROMOTION: &str = "Deployment is running but requires manual promotion";

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{Allocation, Node};
+
 use crate::state::State;
-use crate::types::{Allocation, Node};
 
 /// Allocations that use resources, by node and ID.
 ///

@@ -4,14 +4,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::jobspec;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::jobspec;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Deployment,
+    DriverInfo, EvalStatus, EvalTrigger, Evaluation, Job, Node, NodeResources, NodeStatus, SECOND,
+};
+
 use crate::scheduler::{self, Outcome};
 use crate::state::{Command, State};
-use crate::types::{
-    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Deployment,
-    DriverInfo, EvalStatus, EvalTrigger, Evaluation, Job, Nanos, Node, NodeResources, NodeStatus,
-    SECOND,
-};
 
 /// A simulated cluster.
 pub(crate) struct World {

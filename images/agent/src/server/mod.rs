@@ -14,19 +14,20 @@ use axum::http::{Request, Response};
 use axum::{Extension, Router};
 use bytes::Bytes;
 use http_body_util::BodyExt;
+use rehearse_jobspec::clock;
+use rehearse_tools::connection::{Kind, Listener, ListenerError, Tls};
+use rehearse_tools::task;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use uuid::Uuid;
 
-use crate::clock;
 use crate::config::{AgentConfig, ServerOptions};
 use crate::consensus::Member;
 use crate::gossip::{Gossip, GossipError, GossipSettings, Keyring, KeyringError};
 use crate::http::{self, AgentInfo, Context, Forward, ForwardError, Forwarded};
 use crate::leader;
 use crate::raft::{self, RaftSettings, RaftStatus, Replica, ReplicaError};
-use crate::rpc::{Kind, Listener, ListenerError, Pool, Tls};
-use crate::task;
+use crate::rpc::Pool;
 
 /// The timeout for asking another server whether it belongs to a cluster.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);

@@ -8,14 +8,15 @@ use std::time::Duration;
 use axum::http::Request;
 use bytes::Bytes;
 use http_body_util::BodyExt;
+use rehearse_jobspec::clock;
+use rehearse_tools::connection::Tls;
 
 use super::{Server, node_id};
-use crate::clock;
 use crate::config::{self, AgentConfig};
 use crate::consensus::Consensus;
 use crate::http::AgentInfo;
+use crate::rpc::Pool;
 use crate::rpc::trial::Authority;
-use crate::rpc::{Pool, Tls};
 use crate::test_ports::free_port;
 
 const TIMEOUT: Duration = Duration::from_secs(20);
@@ -93,7 +94,7 @@ tls {{
             name: config.name.clone(),
             region: config.region.clone(),
             datacenter: config.datacenter.clone(),
-            version: crate::version::followed().to_string(),
+            version: rehearse_jobspec::version::followed().to_string(),
             rpc_addr: config.advertise.rpc,
             http_addr: config.advertise.http,
             bootstrap_expect: 3,

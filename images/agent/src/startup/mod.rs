@@ -48,11 +48,11 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
+use rehearse_jobspec::config::hcl::{Block, Value};
+use rehearse_jobspec::version;
 use semver::Version;
 
 use crate::config::AgentConfig;
-use crate::config::hcl::{Block, Value};
-use crate::version;
 
 /// A folder that an agent creates when it starts, including missing parents.
 struct Folder {

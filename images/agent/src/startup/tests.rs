@@ -3,8 +3,9 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use rehearse_jobspec::version::follow_in_this_test;
+
 use super::*;
-use crate::version::follow_in_this_test;
 
 /// Starts with these settings, and the data in `root/nomad/data`.
 fn started(root: &Path, role: &str, settings: &str) -> Result<(), String> {

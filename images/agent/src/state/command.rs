@@ -5,13 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
-use crate::types::{
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
     AclPolicy, AclRole, AclToken, AllocClientStatus, Allocation, Deployment, DeploymentStatus,
-    DesiredTransition, DrainStrategy, Evaluation, Job, JobSubmission, Namespace, Nanos, Node,
+    DesiredTransition, DrainStrategy, Evaluation, Job, JobSubmission, Namespace, Node,
     NodeEligibility, NodeStatus, RootKey, ScalingEvent, Variable,
 };
+use serde::{Deserialize, Serialize};
 
 /// The scheduler's result for an evaluation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

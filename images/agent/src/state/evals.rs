@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{EvalStatus, Evaluation};
 use serde::{Deserialize, Serialize, Serializer};
 
 use super::State;
-use crate::types::{EvalStatus, Evaluation};
 
 type ById = BTreeMap<String, Arc<Evaluation>>;
 

@@ -19,11 +19,12 @@ pub use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
 pub use command::{Applied, Command, DrainChange, Plan};
 pub use evals::Evals;
 
-use crate::types::{
-    AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
-    JobSubmission, Namespace, Nanos, Node, RootKey, ScalingEvent, ServiceInstance, Variable,
-};
+use rehearse_hcl::duration::Nanos;
 pub use rehearse_jobspec::multierror;
+use rehearse_jobspec::types::{
+    AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
+    JobSubmission, Namespace, Node, RootKey, ScalingEvent, ServiceInstance, Variable,
+};
 
 /// Nomad's tables. List replies and blocking queries contain the index of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

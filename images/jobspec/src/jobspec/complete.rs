@@ -6,13 +6,12 @@ use hcl_edit::expr::{Expression, FuncCall};
 use hcl_edit::structure::Body;
 use hcl_edit::visit::{Visit, visit_block, visit_expr, visit_func_call};
 use hcl_edit::visit_mut::{VisitMut, visit_expr_mut};
-
 use rehearse_hcl::functions::reads_files;
+use rehearse_hcl::text;
 
 use super::reader::Reader;
 use super::variables::{self, Values};
 use super::{JobspecError, dynamic};
-use crate::hcl_text;
 
 /// Sets the given values as defaults of their variables, and replaces functions that read files with
 /// their results. A text without either is returned unchanged.
@@ -21,8 +20,8 @@ use crate::hcl_text;
 /// If the syntax, a variable, or a function that reads files is wrong. The cluster checks everything
 /// else.
 pub fn complete(source: &str, values: &Values) -> Result<String, Vec<JobspecError>> {
-    let source = crate::without_mark(source);
-    let mut body = hcl_text::parse_job(source).map_err(|error| vec![error.into()])?;
+    let source = rehearse_hcl::without_mark(source);
+    let mut body = text::parse_job(source).map_err(|error| vec![error.into()])?;
     let has_file_calls = FileCallFinder::finds_in(|finder| finder.visit_body(&body));
     let mut reader = Reader::on_client(source);
     let known = variables::evaluate_variables(&mut reader, &body, values);
@@ -40,10 +39,7 @@ pub fn complete(source: &str, values: &Values) -> Result<String, Vec<JobspecErro
         replace_file_calls(&reader, &mut body, is_expanded);
     }
     let errors = reader.into_errors();
-    if let (true, Err(error)) = (
-        has_file_calls || sets_defaults,
-        hcl_text::parse_body(source),
-    ) {
+    if let (true, Err(error)) = (has_file_calls || sets_defaults, text::parse_body(source)) {
         // The parser removed a duplicate key, so the text cannot be written correctly.
         return Err(vec![error.into()]);
     }

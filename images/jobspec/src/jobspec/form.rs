@@ -2,12 +2,12 @@
 //! the types of values. This includes parts that the simulated agent ignores.
 
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
+use rehearse_hcl::nearest;
 
 use super::Problem;
 use super::fields::{Field, Fields, Form, fields};
 use super::reader::{Reader, start_of};
 use super::types::Type;
-use crate::nearest;
 
 /// Checks a file, in which `dynamic` blocks must already be expanded.
 pub(super) fn check(reader: &Reader<'_>, body: &Body) {

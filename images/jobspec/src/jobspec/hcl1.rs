@@ -3,10 +3,11 @@
 //! HCL 1 has fewer rules. It allows commas between arguments, several arguments in a line, quoted
 //! names, and `=` before a block. The node or the task always replaces its `${...}`.
 
+use rehearse_hcl::without_templates;
+
 use super::fields::{Form, fields};
 use super::types::Type;
 use crate::hcl1_tokens::{Token, Tokens};
-use crate::without_templates;
 
 /// The maximum depth of blocks and lists.
 const MAX_DEPTH: usize = 30;

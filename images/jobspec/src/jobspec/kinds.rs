@@ -116,7 +116,7 @@ impl VariableType {
         if matches!(self, Self::Text | Self::Number) {
             return self.convert(text.into());
         }
-        let expression = crate::hcl_text::parse_expr(text.trim());
+        let expression = rehearse_hcl::text::parse_expr(text.trim());
         let expression = expression.map_err(|error| format!("`{text}`: {}", error.message))?;
         self.convert(super::variables::evaluate_constant(&expression)?)
     }

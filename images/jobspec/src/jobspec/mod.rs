@@ -54,7 +54,8 @@ pub use validate::{
 };
 pub use variables::{Values, ValuesFile};
 
-use crate::hcl_text;
+use rehearse_hcl::text;
+
 use crate::types::Job;
 use reader::{BlockReader, Reader};
 
@@ -96,8 +97,8 @@ pub enum Problem {
     Unevaluated,
 }
 
-impl From<hcl_text::SyntaxError> for JobspecError {
-    fn from(error: hcl_text::SyntaxError) -> Self {
+impl From<text::SyntaxError> for JobspecError {
+    fn from(error: text::SyntaxError) -> Self {
         Self {
             line: error.line,
             column: error.column,
@@ -123,8 +124,8 @@ pub fn parse_as_written(
     source: &str,
     variables: &BTreeMap<String, String>,
 ) -> Result<(Job, OmittedFields), Vec<JobspecError>> {
-    let source = crate::without_mark(source);
-    let body = hcl_text::parse_job(source).map_err(|error| vec![error.into()])?;
+    let source = rehearse_hcl::without_mark(source);
+    let body = text::parse_job(source).map_err(|error| vec![error.into()])?;
     let values = Values {
         arguments: variables.clone(),
         ..Values::default()

@@ -4,9 +4,11 @@
 //! A job and a group may each set parts of a policy. Missing values are inherited from the job, or are
 //! Nomad's defaults for the job's type.
 
+use rehearse_hcl::duration::Nanos;
+
 use super::reader::BlockReader;
 use crate::types::{
-    Affinity, Constraint, Disconnect, JobType, LogConfig, MigrateStrategy, Nanos, ReschedulePolicy,
+    Affinity, Constraint, Disconnect, JobType, LogConfig, MigrateStrategy, ReschedulePolicy,
     RestartPolicy, SECOND, Spread, SpreadTarget, UpdateStrategy,
 };
 

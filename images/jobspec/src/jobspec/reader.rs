@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use hcl_edit::Span;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Block, Body, Structure};
+use rehearse_hcl::duration::Nanos;
 
 use super::eval::{EvalFailure, Evaluator};
 use super::fields::fields;
 use super::line_index::LineIndex;
 use super::values::text_of;
 use super::{JobspecError, Problem, types};
-use crate::types::Nanos;
 
 /// A job file that is being read.
 pub(super) struct Reader<'a> {

@@ -1,10 +1,9 @@
 //! The types of values in a job file, and their conversion as in HCL.
 
 use hcl::{Number, Value};
+use rehearse_hcl::duration::{self, Nanos};
 
-use super::duration;
 use super::values::text_of;
-use crate::types::Nanos;
 
 /// A type in the table `fields.txt`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

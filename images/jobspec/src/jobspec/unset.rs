@@ -90,7 +90,7 @@ mod tests {
                     variable \"secret\" {\n}\nvariable \"has\" {\n default = 1\n}\nvariable \"given\" {\n}\n\
                     variable \"auth\" {\n type = object({ user = string, on = bool })\n}\n\
                     job \"j\" {\n datacenters = var.datacenters\n priority = var.http_port\n name = \"${var.secret}-${var.auth.user}\"\n region = base64decode(var.key)\n}\nvariable \"key\" {}\n";
-        let body = crate::hcl_text::parse_body(text).expect("it is right");
+        let body = rehearse_hcl::text::parse_body(text).expect("it is right");
         let mut values = Values::default();
         values.arguments.insert("given".to_owned(), "x".to_owned());
         let made = placeholder_values(&body, &values);

@@ -60,13 +60,13 @@ impl ValuesFile {
     /// # Errors
     /// All errors in it.
     pub fn read(name: &str, text: &str) -> Result<Self, Vec<JobspecError>> {
-        let text = crate::without_mark(text);
-        if crate::hcl_text::is_json(text) {
+        let text = rehearse_hcl::without_mark(text);
+        if rehearse_hcl::text::is_json(text) {
             let values =
-                crate::hcl_text::parse_json_object(text).map_err(|error| vec![error.into()])?;
+                rehearse_hcl::text::parse_json_object(text).map_err(|error| vec![error.into()])?;
             return Ok(Self::of(name, values));
         }
-        let body = crate::hcl_text::parse_body(text).map_err(|error| vec![error.into()])?;
+        let body = rehearse_hcl::text::parse_body(text).map_err(|error| vec![error.into()])?;
         let reader = Reader::new(text);
         let mut values = hcl::Map::new();
         for block in body.blocks() {
@@ -82,7 +82,7 @@ impl ValuesFile {
                 Ok(value) if value.to_string().contains(char::REPLACEMENT_CHARACTER) => reader
                     .report(
                         start_of(&attribute.value),
-                        crate::hcl_text::NOT_UTF8.to_owned(),
+                        rehearse_hcl::text::NOT_UTF8.to_owned(),
                     ),
                 Ok(value) => drop(values.insert(attribute_name(attribute), value)),
                 Err(why) => reader.report(start_of(&attribute.value), why),
@@ -394,7 +394,7 @@ mod tests {
     #[test]
     fn an_argument_overrides_a_file_which_overrides_the_environment() {
         let text = "variable \"a\" {\n default = \"default\"\n}\nvariable \"b\" {\n type = list(string)\n}\njob \"j\" {\n name = var.a\n datacenters = var.b\n}\n";
-        let body = crate::hcl_text::parse_body(text).unwrap();
+        let body = rehearse_hcl::text::parse_body(text).unwrap();
         let pair = |value: &str| BTreeMap::from([("a".to_owned(), value.to_owned())]);
         let file = ValuesFile::read("x.vars", "a = \"file\"\nb = [\"dc1\", \"dc2\"]\n").unwrap();
         let mut values = Values {
@@ -456,7 +456,7 @@ mod tests {
     #[test]
     fn only_clients_accept_optional_attributes() {
         let text = "variable \"a\" {\n type = object({ n = optional(number, 7), t = optional(string) })\n default = {}\n}\njob \"j\" {\n priority = var.a.n\n name = var.a.t\n}\n";
-        let body = crate::hcl_text::parse_body(text).unwrap();
+        let body = rehearse_hcl::text::parse_body(text).unwrap();
         let (job, problems) = parse_with_errors(text, &body, &Values::default());
         assert_eq!(problems, []);
         let job = job.unwrap();

@@ -4,9 +4,10 @@ mod local_time;
 
 use croner::Cron;
 use croner::parser::CronParser;
+use rehearse_hcl::duration::Nanos;
 
 use self::local_time::LocalTime;
-use crate::types::{Job, Nanos, Periodic, SECOND};
+use crate::types::{Job, Periodic, SECOND};
 
 /// Returns what is wrong with a schedule, with Nomad's messages.
 #[must_use]

@@ -1,8 +1,7 @@
 //! Tokens, policies, and roles.
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
-
-use super::Nanos;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
 
-use super::{Job, Nanos};
+use super::Job;
 
 /// The status that the servers want.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
-
-use super::Nanos;
 
 /// The status of a deployment. Nomad's spelling is `cancelled`, but `canceled` for evaluations.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

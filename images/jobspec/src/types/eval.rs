@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
 
-use super::{AllocMetrics, JobType, Nanos};
+use super::{AllocMetrics, JobType};
 
 /// The status of an evaluation. Nomad's spelling is `canceled`, but `cancelled` for deployments.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

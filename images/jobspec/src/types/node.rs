@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
-
-use super::Nanos;
 
 /// The status of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

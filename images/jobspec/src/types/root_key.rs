@@ -1,8 +1,7 @@
 //! Keys of the servers' root keyring.
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
-
-use super::Nanos;
 
 /// The description of a root key. The key itself does not exist, because nothing is encrypted or signed
 /// here.

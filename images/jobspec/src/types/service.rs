@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
 
-use super::{Allocation, Nanos};
+use super::Allocation;
 
 /// An instance of a service.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

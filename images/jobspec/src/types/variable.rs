@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
-
-use super::Nanos;
 
 /// A variable.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

@@ -5,10 +5,10 @@
 use std::collections::BTreeMap;
 
 use axum::http::{Method, StatusCode};
+use rehearse_jobspec::clock;
 
 use super::serve::{Answer, AwsRequest, Responder, Session};
 use super::{ACCOUNT, Machine};
-use crate::clock;
 
 /// The maximum lifetime of a token in seconds (6 hours).
 const TOKEN_LIFE_MAX: u32 = 21_600;

@@ -14,6 +14,7 @@ use std::time::Duration;
 use axum::http::{Method, Request, StatusCode};
 use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
+use rehearse_jobspec::clock;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::{ClientConfig, RootCertStore};
@@ -23,7 +24,6 @@ use tokio_rustls::TlsConnector;
 
 use super::sign::{self, Keys};
 use super::{LOG_PREFIX, METADATA};
-use crate::clock;
 use crate::stream::{self, Stream};
 
 /// The timeout of a request. Usually, a response takes some milliseconds.

@@ -21,11 +21,11 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use rehearse_jobspec::version;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::plant::{self, Plant};
-use crate::version;
 
 pub use endpoint::Endpoint;
 pub use join::{ArgumentsError, Discovery, JoinError, arguments};

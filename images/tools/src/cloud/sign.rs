@@ -166,7 +166,7 @@ impl<'a> Signature<'a> {
 /// Escapes everything except letters, digits and `-_.~`, as AWS requires.
 #[must_use]
 pub fn escaped(text: &str) -> String {
-    rehearse_jobspec::percent_encode(text, &[])
+    rehearse_hcl::percent_encode(text, &[])
 }
 
 fn mac(key: &[u8], text: &str) -> Vec<u8> {

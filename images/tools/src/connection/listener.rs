@@ -11,13 +11,13 @@ use axum::http::Request;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioTimer;
 use hyper_util::service::TowerToHyperService;
+use rehearse_jobspec::clock;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use super::{Caller, Tls, certificate};
-use crate::clock;
 use crate::stream::{self, Stream};
 use crate::task;
 

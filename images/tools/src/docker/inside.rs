@@ -13,13 +13,13 @@ use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
 use serde::{Deserialize, Serialize};
 use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket};
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::proxy::Port;
-use crate::clock;
 use crate::task;
 
 /// The length of the queue for new connections, the default of `listen`.

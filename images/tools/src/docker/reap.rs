@@ -6,10 +6,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use axum::http::Method;
+use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 
 use super::{ENGINE_SOCKET, Engine, EngineError, RUN};
-use crate::clock;
 use crate::cloud::sign::escaped;
 
 /// Docker completes the requests of a killed process, so objects may appear late.

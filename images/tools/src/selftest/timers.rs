@@ -4,8 +4,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 use std::time::{Duration, Instant};
 
+use rehearse_jobspec::clock;
+
 use super::{Found, on_runtime, same};
-use crate::clock;
 
 /// Checks that atomics, locks and notifications work between four threads that count together.
 pub(super) fn threads() -> Found {

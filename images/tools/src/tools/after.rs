@@ -32,10 +32,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
 use tokio::net::{TcpStream, UnixStream};
 
 use super::net::{Barrier, NetError};
-use crate::clock;
 
 /// The maximum time that it waits. A server listens within a second after its start, or five seconds
 /// with QEMU.
@@ -105,7 +105,7 @@ pub(super) fn run(args: &[String]) -> Result<Infallible, AfterError> {
     };
     let runtime = crate::task::runtime().map_err(failed)?;
     if options.dns {
-        Command::new(crate::BUILT_IN)
+        Command::new(rehearse_jobspec::BUILT_IN)
             .args(["docker", "dns"])
             .spawn()
             .map_err(failed)?;

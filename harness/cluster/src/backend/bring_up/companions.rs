@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::Arch;
+
 use super::layout::main_program;
 use super::{Attempt, UpError};
 use crate::backend::as_written::FilesError;
 use crate::backend::companions::{CompanionRequest, Stored};
-use crate::companion::Product;
 use crate::docker::EngineFacts;
 use crate::engine::companion::{CompanionError, Installed, Source};
 use crate::engine::{BUILT_IN, EngineError, EngineKind, Program};
-use crate::spec::Arch;
 
 impl Attempt<'_> {
     pub(super) async fn get_companions(

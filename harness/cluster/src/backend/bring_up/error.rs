@@ -1,7 +1,12 @@
 //! The reasons why a cluster did not come up, each with a message and a command that fixes it.
 
+use rehearse_nomad::agent_config::ConfigError;
+use rehearse_nomad::cause_of_end;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_closed};
+use rehearse_nomad::tls::TlsError;
+
 use super::hint::hint;
-use crate::agent_config::ConfigError;
 use crate::backend::conditions::Unready;
 use crate::backend::folder::FolderError;
 use crate::backend::plan::FilesError;
@@ -9,15 +14,11 @@ use crate::backend::snapshot::SnapshotError;
 use crate::backend::sweep::SweepError;
 use crate::backend::tool::ToolError;
 use crate::backend::{CloseError, lifecycle};
-use crate::cause_of_end;
 use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
 use crate::engine::companion::CompanionError;
 use crate::log_excerpt::{last_text, log_text};
-use crate::nomad::ApiError;
-use crate::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_closed};
-use crate::tls::TlsError;
 
 /// Why a cluster did not come up.
 #[derive(Debug, thiserror::Error)]

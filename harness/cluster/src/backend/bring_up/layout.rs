@@ -4,10 +4,15 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
+use rehearse_nomad::agent_config;
+use rehearse_nomad::owner::{Owner, now_secs};
+use rehearse_nomad::spec::{
+    Adopted, AgentName, Arch, CloudJoin, ClusterSpec, HTTP_PORT, Role, Subnet,
+};
+use rehearse_nomad::tls::Authority;
 use time::OffsetDateTime;
 
 use super::{Attempt, UpError};
-use crate::agent_config;
 use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record, ToolImage};
 use crate::backend::tool::ToolError;
@@ -17,9 +22,6 @@ use crate::docker::{
     free_loopback, free_subnets,
 };
 use crate::engine::{License, Next, Program};
-use crate::owner::{Owner, now_secs};
-use crate::spec::{Adopted, AgentName, Arch, CloudJoin, ClusterSpec, HTTP_PORT, Role, Subnet};
-use crate::tls::Authority;
 
 /// A planned cluster, with its names, addresses and keys.
 pub(super) struct Planned {

@@ -30,13 +30,14 @@ use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, DockerCluster, Reach, RelayContainer};
 #[cfg(feature = "simulator")]
 use crate::cluster::reaper;
+use rehearse_nomad::client::Token;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{ClusterSpec, Subnet};
+
 use crate::docker::{DockerEngine, labels};
 use crate::engine::{EngineError, EngineRequest};
-use crate::environment::Environment;
-use crate::nomad::Token;
 use crate::process;
 use crate::progress::Progress;
-use crate::spec::{ClusterSpec, Subnet};
 
 pub use error::UpError;
 pub(super) use error::{end_text, signal};

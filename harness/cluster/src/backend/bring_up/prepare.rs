@@ -3,18 +3,20 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::agent_config;
+use rehearse_nomad::emulation::Rates;
+use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::spec::{Arch, CloudJoin, Role};
+
 use super::layout::{Extras, main_program};
 use super::{Attempt, UpError};
-use crate::agent_config;
 use crate::backend::folder::ToolImage;
 use crate::backend::plan;
 use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
-use crate::emulation::{self, EngineHost, Rates};
+use crate::emulation::{self, EngineHost};
 use crate::engine::{self, EngineError, EngineRequest, Program, Supply};
 use crate::progress::Progress;
-use crate::slowness::Slowness;
-use crate::spec::{Arch, CloudJoin, Role};
 
 /// Returns how much longer emulated programs take, and the resulting factor for time limits.
 fn emulation_text(arch: Arch, rates: &Rates, native: &Rates, slowness: Slowness) -> String {

@@ -3,17 +3,17 @@
 use std::time::Instant;
 
 use futures::FutureExt as _;
+use rehearse_nomad::agent_config::Secrets;
+use rehearse_nomad::client::Token;
 
 use super::layout::Planned;
 use super::wait::Waited;
 use super::{Attempt, UpError};
-use crate::agent_config::Secrets;
 use crate::backend::as_written::OwnAgent;
 use crate::backend::folder::{AgentRecord, Phase, Record};
 use crate::backend::{DockerCluster, Reach, hold, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
-use crate::nomad::Token;
 use crate::progress::Event;
 
 impl Attempt<'_> {

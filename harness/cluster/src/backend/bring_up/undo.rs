@@ -3,12 +3,13 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::owner::now_secs;
+
 use super::Attempt;
 use crate::backend::folder::Phase;
 use crate::backend::lifecycle;
-use crate::causes::with_causes;
 use crate::docker::{DockerError, labels};
-use crate::owner::now_secs;
 use crate::progress::Event;
 
 /// After this time, a sweep removes a cluster of `run` or `soak` if it cannot find out whether its process is running.

@@ -3,6 +3,11 @@
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
+use rehearse_nomad::cause_of_end::LINES_READ;
+use rehearse_nomad::client::Token;
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::AgentName;
+
 use super::{Attempt, UpError};
 use crate::backend::DockerCluster;
 use crate::backend::conditions::{self, Region, Unready};
@@ -10,12 +15,8 @@ use crate::backend::folder::Record;
 use crate::backend::own_setting::RefusedSetting;
 use crate::backend::plan::FilesError;
 use crate::backend::tool::{last_lines, log_end};
-use crate::cause_of_end::LINES_READ;
 use crate::docker::{Death, labels};
 use crate::engine::companion::CompanionError;
-use crate::nomad::Token;
-use crate::poll::{Look, eventually};
-use crate::spec::AgentName;
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);

@@ -1,5 +1,8 @@
 //! Configures and starts Consul: a server beside each Nomad server, and an agent on each client.
 
+use rehearse_nomad::client::Token;
+use rehearse_nomad::companion::{Product, ROLE};
+use rehearse_nomad::spec::AgentName;
 use rehearse_tools::docker::DNS;
 use semver::Version;
 use serde_json::{Value, json};
@@ -9,12 +12,9 @@ use super::Member;
 use crate::backend::as_written::OwnConsul;
 use crate::backend::plan::Common;
 use crate::backend::{DockerCluster, FolderError, UpError};
-use crate::companion::{Product, ROLE};
 use crate::docker::{Attachment, ContainerPlan, PublishedPort, labels};
 use crate::engine::BUILT_IN;
 use crate::engine::companion::CompanionError;
-use crate::nomad::Token;
-use crate::spec::AgentName;
 
 pub(super) const HTTPS_PORT: u16 = 8501;
 /// Nomad waits for this file. If it does not find Consul at its start, it only looks again after 15 s.

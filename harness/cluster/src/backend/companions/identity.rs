@@ -3,13 +3,13 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use rehearse_nomad::client::Exchange;
+use rehearse_nomad::companion::{AUTH_PATH, Product, ROLE};
 use serde_json::{Value, json};
 use yasna::models::ObjectIdentifier;
 
 use crate::backend::DockerCluster;
-use crate::companion::{AUTH_PATH, Product, ROLE};
 use crate::engine::companion::CompanionError;
-use crate::nomad::Exchange;
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];
 

@@ -1,16 +1,16 @@
 //! Waits until Consul and Vault work, and starts and ends them with their machines.
 
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::Target as _;
 use semver::Version;
 use serde_json::{Value, json};
 
 use super::{CompanionRequest, Member, vault};
 use crate::backend::DockerCluster;
 use crate::backend::tool::ToolError;
-use crate::companion::Product;
 use crate::docker::{ContainerState, DockerError};
 use crate::engine::companion::CompanionError;
-use crate::spec::AgentName;
-use crate::target::Target as _;
 
 impl CompanionRequest {
     /// The first Nomad whose tasks log in to Vault and Consul with their identities.

@@ -1,16 +1,16 @@
 //! Tries whether a task can use Consul and Vault, with the user's settings or with versions that have never run. A client
 //! reports both as found even if they refuse all of its tasks.
 
+use rehearse_nomad::agent_config::CLIENT_CONSUL_TOKEN;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::companion::{Companion, Product};
+use rehearse_nomad::poll::{Look, eventually};
 use serde_json::{Value, json};
 
 use super::LOOK_AGAIN;
-use crate::agent_config::CLIENT_CONSUL_TOKEN;
 use crate::backend::{DockerCluster, FolderError};
-use crate::companion::{Companion, Product};
 use crate::engine::companion::CompanionError;
 use crate::engine::{BUILT_IN, have_run};
-use crate::nomad::Api;
-use crate::poll::{Look, eventually};
 use crate::progress::Progress;
 
 const JOB: &str = "rehearse-login";

@@ -12,22 +12,21 @@ use std::net::Ipv4Addr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use rehearse_nomad::agent_config::companions as settings;
+use rehearse_nomad::client::{Api, ApiConfig, ApiError, SharedAddress, Token};
+use rehearse_nomad::companion::{Companion, Product};
+use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::spec::{AgentName, AgentPlan};
+use rehearse_nomad::tls::{Authority, Pair, TlsError};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::plan::{Common, free_ports};
 use super::{DockerCluster, FolderError, Reach, Record};
-use crate::agent_config::companions as settings;
-use crate::companion::{Companion, Product};
 use crate::docker::{ContainerPlan, DockerError, archive, labels};
 use crate::engine::AGENT_USER;
-use crate::engine::companion::CompanionError;
-use crate::engine::companion::{Installed, Source, path_of};
-use crate::nomad::{Api, ApiConfig, ApiError, SharedAddress, Token};
-use crate::poll::{Look, eventually};
+use crate::engine::companion::{CompanionError, Installed, Source, path_of};
 use crate::progress::Progress;
-use crate::spec::{AgentName, AgentPlan};
-use crate::tls::{Authority, Pair, TlsError};
 
 /// The host part of Vault's address.
 const VAULT_HOST: u32 = 6;

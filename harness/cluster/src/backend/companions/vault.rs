@@ -1,11 +1,11 @@
 //! Configures, starts and unseals Vault.
 
+use rehearse_nomad::companion::Product;
 use serde_json::json;
 
 use super::Member;
 use crate::backend::plan::{Common, PORT_TRIES_MAX};
 use crate::backend::{DockerCluster, UpError};
-use crate::companion::Product;
 use crate::docker::{Attachment, DockerErrorKind, PublishedPort};
 use crate::engine::companion::CompanionError;
 

@@ -8,16 +8,16 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all, try_join, try_join_all};
+use rehearse_nomad::client::{Api, Query, Token};
+use rehearse_nomad::poll::PollError;
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentInfo, Target};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use self::tracker::{Condition, Tracker, Unmet, all_for};
 use super::DockerCluster;
-use crate::nomad::{Api, Query, Token};
-use crate::poll::PollError;
 use crate::progress::Progress;
-use crate::spec::{AgentName, Role};
-use crate::target::{AgentInfo, Target};
 
 /// Longest blocking query. It is short, so that a server that stops responding is noticed.
 const BLOCK_MAX: Duration = Duration::from_secs(5);
@@ -327,7 +327,7 @@ async fn check_voters(servers: &[(&AgentInfo, Api)]) -> Result<(), Unmet> {
     let raft = api.raft_configuration().await;
     let raft = raft.map_err(|error| Unmet::from_error(agent, &error))?;
     for (server, _) in servers {
-        let address = format!("{}:{}", server.address, crate::spec::RPC_PORT);
+        let address = format!("{}:{}", server.address, rehearse_nomad::spec::RPC_PORT);
         let votes = raft
             .servers
             .iter()
@@ -407,7 +407,7 @@ async fn check_nodes(
     let (agent, api) = &servers[0];
     let query = Query::default().blocking(index.load(Ordering::Relaxed), BLOCK_MAX);
     let listed = api
-        .get::<Vec<crate::nomad::types::NodeStub>>("nodes", &query)
+        .get::<Vec<rehearse_nomad::client::types::NodeStub>>("nodes", &query)
         .await;
     let listed = listed.map_err(|error| {
         index.store(0, Ordering::Relaxed);
@@ -439,7 +439,7 @@ async fn check_registered(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
 }
 
 /// Returns why a node is not ready; `None` if it is.
-fn unready_node(node: Option<&crate::nomad::types::NodeStub>) -> Option<String> {
+fn unready_node(node: Option<&rehearse_nomad::client::types::NodeStub>) -> Option<String> {
     let Some(node) = node else {
         return Some("is not registered".to_owned());
     };

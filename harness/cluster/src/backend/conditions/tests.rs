@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::client::types::{DriverInfo, NodeStub};
+use rehearse_nomad::spec::Arch;
+
 use super::*;
-use crate::nomad::types::{DriverInfo, NodeStub};
-use crate::spec::Arch;
 
 fn node(status: &str, eligibility: &str, healthy: bool) -> NodeStub {
     let driver = DriverInfo {

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::AgentInfo;
 use semver::Version;
 
-use crate::nomad::ApiError;
-use crate::poll::{Look, PollError, eventually};
 use crate::progress::{Event, Progress};
-use crate::spec::AgentName;
-use crate::target::AgentInfo;
 
 /// How often a state is checked for which Nomad has no blocking query.
 const INTERVAL: Duration = Duration::from_millis(25);

@@ -28,13 +28,14 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::spec::{Adopted, AdoptedSetting, AgentName, Arch};
+
 use self::record::SCHEMA;
 use super::as_written::Access;
 use super::companions::Stored;
 use super::machine_faults::MachineFaults;
 use crate::engine::Program;
 use crate::process;
-use crate::spec::{Adopted, AdoptedSetting, AgentName, Arch};
 
 pub use self::error::FolderError;
 pub(super) use self::error::disk;

@@ -2,14 +2,14 @@
 
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
+use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::docker::{ContainerPlan, Labels, labels};
 use crate::engine::{AGENT_USER, BUILT_IN, Next};
-use crate::owner::Owner;
-use crate::spec::{AgentName, AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
-use crate::target::{AgentInfo, EngineInfo};
 
 /// The version of the format of `cluster.json`. Files with another version are refused.
 pub(super) const SCHEMA: u32 = 2;

@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use rehearse_nomad::client::Token;
+use rehearse_nomad::tls::{self, Authority, LeafKind, Pair};
+
 use super::{Folder, FolderError, private_file, private_folder};
-use crate::nomad::Token;
-use crate::tls::{self, Authority, LeafKind, Pair};
 
 /// The file with the licence, in the cluster's folder.
 const LICENSE_FILE: &str = "license.hclic";

@@ -2,11 +2,12 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
+use rehearse_nomad::client::Token;
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_nomad::target::EngineInfo;
+use rehearse_nomad::tls::Authority;
+
 use super::*;
-use crate::nomad::Token;
-use crate::spec::{Arch, ClusterSpec};
-use crate::target::EngineInfo;
-use crate::tls::Authority;
 
 #[test]
 fn only_one_process_can_lock_a_name() {

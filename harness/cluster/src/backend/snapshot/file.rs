@@ -196,7 +196,8 @@ mod tests {
             (b"\xfd7zXZ".to_vec(), "with xz: unpack it"),
         ] {
             std::fs::write(&file, bytes).unwrap();
-            let error = crate::causes::with_causes(&Snapshot::read(file.path()).err().unwrap());
+            let error =
+                rehearse_nomad::causes::with_causes(&Snapshot::read(file.path()).err().unwrap());
             assert!(error.contains(why), "{error}");
         }
     }

@@ -8,13 +8,14 @@ use std::time::Duration;
 use semver::Version;
 
 pub use self::file::Snapshot;
+use rehearse_nomad::agent_config::DATA_DIR;
+use rehearse_nomad::client::{ApiError, Exchange, Query, segment};
+use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::spec::ClusterSpec;
+use rehearse_nomad::target::Target as _;
+
 use super::{DockerCluster, UpError};
-use crate::agent_config::DATA_DIR;
 use crate::engine::Program;
-use crate::nomad::{ApiError, Exchange, Query, segment};
-use crate::poll::{Look, PollError, eventually};
-use crate::spec::ClusterSpec;
-use crate::target::Target as _;
 
 /// The first version with root keys. A new management token can have a chosen secret there, too.
 const OLDEST: Version = Version::new(1, 4, 0);

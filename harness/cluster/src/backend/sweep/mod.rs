@@ -10,11 +10,11 @@ mod run;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
+use rehearse_nomad::owner::Owner;
+use rehearse_nomad::poll;
 
 use super::folder::{self, Folder, FolderError, Phase, StateRoot};
 use crate::docker::{ContainerFacts, DockerEngine, DockerError, labels};
-use crate::owner::Owner;
-use crate::poll;
 use crate::progress::Progress;
 
 pub use self::list::{ClusterSummary, Health, list};

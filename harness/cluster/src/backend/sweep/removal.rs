@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use futures::StreamExt as _;
 use futures::future::join_all;
-use futures::stream;
+use futures::{StreamExt as _, stream};
+use rehearse_nomad::poll;
 use serde::Serialize;
 
 use super::{RETRY_INTERVAL, ROUNDS_MAX, Run, SweepError, collect};
@@ -12,7 +12,6 @@ use crate::backend::folder;
 use crate::docker::{
     ContainerFacts, ContainerState, DockerEngine, DockerError, DockerErrorKind, labels,
 };
-use crate::poll;
 
 /// How many times it is tried if only networks are left. They are either held by a container, or not at
 /// all.

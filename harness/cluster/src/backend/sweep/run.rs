@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rehearse_nomad::owner::{Owner, now_secs};
+
 use super::Health;
 use crate::backend::folder::{self, Folder, Phase};
 use crate::backend::missing;
@@ -11,7 +13,6 @@ use crate::docker::{
     ContainerFacts, ContainerState, DockerEngine, DockerError, Labels, NetworkFacts, VolumeFacts,
     labels,
 };
-use crate::owner::{Owner, now_secs};
 
 /// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
 const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);

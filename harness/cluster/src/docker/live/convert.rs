@@ -3,12 +3,12 @@
 use std::collections::HashMap;
 
 use bollard::models;
+use rehearse_nomad::spec::Subnet;
 
 use crate::docker::{
     Attachment, ContainerFacts, ContainerState, Death, ImageFacts, LabelFilter, Labels, Limits,
     NetworkFacts, Output, VolumeFacts,
 };
-use crate::spec::Subnet;
 
 pub(super) fn filters(filter: LabelFilter<'_>) -> HashMap<String, Vec<String>> {
     let labels = filter

@@ -4,9 +4,9 @@ use std::time::{Duration, Instant};
 
 use bollard::errors::Error;
 use futures::stream::{self, BoxStream, StreamExt as _};
+use rehearse_nomad::poll;
 
 use crate::docker::{DockerError, DockerErrorKind, Output};
-use crate::poll;
 
 /// How long an engine may send nothing while a log is read to its current end.
 const SILENCE_MAX: Duration = Duration::from_secs(60);

@@ -1,5 +1,7 @@
 //! Turns what was seen into findings. It does no input or output itself, so each rule has a test.
 
+use rehearse_nomad::emulation::Fault;
+use rehearse_nomad::spec::Arch;
 use rehearse_tools::grants::{Attempt, Grants};
 
 use super::evidence::{
@@ -7,8 +9,7 @@ use super::evidence::{
     Registration, Trial,
 };
 use super::{Finding, Level};
-use crate::emulation::{EngineHost, Fault, repair_command};
-use crate::spec::Arch;
+use crate::emulation::{EngineHost, repair_command};
 
 const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;

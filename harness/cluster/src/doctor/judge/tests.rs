@@ -3,12 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use rehearse_nomad::emulation::{NotWorking, Rates, Working};
+
 use super::super::can_start;
 use super::super::evidence::Registration;
 use super::*;
 use crate::docker::EngineFacts;
 use crate::docker::probe::EngineReport;
-use crate::emulation::{NotWorking, Rates, Working};
 
 fn grants(capabilities: &[&str]) -> Grants {
     Grants {

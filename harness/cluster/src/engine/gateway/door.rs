@@ -7,10 +7,10 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use futures::TryStreamExt as _;
+use rehearse_nomad::tls::Authority;
 
 use super::{Gateway, Unfetched};
 use crate::docker::{DockerEngine, DockerError, Output, archive};
-use crate::tls::Authority;
 
 const FOLDER: &str = "/rehearse/door";
 const LINE_MAX: usize = 16 * 1024;

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use std::time::Duration;
 
+use rehearse_nomad::causes::with_causes;
 use reqwest::header::LOCATION;
 use reqwest::redirect::Policy;
 use reqwest::{Method, Response, StatusCode, Url};
 use sha2::{Digest as _, Sha256};
 
 use super::release::{DownloadError, Fetcher, RELEASES, ReleaseSource};
-use crate::causes::with_causes;
 
 /// The distributions, HashiCorp and Docker keep their repositories in these domains.
 const DOMAINS: [&str; 5] = [

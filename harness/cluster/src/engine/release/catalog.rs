@@ -5,11 +5,11 @@
 //! Sources: the folders of releases.hashicorp.com, Nomad's changelog, and its issues 17440 and 18069
 //! (s390x).
 
+use rehearse_nomad::advisories::{self, Kind, is_enterprise};
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
-use crate::advisories::{self, Kind, is_enterprise};
 use crate::engine::DEFAULT_VERSION;
-use crate::spec::Arch;
 
 /// The last patch of each minor version of the Community Edition. Later patches of a closed minor
 /// version exist only as Enterprise builds. There is no 1.12.

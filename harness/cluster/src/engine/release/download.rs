@@ -328,7 +328,7 @@ impl Fetcher {
             if !is_temporary {
                 return sent;
             }
-            crate::poll::rest(pause).await;
+            rehearse_nomad::poll::rest(pause).await;
         }
         self.send(Method::GET, url, from).await
     }

@@ -6,9 +6,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use semver::Version;
-
 use rehearse_nomad::environment::{path_variable, text_variable};
+use rehearse_nomad::files;
+use rehearse_nomad::spec::Arch;
+use semver::Version;
 
 use super::catalog::{available, nearest};
 use super::download::{DownloadError, Fetcher, shown};
@@ -17,8 +18,6 @@ use super::unpack::{self, UnpackError};
 use super::{
     FINGERPRINT, KEY_ADDRESS, OnProgress, Progress, RELEASES, ReleaseError, ReleaseSource, Stage,
 };
-use crate::files;
-use crate::spec::Arch;
 
 /// Size limit for checksums, signature and key in bytes. The real files have 1 to 16 KiB.
 const SMALL_FILE_MAX: usize = 1 << 20;
@@ -245,7 +244,7 @@ impl ReleaseSource {
         signature: &[u8],
     ) -> Result<(), ReleaseError> {
         // OpenPGP counts seconds in 32 bits.
-        let now = u32::try_from(crate::owner::now_secs()).unwrap_or(u32::MAX);
+        let now = u32::try_from(rehearse_nomad::owner::now_secs()).unwrap_or(u32::MAX);
         let verify = |key: &[u8]| -> Result<(), Box<SignatureError>> {
             let key = ReleaseKey::read(key, &self.fingerprint, now)?;
             Ok(key.verify(sums, signature)?)

@@ -29,18 +29,19 @@ use std::time::Duration;
 
 use semver::Version;
 
-pub use crate::advisories::{cautions, is_enterprise};
 pub use catalog::{Unavailable, available, is_known, last_patches, nearest, newest};
 pub use download::DownloadError;
 pub(crate) use download::Fetcher;
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
+pub use rehearse_nomad::advisories::{cautions, is_enterprise};
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
+
 use crate::engine::DEFAULT_VERSION;
-use crate::environment::Environment;
-use crate::spec::Arch;
 
 pub use download::shown as printable;
 
@@ -226,7 +227,7 @@ impl ReleaseError {
         was_reached
             && (!environment.is_program
                 || environment.github_actions
-                || crate::environment::is_ci())
+                || rehearse_nomad::environment::is_ci())
     }
 
     /// Returns whether the server lacks a release that `rehearse` chooses by itself, and that therefore exists.

@@ -1,10 +1,11 @@
 //! The reasons why a machine could not be changed.
 
+use rehearse_nomad::journal::JournalError;
+use rehearse_nomad::poll::PollError;
+use rehearse_nomad::spec::AgentName;
+
 use super::super::discovery::Refused;
-use super::super::journal::JournalError;
 use crate::aws::AwsError;
-use crate::poll::PollError;
-use crate::spec::AgentName;
 
 /// Why an action on a machine failed.
 #[derive(Debug, thiserror::Error)]

@@ -11,6 +11,8 @@ use std::mem::discriminant;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
@@ -19,8 +21,6 @@ use super::discovery::{Discovery, Refused, instances, refusal};
 use super::journal::{Done, Entry, Journal};
 use super::scripts::Scripted;
 use crate::aws::{Aws, AwsError, Instance, InstanceState};
-use crate::poll::{self, Look};
-use crate::spec::AgentName;
 
 pub use self::error::LeverError;
 pub(crate) use self::shell::Shell;

@@ -6,14 +6,14 @@ use std::sync::{MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::poll;
+use rehearse_nomad::spec::AgentName;
 use tokio::task::JoinSet;
 
 use super::{AT_ONCE, Courier, LeverError, Machines};
 use crate::aws::{Instance, InstanceState, STOPPED_TAG};
 use crate::cluster::scripts::{self, Scripted};
 use crate::cluster::{Discovery, Done, Entry};
-use crate::poll;
-use crate::spec::AgentName;
 
 /// How long a fault outlives its last renewal. The machine's timer adds up to 11 s.
 const LIFETIME: Duration = Duration::from_secs(90);
@@ -280,8 +280,9 @@ fn add_blocked_peers(unhealed: Vec<Entry>, agent: &AgentName, peers: &[Ipv4Addr]
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Role;
+
     use super::*;
-    use crate::spec::Role;
 
     #[test]
     fn a_second_isolation_keeps_the_first_one_of_the_same_agent() {

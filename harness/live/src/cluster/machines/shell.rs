@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::spec::AgentName;
 
 use super::{LeverError, Machines, Waits};
 use crate::attach::{Host, Ssh};
 use crate::aws::{Aws, Instance, InstanceState, Invocation};
 use crate::cluster::{Discovery, Seen};
-use crate::poll::{self, Look};
-use crate::spec::AgentName;
 
 /// The limit of AWS for the machines of one command.
 const MACHINES_PER_COMMAND: usize = 50;

@@ -3,11 +3,12 @@
 
 use std::path::PathBuf;
 
+use rehearse_nomad::spec::AgentName;
+
 use super::{LeverError, Machines};
 use crate::aws::{AwsError, Instance, InstanceState, STOPPED_TAG};
 use crate::cluster::discovery::Discovery;
 use crate::cluster::journal::Done;
-use crate::spec::AgentName;
 
 impl Machines {
     /// This file has the tag's value while the machine should have it.

@@ -4,7 +4,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use crate::escape;
+use rehearse_nomad::escape;
 
 macro_rules! about_agent {
     ($file:literal) => {

@@ -15,8 +15,8 @@ mod table;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use rehearse_hcl::duration;
 use rehearse_jobspec::config::Part;
-use rehearse_jobspec::jobspec::duration;
 use serde_json::{Value, json};
 
 use table::{AGENT, CLIENT, OPTIONS, SERVER, SWITCHES};

@@ -1,6 +1,7 @@
 //! Tests which parts of an agent's reported configuration are read.
 
-use super::super::keys::{Key, OTHER_KEYS};
+use rehearse_jobspec::config::keys::{Key, OTHER_KEYS};
+
 use super::*;
 
 /// `agent/self` of a server with Nomad 1.1.2, written after `command/agent/agent_endpoint.go` and

@@ -12,19 +12,20 @@ pub(super) mod separate;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, Why};
+use rehearse_nomad::spec::{
+    Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
+    Subnet,
+};
+use rehearse_terraform::{Configuration, without_keys};
+
 use super::machines::is_module_or_machine;
 use super::network::cloud::cloud_join;
 use super::network::joining::find_setting;
 use super::user_data::parts;
 use super::{AwsCluster, Machine, Setting};
 use crate::lists::{grouped, machine_and_others, quoted};
-use crate::spec::{
-    Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
-    Subnet,
-};
-use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Why};
-use crate::terraform::{Configuration, without_keys};
 
 /// Why agents cannot run elsewhere. Contains all problems.
 #[derive(Debug, thiserror::Error)]
@@ -383,9 +384,10 @@ fn preferred_network(configuration: &Configuration) -> Option<Subnet> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::CloudJoin;
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::spec::CloudJoin;
-    use crate::terraform::{Inputs, read};
 
     fn agents(edit: impl Fn(&str, String) -> String) -> Result<Agents, AdoptError> {
         let scratch = tempfile::tempdir().unwrap();
@@ -592,8 +594,9 @@ resource "aws_autoscaling_group" "nomad_server" {
             let mut all = agents.adoption.filters.iter();
             let found = all.find(|filter| filter.from.as_str() == from && filter.to.as_str() == to);
             let closed = found.map(|filter| filter.closed.as_slice());
-            let plain =
-                |ports: &crate::spec::Ports| (ports.transport.name(), ports.first, ports.last);
+            let plain = |ports: &rehearse_nomad::spec::Ports| {
+                (ports.transport.name(), ports.first, ports.last)
+            };
             closed.unwrap_or_default().iter().map(plain).collect()
         };
         assert_eq!(
@@ -661,7 +664,7 @@ resource "aws_autoscaling_group" "nomad_server" {
 
     fn simulated_cloud(
         edit: impl Fn(&str, String) -> String,
-    ) -> Result<crate::spec::Cloud, String> {
+    ) -> Result<rehearse_nomad::spec::Cloud, String> {
         match agents(edit).unwrap().adoption.cloud.unwrap() {
             CloudJoin::Answered(cloud) => Ok(cloud),
             CloudJoin::Replaced(why) => Err(why),
@@ -680,8 +683,9 @@ resource "aws_autoscaling_group" "nomad_server" {
             ]
         );
         assert_eq!(cloud.unsure, [""; 0]);
-        let tagged =
-            |machine: &&crate::spec::CloudMachine| machine.tags.contains_key("rehearse-join");
+        let tagged = |machine: &&rehearse_nomad::spec::CloudMachine| {
+            machine.tags.contains_key("rehearse-join")
+        };
         let found: Vec<&str> = cloud
             .machines
             .iter()

@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::spec::Role;
+
 use crate::aws::{AwsCluster, Machine};
 use crate::lists::quoted;
-use crate::spec::Role;
 
 /// Nomad's default region.
 const DEFAULT_REGION: &str = "global";
@@ -106,8 +107,9 @@ impl Machine {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn cluster_of(text: &str) -> AwsCluster {
         let dir = tempfile::tempdir().unwrap();

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_terraform::Configuration;
+
 use crate::aws::{AwsCluster, Machine, reference};
-use crate::terraform::Configuration;
 
 /// Returns a machine's VPC, unless that is unknown or may be connected to another one.
 pub(crate) fn closed_vpc(configuration: &Configuration, machine: &Machine) -> Option<String> {
@@ -20,7 +21,7 @@ impl AwsCluster {
     pub(crate) fn separate_clusters(&self) -> Vec<Self> {
         let servers = self.assumed_servers();
         if !self
-            .of_role(crate::spec::Role::Server)
+            .of_role(rehearse_nomad::spec::Role::Server)
             .any(|server| expected_servers(server).is_some_and(|own| own < servers))
         {
             return Vec::new();

@@ -1,12 +1,13 @@
 //! The blocks that define a machine: its own, and its launch template.
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
+
 use super::disks::disks;
 use crate::aws::machines::Disk;
 use crate::aws::{Fact, addresses, reference};
-use crate::terraform::Configuration;
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
 
 /// The blocks that define a machine: its own, and its launch template.
 pub(crate) struct MachineDefinition<'a> {

@@ -1,12 +1,13 @@
 //! The disks of machines: those created with them, and attached volumes.
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
+
 use super::definition::MachineDefinition;
 use crate::aws::machines::{Disk, whole_number};
 use crate::aws::{Fact, addresses, reference};
-use crate::terraform::Configuration;
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
 
 pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
     let mut disks = Vec::new();

@@ -1,15 +1,15 @@
 //! What a machine has on AWS because of its role, its subnet, its instance type and its image.
 
 use regex::regex;
+use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::spec::Arch;
+use rehearse_terraform::Configuration;
 
 use crate::aws::network::grants::grants;
 use crate::aws::network::hosts::PublicAddress;
 use crate::aws::user_data::made_up;
 use crate::aws::{Fact, Machine, addresses, place_of_policy};
-use crate::spec::Arch;
-use crate::terraform::Configuration;
-use crate::terraform::source::Site;
 
 /// The services whose calls the shims check.
 const SERVICES: [&str; 8] = [

@@ -16,6 +16,9 @@ pub(super) mod tags;
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Cause;
+use rehearse_nomad::spec::{Arch, PLACEHOLDER, PLACEHOLDER_INSTANCE, Role, Subnet};
 use serde::Serialize;
 
 use self::resources::name_from_address;
@@ -25,9 +28,6 @@ use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
 use super::user_data::agent_files::AgentFiles;
 use super::user_data::script::WrittenFile;
-use crate::spec::{Arch, PLACEHOLDER, PLACEHOLDER_INSTANCE, Role, Subnet};
-use crate::terraform::source::Site;
-use crate::terraform::value::Cause;
 
 pub(crate) use self::resources::{
     creates_machines, is_module_or_machine, machines, region, region_of_provider,

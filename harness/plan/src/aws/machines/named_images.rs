@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use rehearse_hcl::functions::cleaned;
+
 use super::packer::{Image, Templates, repository_root};
 use crate::aws::{AwsCluster, Fact, Machine};
 use crate::lists::quoted;
-use crate::terraform::functions::cleaned;
 
 /// The public systems, each with a search that finds its image on AWS.
 const SYSTEMS: &[(&str, &str)] = &[
@@ -153,8 +154,9 @@ fn existing(path: &str, dir: &Path) -> Option<PathBuf> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn build(name: &str) -> String {
         format!(

@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use regex::{Captures, regex};
+use rehearse_hcl::functions::{cleaned, from_json};
+use rehearse_hcl::source::{Site, read_text};
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::Words;
+use rehearse_terraform::is_private_file;
 use serde_json::Value as Json;
 
 use super::packer_hcl;
 use super::setup::{self, Setup};
 use crate::aws::Machine;
 use crate::lists::joined;
-use crate::spec::PLACEHOLDER;
-use crate::terraform::functions::{cleaned, from_json};
-use crate::terraform::is_private_file;
-use crate::terraform::source::{Site, read_text};
-use crate::terraform::value::Value;
 
 /// The number of folders that are searched for a template.
 const FOLDERS_MAX: usize = 500;
@@ -542,8 +542,9 @@ impl Image {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     const HCL: &str = r##"
 variable "version" { default = "1.8.3" }

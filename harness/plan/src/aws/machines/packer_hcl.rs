@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 use regex::{Captures, regex};
+use rehearse_hcl::source::read_text;
+use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_terraform::{Configuration, Inputs, VariableOption, read};
 
 use super::packer::{Image, Templates, UnreadableTemplate, ending_with};
-use crate::spec::PLACEHOLDER;
-use crate::terraform::source::read_text;
-use crate::terraform::{Configuration, Inputs, VariableOption, read};
 
 /// A file of a template.
 struct File {
@@ -28,7 +28,7 @@ impl File {
             .replace("path.root", &folder)
             .replace("path.cwd", &folder);
         let text = without_own_functions(&text);
-        match rehearse_jobspec::hcl_text::parse_body(&text) {
+        match rehearse_hcl::text::parse_body(&text) {
             Ok(body) => Ok(Self { path, text, body }),
             Err(error) => Err(UnreadableTemplate::at(&path, error.line, error.message)),
         }

@@ -1,6 +1,6 @@
 //! The processor architectures of instance types.
 
-use crate::spec::Arch;
+use rehearse_nomad::spec::Arch;
 
 /// Returns the architecture of an instance type; `None` if the text is not a type.
 ///
@@ -20,8 +20,9 @@ pub fn arch_of(instance_type: &str) -> Option<Arch> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::Arch;
+
     use super::arch_of;
-    use crate::spec::Arch;
 
     #[test]
     fn a_g_after_the_generation_is_a_graviton() {

@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
+use rehearse_hcl::detail;
+use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_shell::file_name;
+use rehearse_terraform::{Configuration, is_private_file};
+
 use super::setup::{Setup, provisioners};
 use crate::aws::AwsCluster;
-use crate::spec::PLACEHOLDER;
-use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Configuration, detail, is_private_file};
-
-use rehearse_shell::file_name;
 
 /// Resources that create a file from a text.
 const FILES: &[&str] = &["local_file", "local_sensitive_file"];
@@ -49,7 +50,7 @@ fn content(configuration: &Configuration, path: &str) -> Option<String> {
 }
 
 /// Whether a resource may create any file, by itself or with a command.
-fn creates_files(resource: &crate::terraform::Resource) -> bool {
+fn creates_files(resource: &rehearse_terraform::Resource) -> bool {
     let by_command = resource
         .provisioners
         .iter()
@@ -91,8 +92,9 @@ impl AwsCluster {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     /// Returns the files that a machine gets, and the error about a missing one.
     fn copied(source: &str, more: &str) -> (Vec<Setup>, Option<String>) {

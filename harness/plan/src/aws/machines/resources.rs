@@ -3,6 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_hcl::Number;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_nomad::spec::{Arch, PLACEHOLDER};
+use rehearse_terraform::resource::Resource;
+use rehearse_terraform::{Basis, Configuration, Unevaluated, without_keys};
+
 use super::definition::MachineDefinition;
 use super::disks::all_disks;
 use super::stock_images::is_stock;
@@ -17,11 +24,6 @@ use crate::aws::user_data::places::Places;
 use crate::aws::user_data::{USER_DATA, user_data};
 use crate::aws::{Secrets, arch_of};
 use crate::lists::joined;
-use crate::spec::{Arch, PLACEHOLDER};
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Basis, Configuration, Number, Unevaluated, without_keys};
 
 /// Resources that create machines, but are not supported here.
 const UNSUPPORTED_RESOURCES: &[&str] = &[

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use regex::regex;
+use rehearse_hcl::value::{Cause, Value};
 use rehearse_shell::{Words, file_name};
+use rehearse_terraform::resource::CONNECTION_HOST;
+use rehearse_terraform::{Configuration, Resource};
 
 use super::provisioner_files::created_file;
 use crate::aws::causes;
 use crate::aws::roles::other_programs::contains_nomad;
-use crate::terraform::resource::CONNECTION_HOST;
-use crate::terraform::value::{Cause, Value};
-use crate::terraform::{Configuration, Resource};
 
 /// The maximum size of a file that is used, in bytes, and the maximum number of files in a folder.
 const FILE_MAX: u64 = 1024 * 1024;
@@ -290,9 +290,10 @@ pub(crate) fn read_small_file(file: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
     use crate::aws::AwsCluster;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn provisioners_are_read_with_their_files() {

@@ -1,8 +1,9 @@
 //! Recognizes images that contain only an operating system: nothing in them installs or configures Nomad.
 
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+
 use crate::aws::Fact;
-use crate::terraform::Configuration;
-use crate::terraform::value::Value;
 
 /// Owners of such images: their accounts, and the names that AWS has for some of them.
 const OWNERS: &[&str] = &[
@@ -56,8 +57,9 @@ pub(crate) fn searched_names(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use crate::aws::AwsCluster;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn an_image_of_a_system_is_stock_and_an_own_one_is_not() {

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
+
 use super::definition::MachineDefinition;
-use crate::terraform::Configuration;
-use crate::terraform::resource::Resource;
-use crate::terraform::value::Value;
 
 /// The tags of a machine.
 #[derive(Default)]

@@ -1,9 +1,10 @@
+use rehearse_hcl::value::Why;
+use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_terraform::{Inputs, read};
+
 use super::*;
 use crate::aws::AwsCluster;
 use crate::aws::roles::role_in;
-use crate::spec::PLACEHOLDER;
-use crate::terraform::value::Why;
-use crate::terraform::{Inputs, read};
 
 fn cluster(text: &str) -> AwsCluster {
     let scratch = tempfile::tempdir().unwrap();
@@ -207,7 +208,7 @@ resource "aws_instance" "other" {
     // The compressed size is counted; for text that is only in base64, the size of the text.
     let whole = text_of(server).map(|text| text.len());
     assert_eq!(server.user_data.sent, whole);
-    let archive = crate::terraform::functions::gzip("#!/bin/sh\necho zipped\n").unwrap();
+    let archive = rehearse_hcl::functions::gzip("#!/bin/sh\necho zipped\n").unwrap();
     assert_eq!(client.user_data.sent, Some(archive.len()));
     assert_eq!((text_of(other), other.user_data.sent), (None, None));
     assert_eq!(other.user_data.unknown[0].what, "aws_lb.front.id");

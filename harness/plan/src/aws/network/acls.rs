@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use rehearse_hcl::value::Value;
+use rehearse_terraform::{Configuration, Resource};
+
 use crate::aws::addresses;
-use crate::terraform::value::Value;
-use crate::terraform::{Configuration, Resource};
 
 /// The first, a middle and the last of the ports from which Linux connects.
 const REPLY_PORTS: [u16; 3] = [32768, 45000, 60999];
@@ -113,8 +114,9 @@ fn is_private(network: &str) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::blocks_internet;
-    use crate::terraform::{Inputs, read};
 
     const ACL: &str = r#"
 resource "aws_subnet" "a" {}

@@ -4,12 +4,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
+use rehearse_terraform::Configuration;
+
 use super::joining::is_join;
 use super::permissions::{self, Permission, RolePermissions};
 use super::policy::one_or_more;
 use crate::aws::{AwsCluster, Fact, Machine, MadeUp};
-use crate::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
-use crate::terraform::Configuration;
 
 /// Returns how the agents find their servers here; `None` if no agent asks a cloud.
 pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
@@ -194,9 +195,10 @@ fn describe(machine: &Machine, region: &str, granted: Option<RolePermissions>) -
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
     use crate::aws::GROUP_TAG;
-    use crate::terraform::{Inputs, read};
 
     /// Returns the tags with which EC2 answers a search for this key, or why it gets no answer.
     fn tags(group: &str, key: &str) -> Result<BTreeMap<String, String>, String> {

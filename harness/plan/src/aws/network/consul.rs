@@ -4,10 +4,11 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_terraform::Configuration;
+
 use super::permissions::{self, Permission};
 use crate::aws::{AwsCluster, Machine};
 use crate::lists::quoted;
-use crate::terraform::Configuration;
 
 /// Returns why Consul agents would find no servers: each reason once, with the machines. Empty if no
 /// problem was found.
@@ -76,8 +77,9 @@ fn check_join_text(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn problems(profile: &str, text: &str) -> Vec<String> {
         let dir = tempfile::tempdir().unwrap();

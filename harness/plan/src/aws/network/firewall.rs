@@ -3,14 +3,16 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Value, Why};
+use rehearse_nomad::spec::{
+    HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line,
+};
+use rehearse_terraform::resource::Resource;
+use rehearse_terraform::{Configuration, Unevaluated};
 use serde::Serialize;
 
 use crate::aws::{AwsCluster, Machine, PublicAddress, addresses, flattened, reference};
-use crate::spec::{HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line};
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::{Value, Why};
-use crate::terraform::{Configuration, Unevaluated};
 
 /// The direction of the traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

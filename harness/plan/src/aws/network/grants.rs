@@ -3,6 +3,8 @@
 use std::sync::LazyLock;
 
 use regex::{Regex, regex};
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
 use serde_json::Value as Json;
 
 use super::permissions::{Policies, Policy, distrusts_ec2, managed_actions};
@@ -11,8 +13,6 @@ use super::policy::{
 };
 use crate::aws::Machine;
 use crate::aws::user_data::made_up;
-use crate::terraform::Configuration;
-use crate::terraform::value::Value;
 
 /// A value that only AWS knows, or a variable of IAM.
 static UNKNOWN: LazyLock<Regex> =

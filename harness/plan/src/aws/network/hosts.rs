@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::{PLACEHOLDER_ADDRESS, Role, member_address, public_address};
+use rehearse_terraform::{Configuration, Resource};
+
 use crate::aws::machines::definition::MachineDefinition;
 use crate::aws::{AwsCluster, Fact, Machine, addresses, causes, reference};
 use crate::lists::joined;
-use crate::spec::{PLACEHOLDER_ADDRESS, Role, member_address, public_address};
-use crate::terraform::value::Value;
-use crate::terraform::{Configuration, Resource};
 
 /// Whether a machine has a public address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -249,8 +250,9 @@ fn machine_of_elastic_address(configuration: &Configuration, eip: &Resource) -> 
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use crate::aws::AwsCluster;
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn machines_have_the_addresses_that_agents_look_for() {

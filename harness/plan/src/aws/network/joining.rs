@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
+use rehearse_nomad::spec::{Adopted, Adoption, Role};
 use serde_json::Value as Json;
 
 use crate::aws::{AwsCluster, Machine};
 use crate::lists::quoted;
-use crate::spec::{Adopted, Adoption, Role};
 
 /// Keys with which servers look for other servers. The list below has those of clients.
 const SERVER_JOIN_KEYS: &[&str] = &[
@@ -305,10 +305,10 @@ fn resolve_join_text(
 
 #[cfg(test)]
 mod tests {
+    use rehearse_nomad::spec::{AdoptedSetting, AgentName};
     use serde_json::json;
 
     use super::*;
-    use crate::spec::{AdoptedSetting, AgentName};
 
     fn agent(name: &str, role: Role, host: &str, settings: &[(&str, Json)]) -> Adopted {
         let setting = |(key, value): &(&str, Json)| AdoptedSetting {
@@ -360,7 +360,7 @@ mod tests {
     fn servers_of_a_group_must_look_for_another_one_than_themselves() {
         let group = "192.0.2.10";
         let problems = |number: usize| {
-            let address = crate::spec::member_address(group.parse().unwrap(), number);
+            let address = rehearse_nomad::spec::member_address(group.parse().unwrap(), number);
             let join = [("server.retry_join", json!([address]))];
             problems_of(
                 ["a", "b", "c"]
@@ -403,7 +403,7 @@ mod tests {
             );
             std::fs::write(dir.path().join("main.tf"), text).unwrap();
             let configuration =
-                crate::terraform::read(dir.path(), &crate::terraform::Inputs::default());
+                rehearse_terraform::read(dir.path(), &rehearse_terraform::Inputs::default());
             AwsCluster::of(&configuration.unwrap(), dir.path())
         };
         assert!(joined_by_script(&cluster("nomad server join $FIRST")).is_some());

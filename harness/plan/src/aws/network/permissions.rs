@@ -3,7 +3,11 @@
 //! all resources and none denies it. Anything outside of the configuration
 //! is unknown: conditions, policies that are not defined there, boundaries.
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
 use rehearse_jobspec::wildcard::Wildcards;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
 use serde_json::Value as Json;
 
 use super::policy::{
@@ -11,10 +15,6 @@ use super::policy::{
 };
 use crate::aws::machines::tags::text_or_expression;
 use crate::aws::{Fact, Machine, addresses};
-use crate::terraform::Configuration;
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
 
 const DESCRIBE: &str = "ec2:DescribeInstances";
 const GET_PARAMETER: &str = "ssm:GetParameter";
@@ -443,9 +443,10 @@ fn evaluate_data_source(data: &Resource, action: &str) -> Permission {
 mod tests {
     use std::path::Path;
 
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
     use crate::aws::AwsCluster;
-    use crate::terraform::{Inputs, read};
 
     /// Returns a configuration with one machine, whose role has these policies.
     fn configured(policies: &str) -> (Configuration, AwsCluster) {

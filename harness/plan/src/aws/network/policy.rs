@@ -1,9 +1,8 @@
 //! The statements of a policy of IAM, which is written in JSON or as a data source.
 
+use rehearse_hcl::value::Value;
+use rehearse_terraform::{Configuration, Resource};
 use serde_json::Value as Json;
-
-use crate::terraform::value::Value;
-use crate::terraform::{Configuration, Resource};
 
 /// The names of a statement's field in JSON and in a data source.
 pub(super) type Field = [&'static str; 2];

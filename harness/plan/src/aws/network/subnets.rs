@@ -1,15 +1,15 @@
 //! Determines the availability zones of machines, and their subnets.
 
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::Subnet;
+use rehearse_terraform::Configuration;
+use rehearse_terraform::resource::Resource;
 use serde::Serialize;
 
 use crate::aws::machines::definition::MachineDefinition;
 use crate::aws::{Fact, addresses};
 use crate::lists::joined;
-use crate::spec::Subnet;
-use crate::terraform::Configuration;
-use crate::terraform::resource::Resource;
-use crate::terraform::source::Site;
-use crate::terraform::value::Value;
 
 /// A subnet of the configuration that may contain a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -1,10 +1,11 @@
 //! Assumes roles for machines if nothing shows them, e.g. because Ansible or an image configures their agents.
 
+use rehearse_nomad::spec::Role;
+
 use super::other_programs::names_another_program;
 use super::source::RoleSource;
 use crate::aws::{AwsCluster, Machine};
 use crate::lists::counted;
-use crate::spec::Role;
 
 /// How many servers a cluster of equal machines usually has.
 const SERVERS: usize = 3;
@@ -64,8 +65,9 @@ impl Machine {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn roles(text: &str) -> (String, Option<String>) {
         let dir = tempfile::tempdir().unwrap();

@@ -10,7 +10,10 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_nomad::spec::Role;
 use rehearse_shell::Words;
+use rehearse_terraform::resource::{Key, Resource};
+use rehearse_terraform::{Basis, Configuration, without_keys};
 
 use self::known_programs::{Program, in_name, in_words};
 use self::other_programs::{
@@ -21,9 +24,6 @@ use self::source::RoleSource;
 use super::user_data::agent_files::AgentFiles;
 use super::user_data::script::written_files;
 use super::{Fact, Machine, Setup, UserData, playbook_near};
-use crate::spec::Role;
-use crate::terraform::resource::{Key, Resource};
-use crate::terraform::{Basis, Configuration, without_keys};
 
 /// Returns the role of a machine, and how it was determined.
 pub(super) fn determine_role(

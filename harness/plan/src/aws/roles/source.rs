@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use rehearse_nomad::spec::Role;
+
 use crate::aws::Machine;
-use crate::spec::Role;
 
 /// What showed the role of a machine, or why it has none. Secrets are already hidden in its texts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

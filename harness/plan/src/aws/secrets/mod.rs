@@ -7,9 +7,10 @@ pub(super) mod packed;
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::value::Value;
+use rehearse_terraform::Configuration;
+
 use self::packed::decoded_base64;
-use crate::terraform::Configuration;
-use crate::terraform::value::Value;
 
 /// Values with at least this length are also hidden inside of other text. Shorter ones would match by chance.
 const CONTAINED_CHARS_MIN: usize = 4;
@@ -187,8 +188,9 @@ fn collect_texts<'v>(value: &'v Value, texts: &mut Vec<&'v str>) {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::*;
-    use crate::terraform::{Inputs, read};
 
     fn secrets(text: &str, assumptions: &[(&str, &str)]) -> Secrets {
         let scratch = tempfile::tempdir().unwrap();

@@ -25,7 +25,7 @@ mod tests {
         let long = "server { enabled = true } ".repeat(6);
         let word = STANDARD.encode(&long);
         let multiline = format!("{}\n  {}\n  {}", &word[..76], &word[76..152], &word[152..]);
-        let zipped = STANDARD.encode(crate::terraform::functions::gzip(&long).unwrap());
+        let zipped = STANDARD.encode(rehearse_hcl::functions::gzip(&long).unwrap());
         for (word, inside) in [
             (STANDARD.encode("hunter2hunter2"), "hunter2hunter2"),
             (word, long.as_str()),

@@ -7,12 +7,12 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::regex;
+use rehearse_nomad::spec::PLACEHOLDER;
+use rehearse_terraform::{Configuration, Resource};
 
 use super::made_up::attribute;
 use crate::aws::machines::setup::read_small_file;
 use crate::aws::{Image, Secrets, Setup};
-use crate::spec::PLACEHOLDER;
-use crate::terraform::{Configuration, Resource};
 
 /// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).
 pub(crate) fn configured_content(
@@ -156,9 +156,10 @@ fn object_content(object: &Resource, dir: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use rehearse_terraform::{Inputs, read};
+
     use super::image_downloads;
     use crate::aws::{AwsCluster, Image};
-    use crate::terraform::{Inputs, read};
 
     #[test]
     fn files_that_images_download_are_found_in_the_repository() {

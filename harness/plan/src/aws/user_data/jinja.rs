@@ -6,11 +6,11 @@ use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Serde;
 use minijinja::{Environment, UndefinedBehavior, Value};
 use regex::regex;
+use rehearse_nomad::spec::PLACEHOLDER;
 use serde_json::{Map, Value as Json, json};
 
 use super::parts::template_content;
 use super::yaml::SyntaxError;
-use crate::spec::PLACEHOLDER;
 
 /// How many instructions a template may execute.
 const FUEL: u64 = 1_000_000;

@@ -3,14 +3,15 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use rehearse_hcl::value::{Cause, Value, Why};
+use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::Words;
+use rehearse_terraform::{Configuration, Resource};
 use sha1::{Digest as _, Sha1};
 
 use crate::aws::Machine;
-use crate::aws::machines::{region, setup::causes_in};
-use crate::spec::PLACEHOLDER;
-use crate::terraform::value::{Cause, Value, Why};
-use crate::terraform::{Configuration, Resource};
+use crate::aws::machines::region;
+use crate::aws::machines::setup::causes_in;
 
 const LOWER: &str = "abcdefghijklmnopqrstuvwxyz";
 const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";

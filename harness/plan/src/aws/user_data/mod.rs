@@ -22,12 +22,12 @@ pub(super) mod yaml;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_hcl::source::Site;
+use rehearse_hcl::value::{Unknown, Value, Why};
 use sha1::Digest as _;
 
 use super::machines::UserData;
 use super::machines::definition::MachineDefinition;
-use crate::terraform::source::Site;
-use crate::terraform::value::{Unknown, Value, Why};
 
 /// Attributes with user data. If only one is configured, the provider sets the other: to null in a
 /// state, to "known after apply" in a plan.

@@ -4,15 +4,16 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use rehearse_hcl::value::Why;
+use rehearse_nomad::spec::{PLACEHOLDER, Role, public_address};
+use rehearse_terraform::{Configuration, Inputs, read};
+
 use super::downloads;
 use super::made_up::made_up_values;
 use crate::aws::machines::equipment::Equipment;
 use crate::aws::machines::{is_module_or_machine, setup};
 use crate::aws::network::hosts;
 use crate::aws::{AwsCluster, Machine};
-use crate::spec::{PLACEHOLDER, Role, public_address};
-use crate::terraform::value::Why;
-use crate::terraform::{Configuration, Inputs, read};
 
 /// The AWS region if the configuration takes it from the environment.
 pub(crate) const DEFAULT_REGION: &str = "us-east-1";
@@ -353,7 +354,7 @@ resource "aws_instance" "server" {
 "##;
         let expected = "#!/bin/sh\necho stand-in stand-in stand-in\n";
         assert_eq!(text_to_execute(text).as_deref(), Some(expected));
-        assert_eq!(PLACEHOLDER, crate::terraform::variables::PLACEHOLDER);
+        assert_eq!(PLACEHOLDER, rehearse_terraform::variables::PLACEHOLDER);
     }
 
     #[test]

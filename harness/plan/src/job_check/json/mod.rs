@@ -9,10 +9,10 @@ mod node;
 
 use std::collections::BTreeSet;
 
+use rehearse_hcl::nearest;
 use rehearse_jobspec::jobspec::fields::{Field, Form};
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_jobspec::jobspec::{Type, Values};
-use rehearse_jobspec::nearest;
 use rehearse_jobspec::types::Job;
 use semver::Version;
 
@@ -23,7 +23,7 @@ use super::{About, CheckOptions, FindingLog, Severity, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
-    let whole = Node::first(rehearse_jobspec::without_mark(text));
+    let whole = Node::first(rehearse_hcl::without_mark(text));
     whole.is_some_and(|whole| unwrapped(whole).member("TaskGroups").is_some())
 }
 

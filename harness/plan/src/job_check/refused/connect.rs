@@ -212,7 +212,7 @@ fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict
     }
     for range in block.texts("exclude_outbound_cidrs").unwrap_or_default() {
         let message = format!("`{range}` is not an address range, expected one like `10.0.0.0/8`");
-        let wrong = crate::spec::parse_network(&range).is_none();
+        let wrong = rehearse_nomad::spec::parse_network(&range).is_none();
         verdict.refuse_if(wrong, block.at, message);
     }
     for port in block.texts("exclude_inbound_ports").unwrap_or_default() {

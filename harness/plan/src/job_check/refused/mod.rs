@@ -180,7 +180,7 @@ fn check_with_version(file: &JobFileBlock, job: Option<&Job>, version: &Version)
     };
     if let (Some(job), Some(block)) = (job, file.block("job")) {
         for (at, message) in jobspec::located_refusals(job, block, version) {
-            verdict.refuse(at, crate::escape::words(&message));
+            verdict.refuse(at, rehearse_nomad::escape::words(&message));
         }
         warned::check_job(job, block, &mut verdict);
     }

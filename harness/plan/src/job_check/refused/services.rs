@@ -266,7 +266,7 @@ fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut
         .map(JobFileBlock::label)
         .collect();
     if !is_filled_in && !labels.contains(&port.as_str()) && port.parse::<i64>().is_err() {
-        let hint = crate::spelling::suggest(&port, labels);
+        let hint = rehearse_nomad::spelling::suggest(&port, labels);
         let message = format!(
             "no network of the group has a port `{port}`{hint}: Nomad accepts the job, but does not register the service"
         );

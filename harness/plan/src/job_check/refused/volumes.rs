@@ -1,10 +1,10 @@
 //! Checks the volumes of a group, and the mounts of its tasks.
 
 use rehearse_jobspec::jobspec::JobFileBlock;
+use rehearse_nomad::spelling::suggest;
 
 use super::Verdict;
 use super::group::Group;
-use crate::spelling::suggest;
 
 /// Access modes that do not allow writing.
 const READ_ONLY_MODES: &[&str] = &["single-node-reader-only", "multi-node-reader-only"];

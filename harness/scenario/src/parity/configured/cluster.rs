@@ -3,18 +3,18 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::rc::Rc;
 
-use rehearse_jobspec::jobspec::duration;
+use rehearse_hcl::duration;
+use rehearse_nomad::agent_config::{format_duration, is_reported};
+use rehearse_nomad::finding::{Kind, Subject};
+use rehearse_nomad::secrets::MASK;
+use rehearse_nomad::setting::{Path, REDACTED, UNKNOWN};
+use rehearse_nomad::spec::Role;
 use serde_json::Value;
 
-use crate::agent_config::{format_duration, is_reported};
-use crate::finding::{Kind, Subject};
 use crate::inventory::flatten::PRESENT;
 use crate::parity::side::{Run, is_live};
 use crate::report::inventory::{Details, Format};
 use crate::report::{Configuration, Report};
-use crate::secrets::MASK;
-use crate::setting::{Path, REDACTED, UNKNOWN};
-use crate::spec::Role;
 
 /// The API has these in nanoseconds.
 const DURATIONS: &[&str] = &[

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::setting::prefixes;
+
 use super::cluster::{Cluster, Machine};
 use super::column::Difference;
 use crate::lists::first_few;
 use crate::parity::outcome::{Area, Kind, Row};
 use crate::report::ranges;
-use crate::setting::prefixes;
 
 /// Fewer keys are clearer on lines of their own.
 const KEYS_IN_BLOCK_MIN: usize = 3;

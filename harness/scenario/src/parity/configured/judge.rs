@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::setting::expected::{Expected, Scope};
+use rehearse_nomad::setting::prefixes;
+
 use super::cluster::{Agent, Cluster, Reading, Setting, Source};
 use super::column::{Columns, Difference, is_unset};
 use super::peers::Peers;
 use super::processes;
 use crate::parity::defaults::{default_of, is_off_if_absent, may_be_defaults};
-use crate::setting::expected::{Expected, Scope};
-use crate::setting::prefixes;
 
 /// What inventories of the first format lack.
 const STORED_LATER: &[&str] = &[

@@ -11,6 +11,8 @@ mod processes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::finding;
+use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
 use self::cluster::Cluster;
@@ -20,10 +22,8 @@ use super::outcome::{Area, Kind, Note, Outcome, Row};
 use super::side::{Run, Side, is_live};
 use super::tolerance::Acceptance;
 use super::windows::{self, Span};
-use crate::finding;
 use crate::lists::first_few;
 use crate::report::{Configuration, Verdict};
-use crate::spec::Role;
 
 const EARLIER_VERSION: &str = "an earlier version of rehearse wrote the report";
 

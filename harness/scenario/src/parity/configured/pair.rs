@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::setting::expected::{Scope, TABLE};
+
 use super::cluster::{Cluster, Source};
 use super::entries::Entries;
 use super::judge::{Judge, Judgement};
@@ -11,7 +13,6 @@ use crate::parity::outcome::{Area, Kind, Row};
 use crate::parity::tolerance::Acceptance;
 use crate::parity::windows;
 use crate::report::{NotRead, ranges};
-use crate::setting::expected::{Scope, TABLE};
 
 pub(super) const NEVER_IN_REPORTS: &str = "the agents' IDs, addresses, paths and hardware";
 const BEYOND_MAIN_CONFIG: &str = "the scheduler, autopilot, drivers, namespaces and node pools";

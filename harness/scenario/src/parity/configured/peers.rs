@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::spec::Role;
+
 use super::cluster::{Agent, Cluster, Placement};
-use crate::spec::Role;
 
 /// Agents of both sides that should be alike.
 pub(super) struct Peers<'a> {

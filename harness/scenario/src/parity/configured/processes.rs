@@ -2,11 +2,12 @@
 //! ports of one machine, and must not use its Docker engine. A report does not name its target, so these
 //! settings are recognised by their values. Any other value was set by the user, and is compared.
 
+use rehearse_nomad::spec::Role;
+
 use super::cluster::Cluster;
 use super::column::Cell;
 use crate::parity::defaults::default_of;
 use crate::report::Report;
-use crate::spec::Role;
 
 const DRIVERS: &str = "client.options.driver.allowlist";
 const DRIVERS_OF_PROCESSES: &str = "raw_exec,mock_driver";

@@ -1,12 +1,12 @@
 //! Nomad's known bugs, each with the state that it leaves behind. A match names a failure, and never excuses it.
 
+use rehearse_nomad::client::types::DeploymentState;
 use semver::Version;
 
 use super::feasibility::{CPU, booked_on};
 use super::objects::{Alloc, Group, Job, Presence, Registration, Scheduler};
 use super::rules::Rule;
 use super::view::View;
-use crate::nomad::types::DeploymentState;
 
 pub(crate) struct KnownBug {
     /// It identifies the bug in stored reports, so it must not change, and has no parentheses.

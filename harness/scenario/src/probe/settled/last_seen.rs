@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use rehearse_nomad::client::{Api, Query};
+
 use super::objects::{Alloc, Job};
 use super::view::View;
 use crate::job::JobName;
-use crate::nomad::{Api, Query};
 use crate::step::Scene;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(1);

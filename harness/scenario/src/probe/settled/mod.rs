@@ -27,20 +27,21 @@ pub use self::read::read_health;
 pub(crate) use self::rules::Rule;
 use self::view::View;
 pub(crate) use self::violation::{Violation, Violations};
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::target::{Capability, Target};
+
 use self::wanted::{State, Wait, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
 use super::health::Checks;
 use super::look::answer;
 use super::{AnyProbe, Probe};
-use crate::directory::Directory;
 use crate::grammar::{Arg, Type, Word};
 use crate::lists::first_few;
 use crate::need::ClusterNeed;
-use crate::nomad::ApiError;
 use crate::plural::counted;
-use crate::poll::{self, Look};
 use crate::step::{Lifetime, Scene, fresh};
-use crate::target::{Capability, Target};
 
 /// Longer than the 200 ms for which clients batch their updates, and the 250 ms of the deployment watcher.
 const MOMENT: Duration = Duration::from_millis(600);
@@ -319,7 +320,7 @@ impl Probe for Settled {
 pub fn wait_until_whole<'a>(
     target: &'a dyn Target,
     job: &'a crate::job::JobName,
-    faulty: &'a BTreeSet<crate::spec::AgentName>,
+    faulty: &'a BTreeSet<rehearse_nomad::spec::AgentName>,
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
     Box::pin(async move {

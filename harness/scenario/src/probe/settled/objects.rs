@@ -7,8 +7,9 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::job::JobName;
-pub(super) use crate::nomad::cause::Eval;
-use crate::nomad::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
+pub(super) use rehearse_nomad::client::cause::Eval;
+use rehearse_nomad::client::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
+
 use crate::probe::health::{self, Checks, Health};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]

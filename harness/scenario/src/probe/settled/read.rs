@@ -3,18 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_nomad::client::cause::Eval;
+use rehearse_nomad::client::{Api, ApiError, Query, segment};
+use rehearse_nomad::companion::{Companion, Product};
+use rehearse_nomad::directory::Directory;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::feasibility::has_distinct_property;
-use super::objects::{Alloc, Eval, Group, Job, Node, Presence, Registration, Scheduler, Service};
+use super::objects::{Alloc, Group, Job, Node, Presence, Registration, Scheduler, Service};
 use super::view::{Fit, View};
 use crate::adapt::json::{list, text};
-use crate::companion::{Companion, Product};
-use crate::directory::Directory;
 use crate::job::{InNamespace, JobName};
-use crate::nomad::{Api, ApiError, Query, segment};
 use crate::probe::health::{Checks, Health};
 
 const AT_ONCE: usize = 8;

@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::client::cause::{self, Eval, Reason};
+use rehearse_nomad::client::types::Deployment;
 use serde::Deserialize;
 
-use super::objects::{Alloc, Eval, Group, Job, Node, Presence, Registration};
+use super::objects::{Alloc, Group, Job, Node, Presence, Registration};
 use crate::job::{InNamespace, JobName};
-use crate::nomad::cause::{self, Reason};
-use crate::nomad::types::Deployment;
 use crate::probe::health::{Checks, Health};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]

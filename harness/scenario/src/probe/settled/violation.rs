@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rehearse_nomad::client::cause::Eval;
+use rehearse_nomad::client::types::Evaluation;
 use serde::{Deserialize, Serialize};
 
 use super::last_seen::LastSeen;
-use super::objects::{Alloc, Eval, Job};
+use super::objects::{Alloc, Job};
 use super::view::View;
 use super::wanted::Wanted;
 use super::{Rule, known, rules};
 use crate::job::JobName;
 use crate::lists::joined_if_any;
-use crate::nomad::types::Evaluation;
 use crate::probe::evaluation_details;
 use crate::probe::evidence::instant_of;
 use crate::step::Scene;

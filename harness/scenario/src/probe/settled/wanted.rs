@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use rehearse_nomad::client::types::{Deployment, DeploymentState};
+
 use super::feasibility::{has_room, has_unmodelled_reason};
 use super::objects::{Alloc, Group, Job, Scheduler};
 use super::rules::Rule;
 use super::view::{Fit, View};
-use crate::nomad::types::{Deployment, DeploymentState};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries};
 use crate::probe::health::Health;
 

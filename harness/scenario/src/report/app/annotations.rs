@@ -1,7 +1,8 @@
 //! What a pull request shows at the lines of its files.
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use super::outcome::{JobOutcomes, JobResult};
-use crate::finding::{Finding, Kind};
 use crate::job::Mode;
 use crate::report::{FullReport, Verdict, distinct};
 

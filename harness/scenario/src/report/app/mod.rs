@@ -11,14 +11,15 @@ use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
 pub use self::outcome::{Change, JobOutcomes};
+use rehearse_nomad::escape::{self, html as escaped};
+use rehearse_nomad::finding::{Finding, Kind, to_notes};
+
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;
-use super::html::{escaped, escaped_with_code, tables};
+use super::html::{escaped_with_code, tables};
 use super::text::total_line;
 use super::{FullReport, Verdict, assumptions, distinct};
-use crate::escape;
-use crate::finding::{Finding, Kind, to_notes};
 use crate::job::Mode;
 use crate::plural::counted;
 use crate::report::RenderedJobTable;

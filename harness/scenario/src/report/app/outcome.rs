@@ -3,12 +3,13 @@
 use std::fmt;
 use std::sync::Arc;
 
+use rehearse_nomad::finding::{Finding, Kind, Place, Subject};
+use rehearse_nomad::secrets::RunSecrets;
+
 use super::trial::{Evidence, Trial};
 use crate::adapt::{JobDiff, Untested};
-use crate::finding::{Finding, Kind, Place, Subject};
 use crate::job::Mode;
 use crate::report::{FullReport, Verdict};
-use crate::secrets::RunSecrets;
 
 /// The worst of several results counts, in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]

@@ -1,8 +1,9 @@
 //! How the outcome of one job is shown.
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use super::outcome::{Change, JobOutcome, JobResult};
 use super::trial::Evidence;
-use crate::finding::{Finding, Kind};
 use crate::plural::counted;
 use crate::report::FullReport;
 use crate::report::text::details_of_job;

@@ -1,12 +1,13 @@
-use super::*;
 use std::sync::Arc;
 
+use Verdict::{Failed, Inconclusive, Passed};
+use rehearse_nomad::finding::Subject;
+
+use super::*;
 use crate::adapt::{Fact, JobDiff, JobFile, JobSettings, Outline, TaskRun};
-use crate::finding::Subject;
 use crate::job::observed::{Cause, Observed, Symptom};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
-use Verdict::{Failed, Inconclusive, Passed};
 
 fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<Finding>) -> FullReport {
     let mut report = FullReport::from(Report::not_started(

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rehearse_nomad::finding::{Finding, Kind};
+
 use crate::adapt::{Coverage, STAND_INS, TASK_WORKS};
-use crate::finding::{Finding, Kind};
 use crate::job::observed::{Observed, Symptom, signature};
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;

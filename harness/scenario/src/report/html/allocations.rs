@@ -1,9 +1,11 @@
 //! Shows the allocations of a run: a row in the timeline for each, the output of their tasks, and all task events.
 
+use rehearse_nomad::escape::html as escaped;
+
+use super::format_ms;
 use super::lanes::{dot_at, lane};
 use super::scale::Scale;
 use super::tables::{folded, section, table, table_row};
-use super::{escaped, format_ms};
 use crate::report::allocations::Allocation;
 
 pub(super) fn lanes(scale: Scale, all: &[Allocation]) -> String {

@@ -1,10 +1,11 @@
 //! What the scheduler and the agents said in a run that did not pass.
 
-use super::escaped;
+use rehearse_nomad::client::types::Evaluation;
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::spec::AgentName;
+
 use super::tables::{code, enclosed, section, table, table_row};
-use crate::nomad::types::Evaluation;
 use crate::probe::evaluation_details;
-use crate::spec::AgentName;
 
 const EVALUATIONS_PER_JOB: usize = 8;
 const ERRORS_PER_AGENT: usize = 5;

@@ -1,9 +1,10 @@
 //! Draws the two charts of a workload: the numbers of successful and failed requests, and how long they took.
 
+use rehearse_nomad::timeline::{Series, Slice};
+
 use super::lanes::lane;
 use super::scale::Scale;
 use super::{escaped_with_code, format_ms};
-use crate::timeline::{Series, Slice};
 
 pub(super) fn lanes(scale: Scale, series: &Series) -> String {
     counts(scale, series) + &latencies(scale, series)

@@ -1,11 +1,13 @@
 //! The head of a run's page: the verdict, the cluster, and the command that repeats the run.
 
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::spec::Role;
+
 use super::tables::{code, enclosed};
-use super::{escaped, escaped_with_code, format_ms};
-use crate::finding::Kind;
+use super::{escaped_with_code, format_ms};
 use crate::plural::counted;
 use crate::report::{FullReport, Verdict};
-use crate::spec::Role;
 
 pub(super) fn head(report: &FullReport) -> String {
     let mut html = format!(

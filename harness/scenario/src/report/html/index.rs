@@ -2,9 +2,11 @@
 
 use std::cmp::Reverse;
 
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::finding::Kind;
+
 use super::tables::{list, section};
-use super::{escaped, escaped_with_code, format_ms, page};
-use crate::finding::Kind;
+use super::{escaped_with_code, format_ms, page};
 use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_counts};
 
 /// The result of `job test`, which the page shows in place of the list of runs.

@@ -3,14 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Event, Kind, Standing, Stretch, Timeline};
+
 use super::scale::{Scale, format_mark};
-use super::{allocations, charts};
-use super::{escaped, format_ms};
+use super::{allocations, charts, format_ms};
 use crate::report::Report;
 use crate::report::allocations::Allocation;
 use crate::report::windows::{FaultWindow, fault_windows, leaderless};
-use crate::spec::AgentName;
-use crate::timeline::{Event, Kind, Standing, Stretch, Timeline};
 
 pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[Allocation]) -> String {
     if timeline.events.is_empty() && timeline.stretches.is_empty() {

@@ -1,8 +1,10 @@
 //! Shows the measurements of a run, each as a bar with its limits.
 
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::measure::Measure;
+
+use super::format_ms;
 use super::tables::{enclosed, section};
-use super::{escaped, format_ms};
-use crate::measure::Measure;
 use crate::report::text::{format_limits, format_number};
 
 pub(super) fn measures(all: &[Measure]) -> String {

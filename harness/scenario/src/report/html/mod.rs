@@ -11,13 +11,15 @@ mod page;
 mod scale;
 pub(crate) mod tables;
 
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::Timeline;
+
 use super::FullReport;
 use super::allocations::Allocation;
-use crate::spec::AgentName;
-use crate::timeline::Timeline;
 
 pub use index::{RenderedJobTable, index_page};
-pub(crate) use page::{escaped, escaped_with_code, format_ms, page};
+pub(crate) use page::{escaped_with_code, format_ms, page};
+pub(crate) use rehearse_nomad::escape::html as escaped;
 
 /// Returns the page of one run.
 #[must_use]

@@ -1,13 +1,14 @@
 //! Lists and tables: steps, elections, deployments, notes and all events.
 
-use super::{escaped, escaped_with_code, format_ms};
-use crate::finding;
-use crate::report::FullReport;
+use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::finding;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::timeline::{Event, Kind, Timeline};
+
+use super::{escaped_with_code, format_ms};
 use crate::report::text::MINOR;
 use crate::report::windows::leaderless;
-use crate::report::{Report, ranges};
-use crate::spec::AgentName;
-use crate::timeline::{Event, Kind, Timeline};
+use crate::report::{FullReport, Report, ranges};
 
 /// More events than this would make the page slow. `timeline.json` contains all of them.
 const MOST_EVENTS: usize = 2_000;

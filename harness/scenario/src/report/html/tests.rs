@@ -1,10 +1,10 @@
 //! Tests of the HTML pages.
 
+use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
 use super::*;
 use crate::report::{Configuration, Report, SCHEMA, to_html, to_index};
-use crate::spec::{AgentName, Role};
 
 /// A browser would run or load this if it were not escaped.
 const EVIL: &str = "x\"'></style><script src=//evil.example>alert(1)</script>\
@@ -204,7 +204,7 @@ fn a_report_without_a_timeline_also_gets_a_page() {
 
 #[test]
 fn the_first_page_shows_what_other_jobs_have_lost() {
-    use crate::finding::Kind;
+    use rehearse_nomad::finding::Kind;
     let mut full = crate::report::FullReport::from(report());
     full.findings
         .push(Kind::OtherJobs.with("1 of 2 lost an allocation"));

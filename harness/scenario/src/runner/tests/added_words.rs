@@ -1,11 +1,11 @@
 //! Words without a variant in the released enums work like the others.
 
+use rehearse_nomad::time_scale::TimeScale;
 use serde_json::json;
 
 use super::*;
 use crate::fault::AnyFault;
 use crate::scenario::{ScriptError, read, reference};
-use crate::time_scale::TimeScale;
 
 const CRASH: &str = "inject \"test-crash\" { on = \"server-2\" }\n";
 const HEAL: &str = "heal \"test-crash\" {}\n";

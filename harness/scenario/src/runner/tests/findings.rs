@@ -1,9 +1,9 @@
 //! Findings stay data from the request to `result.json`, whatever their texts say.
 
+use rehearse_nomad::finding::{Finding, Kind as FindingKind, Subject};
 use serde_json::json;
 
 use super::*;
-use crate::finding::{Finding, Kind as FindingKind, Subject};
 use crate::job::{Application, OwnJob};
 use crate::report::schema::schema_errors;
 use crate::report::{terminal_summary, to_json};

@@ -2,15 +2,16 @@
 
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::spec::{AgentName, Role};
+use rehearse_nomad::target::{AgentState, Capability};
+
 use super::*;
 use crate::fake::{Defects, FakeTarget, lock};
 use crate::fault::Fault;
 use crate::pick::Pick;
 use crate::probe::Condition;
-use crate::spec::{AgentName, Role};
 use crate::step::slowdown::LoadHistory;
 use crate::step::{Call, Certificate, Step, TokenSent};
-use crate::target::{AgentState, Capability};
 use crate::workload::Workload;
 
 mod added_words;
@@ -788,7 +789,8 @@ async fn the_timeline_contains_leaders_and_workload_results() {
     };
     let _report = run(&scenario(writes_over_a_failover()), &target, options).await;
     let text = std::fs::read_to_string(path).expect("it was written");
-    let timeline: crate::timeline::Timeline = serde_json::from_str(&text).expect("our own words");
+    let timeline: rehearse_nomad::timeline::Timeline =
+        serde_json::from_str(&text).expect("our own words");
     let lost = crate::report::windows::leaderless(&timeline);
     assert_eq!(lost.len(), 1, "{:?}", timeline.stretches);
     assert_eq!(lost[0].old, AgentName::new(Role::Server, 1));
@@ -875,7 +877,7 @@ impl Lateness {
         let task = tokio::spawn(async move {
             loop {
                 let start = Instant::now();
-                crate::poll::rest(Duration::from_millis(5)).await;
+                rehearse_nomad::poll::rest(Duration::from_millis(5)).await;
                 let late = start.elapsed().saturating_sub(Duration::from_millis(5));
                 let mut worst = seen.lock().unwrap();
                 *worst = (*worst).max(late);
@@ -892,10 +894,10 @@ impl Lateness {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
-    use crate::directory::{Directory, Read};
+    use rehearse_nomad::directory::{Directory, Read};
     let target = fake(Defects::default()).await;
     let asked = &std::sync::Mutex::new(Vec::new());
-    let nodes = |api: crate::nomad::Api| async move {
+    let nodes = |api: rehearse_nomad::client::Api| async move {
         crate::mutex::lock(asked).push(api.addr().to_owned());
         api.timeout(Duration::from_secs(1)).nodes().await
     };

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use rehearse_nomad::target::Capability;
+
 use super::*;
-use crate::target::Capability;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
@@ -65,7 +66,7 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
     tokio::spawn(async move {
         begins.recv().await;
         loop {
-            crate::poll::rest(OUTAGE).await;
+            rehearse_nomad::poll::rest(OUTAGE).await;
             lock(&cluster).last_heartbeat = Instant::now();
         }
     });

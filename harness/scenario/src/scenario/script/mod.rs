@@ -8,16 +8,16 @@ use std::path::Path;
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
-use rehearse_jobspec::hcl_text;
+use rehearse_hcl::text;
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_nomad::spelling::suggest;
+use rehearse_nomad::target::Capability;
+use rehearse_nomad::time_scale::TimeScale;
 use semver::VersionReq;
 
 use super::Scenario;
 use super::problem::{Problem, ScriptError};
 use super::reader::Reader;
-use crate::grammar::suggest;
-use crate::spec::{Arch, ClusterSpec};
-use crate::target::Capability;
-use crate::time_scale::TimeScale;
 
 /// The arguments of a scenario.
 const SCENARIO_KEYS: [&str; 1] = ["description"];
@@ -65,11 +65,11 @@ fn parse(
 ) -> ParsedScript {
     let mut reader = Reader {
         file,
-        text: rehearse_jobspec::without_mark(text),
+        text: rehearse_hcl::without_mark(text),
         folder,
         ..Reader::default()
     };
-    let (scenario, mut problems) = match hcl_text::parse_body(reader.text) {
+    let (scenario, mut problems) = match text::parse_body(reader.text) {
         Ok(body) => (reader.parse_file(&body, given), reader.problems),
         Err(error) => (None, vec![Problem::syntax(file, error)]),
     };

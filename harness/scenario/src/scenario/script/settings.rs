@@ -3,13 +3,13 @@
 use hcl_edit::Span as _;
 use hcl_edit::expr::Expression;
 use hcl_edit::structure::Block;
+use rehearse_nomad::agent_config::changes::{role_of, wrong_key, wrong_value};
+use rehearse_nomad::spec::Role;
 
-use crate::agent_config::changes::{role_of, wrong_key, wrong_value};
 use crate::grammar::Args;
 use crate::pick::Pick;
 use crate::scenario::Problem;
 use crate::scenario::reader::{Reader, Span};
-use crate::spec::Role;
 
 impl Reader<'_> {
     pub(super) fn check_settings(&mut self, block: &Block, args: &Args) {

@@ -2,16 +2,17 @@
 
 use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::spelling::suggest;
 
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Args, Value, Word, suggest};
-use crate::nomad::DEFAULT_NAMESPACE;
+use crate::grammar::{Args, Value, Word};
 use crate::pick::{self, Pick, has_role};
 use crate::probe::{PROBES, probe_words};
 use crate::scenario::Problem;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::scenario::reference::quoted_list;
-use crate::spec::Role;
 use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
 use crate::workload::{WORKLOADS, load};
 

@@ -7,13 +7,13 @@ use std::sync::LazyLock;
 use regex::Regex;
 use rehearse_jobspec::constraint::meets_constraint;
 use rehearse_jobspec::types::{Constraint, Node};
+use rehearse_nomad::finding::Kind;
 use serde_json::{Value, json};
 
 use super::jobs::Job;
 use super::{Forecast, Upgrade, one_line, some_of};
 use crate::adapt::has_word;
 use crate::adapt::json::{list, text, texts};
-use crate::finding::Kind;
 use crate::step::Scene;
 
 /// The drivers that work without root.

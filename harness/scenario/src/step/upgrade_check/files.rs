@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use rehearse_jobspec::config::hcl::{self, Block, Value};
 use rehearse_jobspec::config::values::settings_of;
+use rehearse_nomad::finding::Kind;
 use semver::Version;
 
 use super::{Forecast, one_line};
-use crate::finding::Kind;
 use crate::lists::joined;
 use crate::step::inputs::AgentFiles;
 use crate::step::{Scene, StepError};
@@ -17,7 +17,7 @@ impl AgentFiles {
     pub(super) fn config(&self) -> Block {
         let mut config = Block { items: Vec::new() };
         for (_, text) in &self.files {
-            let text = rehearse_jobspec::without_mark(text);
+            let text = rehearse_hcl::without_mark(text);
             if let Ok(Value::Block(block)) = serde_json::from_str(text)
                 .map(|json| hcl::from_json(&json))
                 .or_else(|_| hcl::parse(text).map(Value::Block))

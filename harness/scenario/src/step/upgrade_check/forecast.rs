@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_nomad::finding::{Finding, Kind, Subject};
+
 use super::jobs::Job;
 use super::some_of;
 use crate::failure_kind::FailureKind;
-use crate::finding::{Finding, Kind, Subject};
 use crate::lists::quoted;
 use crate::step::StepError;
 

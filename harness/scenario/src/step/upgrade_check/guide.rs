@@ -2,6 +2,8 @@
 //! if it applies to this state or these files. docs/upgrades.md says how each entry is found.
 
 use rehearse_jobspec::config::hcl::{self, Block};
+use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
+use rehearse_nomad::finding::Kind::{self, Problem, Warning};
 use semver::Version;
 use serde_json::Value;
 
@@ -10,8 +12,6 @@ use super::jobs::Job;
 use super::{Forecast, Upgrade, some_of};
 use crate::adapt::json::{list, services, text, texts};
 use crate::adapt::queries;
-use crate::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
-use crate::finding::Kind::{self, Problem, Warning};
 
 const BUILT_IN: [&str; 5] = ["docker", "exec", "java", "qemu", "raw_exec"];
 const NEWLY_DENIED: [&str; 7] = [
@@ -559,7 +559,7 @@ mod tests {
             .verdict(2, &mut notes)
             .err()
             .map(|error| error.to_string());
-        problem.unwrap_or_default() + &crate::finding::to_notes(&notes).concat()
+        problem.unwrap_or_default() + &rehearse_nomad::finding::to_notes(&notes).concat()
     }
 
     #[test]

@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use rehearse_jobspec::drop_nulls;
+use rehearse_nomad::client::{Api, ApiError, Exchange, cause, segment};
+use rehearse_nomad::finding::Kind;
+use rehearse_nomad::timeline::{self, Recorder};
 use serde_json::{Value, json};
 
-use super::PROGRESS;
 use super::refusal::{ask, without_values};
-use super::{AT_ONCE, Forecast, Upgrade, one_line, some_of};
-use crate::adapt::json::{drop_nulls, list, list_mut, text};
-use crate::finding::Kind;
+use super::{AT_ONCE, Forecast, PROGRESS, Upgrade, one_line, some_of};
+use crate::adapt::json::{list, list_mut, text};
 use crate::job::JobName;
-use crate::nomad::{Api, ApiError, Exchange, cause, segment};
-use crate::timeline::{self, Recorder};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.

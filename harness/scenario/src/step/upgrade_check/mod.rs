@@ -14,15 +14,15 @@ use std::time::Duration;
 
 use rehearse_jobspec::config::hcl::Block;
 use rehearse_nomad::advisories;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::finding::Kind;
 use semver::Version;
 use serde_json::Value;
 
 use self::forecast::Forecast;
 use super::{Form, Scene, Step, StepError};
 use crate::failure_kind::FailureKind;
-use crate::finding::Kind;
 use crate::lists::first_few;
-use crate::nomad::{Api, ApiError};
 
 /// For lists and snapshots of large clusters.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(120);

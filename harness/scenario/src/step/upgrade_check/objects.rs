@@ -1,12 +1,12 @@
 //! Writes the other stored objects again, as the next `terraform apply` would.
 
+use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
+use rehearse_nomad::finding::Kind;
 use serde_json::Value;
 
 use super::refusal::{ask, without_values};
 use super::{Forecast, Upgrade};
 use crate::adapt::json::text;
-use crate::finding::Kind;
-use crate::nomad::{Api, ApiError, Exchange, segment};
 
 /// Each kind with the path of its list, that of one object, and the field that ends this path.
 const KINDS: [[&str; 4]; 6] = [

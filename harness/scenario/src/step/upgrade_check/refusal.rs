@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use rehearse_nomad::client::{Api, ApiError, Exchange};
 use serde_json::{Value, json};
 
 use super::one_line;
-use crate::nomad::{Api, ApiError, Exchange};
 
 /// The fields of a job whose texts may appear in a report.
 const PUBLIC: [&str; 8] = [

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::{ArgAction, Command};
-use nomad_harness::grammar::nearest;
 use nomad_harness::settings::key_of;
+use rehearse_hcl::nearest;
 use rehearse_plan::lists::quoted;
 
 use super::effect::{Invocation, is_in, name_of};

@@ -1,7 +1,7 @@
 //! Builds the command that repeats a run. It contains every option that matters, whether it came from the command
 //! line, the environment or `rehearse.hcl`.
 
-use nomad_harness::escape;
+use rehearse_nomad::escape;
 
 use super::effect::{Invocation, is_in};
 use super::secrets;
@@ -127,11 +127,11 @@ mod tests {
         let line = ["rehearse", "run", "a", "--var", "word=OpenSesame42"];
         let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
         let invocation = Invocation::new(&matches, &Default::default());
-        let step = nomad_harness::step::Step::PutVariable {
+        let step = rehearse_scenario::step::Step::PutVariable {
             path: "shop".to_owned(),
             items: [("a".to_owned(), "OpenSesame42".to_owned())].into(),
         };
-        let scenario = nomad_harness::scenario::Scenario::new("a", "").then(step);
+        let scenario = rehearse_scenario::scenario::Scenario::new("a", "").then(step);
         assert_eq!(
             options(&invocation.with_scenarios([&scenario])),
             r#" --var word="${SECRET_WORD:?}""#

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use nomad_harness::from::values::secret_variables;
 use nomad_harness::runs::Selection;
-use nomad_harness::runs::secrets::{add_from_file, add_header, is_public_header, is_secret_name};
-use nomad_harness::terraform::source::read_text;
-use rehearse_nomad::secrets::{RunSecrets, password_in};
+use nomad_harness::runs::secrets::{add_from_file, add_header, is_public_header};
+use rehearse_hcl::source::read_text;
+use rehearse_nomad::secrets::{RunSecrets, is_secret_name, password_in};
 
 use super::effect::{Invocation, is_in};
 use super::repeat::changed_options;

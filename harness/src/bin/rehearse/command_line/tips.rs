@@ -5,8 +5,8 @@ use std::ffi::OsString;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
-use nomad_harness::escape;
-use nomad_harness::fault::AnyFault;
+use rehearse_nomad::escape;
+use rehearse_scenario::fault::AnyFault;
 
 use super::effect::name_of;
 use super::help;

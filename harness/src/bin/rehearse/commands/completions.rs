@@ -8,8 +8,8 @@ use std::process::ExitCode;
 use clap::{Arg, Command, CommandFactory as _};
 use clap_complete::Shell;
 use nomad_harness::failure::Failure;
-use nomad_harness::scenario;
 use nomad_harness::settings::CLUSTER;
+use rehearse_scenario::scenario;
 
 use crate::context::Context;
 use crate::options::names;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use rehearse_nomad::escape;
 use serde_json::json;
 
 use crate::command_line::settings::{FILE, Origin, Shown};

@@ -2,13 +2,13 @@
 
 use std::process::ExitCode;
 
-use nomad_harness::conformance::{self, Case, Kept, Outcome, Score, Unfinished};
 use nomad_harness::failure::Failure;
-use nomad_harness::progress::Progress;
-use nomad_harness::runner::Interrupt;
-use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::target::{AgentState, Target as _};
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::progress::Progress;
+use rehearse_conformance::{self, Case, Kept, Outcome, Score, Unfinished};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::target::{AgentState, Target as _};
 use semver::Version;
 use serde::Serialize;
 
@@ -48,7 +48,7 @@ pub struct Args {
 
 /// Runs the command.
 pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
-    let cases = conformance::cases();
+    let cases = rehearse_conformance::cases();
     for text in &args.filter {
         if !cases.iter().any(|case| case.is_named(text)) {
             let problem = format!("no conformance check contains `{text}` in its name or topic");
@@ -103,7 +103,7 @@ async fn check(
     })?;
     let spec = &cluster.record().spec;
     let authority = cluster.folder().read_cli(&spec.region);
-    let options = conformance::Options {
+    let options = rehearse_conformance::Options {
         filter: args.filter.clone(),
         parallel: args.parallel,
         authority: authority.map_err(Failure::environment)?.0,
@@ -119,7 +119,7 @@ async fn check(
             output::progress(&line);
         }
     };
-    match conformance::check(cluster, cases, &version, &options, print).await {
+    match rehearse_conformance::check(cluster, cases, &version, &options, print).await {
         Ok(score) => Ok(End::Finished(score)),
         Err(unfinished) => Ok(End::early(*unfinished, cluster, args.on.is_some()).await),
     }

@@ -3,9 +3,9 @@
 
 use std::process::ExitCode;
 
-use nomad_harness::docker::remove_labelled;
-use nomad_harness::doctor::{self, Finding, Level};
 use nomad_harness::failure::Failure;
+use rehearse_cluster::docker::remove_labelled;
+use rehearse_cluster::doctor::{self, Finding, Level};
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;

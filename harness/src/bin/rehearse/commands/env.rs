@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::{nomad_variables, working_server};
-use nomad_harness::target::Target as _;
+use rehearse_nomad::target::Target as _;
 
 use crate::context::Context;
 use crate::options::names;

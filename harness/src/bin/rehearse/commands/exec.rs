@@ -4,8 +4,8 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use futures::StreamExt as _;
-use nomad_harness::docker::Output;
 use nomad_harness::failure::Failure;
+use rehearse_cluster::docker::Output;
 
 use crate::context::Context;
 use crate::options::names;

@@ -3,9 +3,10 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::live::{self, Healed, Survey};
-use nomad_harness::runner::{self, UndoScope};
+use nomad_harness::live::{self, Healed};
+use rehearse_live::attach::Survey;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::runner::{self, UndoScope};
 
 use crate::context::Context;
 use crate::live::{AttachArgs, Listing, Where};

@@ -4,13 +4,13 @@ use std::process::ExitCode;
 
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
 use nomad_harness::failure::Failure;
-use nomad_harness::fault::AnyFault;
-use nomad_harness::pick::{CompanionPick, Pick};
-use nomad_harness::runner;
-use nomad_harness::spec::Role;
-use nomad_harness::target::Target as _;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::Target as _;
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::pick::{CompanionPick, Pick};
+use rehearse_scenario::runner;
 
 use crate::context::Context;
 use crate::options::names;

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use futures::future::join_all;
-use nomad_harness::directory::{Directory, Read};
 use nomad_harness::failure::Failure;
-use nomad_harness::runner;
 use rehearse_live::attach::ReadableCluster;
+use rehearse_nomad::directory::{Directory, Read};
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::inventory::Inventory;
+use rehearse_scenario::runner;
 
 use crate::context::{Context, variable};
 use crate::live::{MachineArgs, Where};

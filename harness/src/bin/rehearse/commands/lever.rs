@@ -6,8 +6,8 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::live::Health;
-use nomad_harness::spec::AgentName;
-use nomad_harness::target::aws::{LeverError, Machines};
+use rehearse_live::cluster::{LeverError, Machines};
+use rehearse_nomad::spec::AgentName;
 use rehearse_plan::lists::joined;
 
 use crate::context::Context;

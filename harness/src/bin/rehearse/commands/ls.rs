@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
-use nomad_harness::docker::DockerEngine;
 use nomad_harness::failure::Failure;
-use nomad_harness::target::docker::{
+use rehearse_cluster::backend::{
     ClusterSummary, Health, LifecycleError, StateRoot, Sweep, SweepError, list, recreate_hint,
     sweep,
 };
+use rehearse_cluster::docker::DockerEngine;
 
 use crate::context::Context;
 use crate::leftovers;

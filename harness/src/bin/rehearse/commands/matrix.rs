@@ -5,13 +5,14 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::grammar::suggest;
 use nomad_harness::matrix::{self, Cell, CellPlan, Occasion};
-use nomad_harness::report::Verdict;
 use nomad_harness::runs::{self, SCENARIO_FOLDER};
-use nomad_harness::terraform::source::read_text;
-use nomad_harness::{escape, scenario};
+use rehearse_hcl::source::read_text;
+use rehearse_nomad::escape;
 use rehearse_nomad::listing::Depth;
+use rehearse_nomad::spelling::suggest;
+use rehearse_scenario::report::Verdict;
+use rehearse_scenario::scenario;
 use serde_json::json;
 
 use crate::context::Context;

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::failure::Failure;
-use nomad_harness::pki::{self, CreateError, Report, RotateError, TfvarsError};
+use rehearse_cluster::pki::{self, CreateError, Report, RotateError, TfvarsError};
 use rehearse_nomad::exit::Exit;
 use time::OffsetDateTime;
 

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use nomad_harness::failure::Failure;
 use nomad_harness::proxy::ApiProxy;
 use nomad_harness::runs::nomad_variables;
-use nomad_harness::target::Target as _;
+use rehearse_nomad::target::Target as _;
 
 use crate::context::Context;
 use crate::options::names;

@@ -4,16 +4,16 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::from::values;
 use nomad_harness::jobs::Watched;
 use nomad_harness::live::Request;
-use nomad_harness::runner::AgentFiles;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
-use nomad_harness::scenario::{JOB_TEMPLATE, Scenario, built_in};
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::scenario::{JOB_TEMPLATE, Scenario, built_in};
 
 use crate::command_line::repeat;
 use crate::context::Context;

@@ -4,12 +4,12 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::{UndoScope, machine_faults_by_hand};
-use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::spec::AgentName;
-use nomad_harness::target::docker::{DockerCluster, LifecycleError};
-use nomad_harness::target::{AgentState, Target as _};
+use rehearse_cluster::backend::{DockerCluster, LifecycleError};
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{AgentState, Target as _};
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::runner::{UndoScope, machine_faults_by_hand};
+use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::leftovers;

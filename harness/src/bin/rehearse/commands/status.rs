@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use nomad_harness::companion::{Companion, Product};
-use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
-use nomad_harness::nomad::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
-use nomad_harness::nomad::{Api, ApiError, Query};
-use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::target::{AgentState, Target as _};
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::client::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::companion::{Companion, Product};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::target::{AgentState, Target as _};
 use serde::Serialize;
 
 use crate::context::Context;
@@ -32,7 +32,7 @@ pub struct Args {
 #[derive(Serialize)]
 struct Status {
     name: String,
-    engine: nomad_harness::target::EngineInfo,
+    engine: rehearse_nomad::target::EngineInfo,
     agents: Vec<AgentRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     companions: Vec<CompanionRow>,
@@ -46,7 +46,7 @@ struct Status {
 #[derive(Serialize)]
 struct AgentRow {
     #[serde(flatten)]
-    info: nomad_harness::target::AgentInfo,
+    info: rehearse_nomad::target::AgentInfo,
     process: AgentState,
 }
 
@@ -338,7 +338,7 @@ impl Nomad {
         )
     }
 
-    fn member(&self, member: &nomad_harness::nomad::types::Member) -> Vec<String> {
+    fn member(&self, member: &rehearse_nomad::client::types::Member) -> Vec<String> {
         let tag = |key: &str| member.tags.get(key).cloned().unwrap_or_default();
         let mut peers = self.raft.iter().flat_map(|raft| &raft.servers);
         let raft = peers.find(|peer| peer.address.split(':').next() == Some(member.addr.as_str()));

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::process::ExitCode;
 
-use nomad_harness::docker::{DockerEngine, DockerErrorKind, labels};
 use nomad_harness::failure::Failure;
-use nomad_harness::target::docker::{StateRoot, sweep};
+use rehearse_cluster::backend::{StateRoot, sweep};
+use rehearse_cluster::docker::{DockerEngine, DockerErrorKind, labels};
 
 use crate::context::Context;
 use crate::print::output::{self, Format};

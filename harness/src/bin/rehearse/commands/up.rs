@@ -6,14 +6,14 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
-use nomad_harness::boot::from_terraform::Coverage;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::{self, Outcome};
 use nomad_harness::runs::differences;
-use nomad_harness::spec::{Adoption, Role};
-use nomad_harness::target::docker::{ClusterRequest, DockerCluster};
-use nomad_harness::target::{AgentInfo, EngineInfo, Target as _};
 use nomad_harness::up;
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_nomad::spec::{Adoption, Role};
+use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
 use serde::Serialize;
 
 use crate::context::Context;
@@ -158,7 +158,7 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
     }
     let from = cluster.record().spec.adoption.as_ref().zip(coverage);
     if cluster.has_snapshot() {
-        output::line(nomad_harness::target::docker::snapshot::NOTE);
+        output::line(rehearse_cluster::backend::snapshot::NOTE);
     }
     for job in jobs {
         output::lines(&job.text(verbose));

@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use nomad_harness::companion::Product;
-use nomad_harness::engine::{EngineKind, EngineRequest, parse_binary};
 use nomad_harness::failure::Failure;
-use nomad_harness::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
-use nomad_harness::target::Target as _;
-use nomad_harness::target::docker::{ClusterRequest, DockerCluster};
-use nomad_harness::time_scale::TimeScale;
-use nomad_harness::{process, scenario};
+use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_cluster::engine::{EngineKind, EngineRequest, parse_binary};
+use rehearse_cluster::process;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
+use rehearse_nomad::target::Target as _;
+use rehearse_nomad::time_scale::TimeScale;
+use rehearse_scenario::scenario;
 
 use crate::command_line::effect::Invocation;
 use crate::live::Where;
@@ -30,7 +31,7 @@ pub struct ClusterArgs {
     engine: EngineKind,
     /// Nomad version: the release to download, the version that the binary must have, or the one that
     /// simulated agents follow (1.8.0 to 2.0.5) [default: the newest]
-    #[arg(long, value_name = "VERSION", value_parser = nomad_harness::engine::parse_version)]
+    #[arg(long, value_name = "VERSION", value_parser = rehearse_cluster::engine::parse_version)]
     nomad_version: Option<semver::Version>,
     /// A Nomad binary. If it is for another architecture than this machine's, add the architecture:
     /// `s390x=PATH`.

@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use clap::builder::FalseyValueParser;
-use nomad_harness::Source;
-use nomad_harness::companion::Product;
 use nomad_harness::failure::Failure;
-use nomad_harness::target::docker::companions::CompanionRequest;
+use rehearse_cluster::Source;
+use rehearse_cluster::backend::companions::CompanionRequest;
+use rehearse_nomad::companion::Product;
 use semver::Version;
 
 #[derive(clap::Args)]
@@ -45,7 +45,8 @@ pub struct CompanionArgs {
 }
 
 fn version(text: &str) -> Result<Version, &'static str> {
-    nomad_harness::engine::parse_version(text).map_err(|_| "expected three numbers, e.g. `1.21.4`")
+    rehearse_cluster::engine::parse_version(text)
+        .map_err(|_| "expected three numbers, e.g. `1.21.4`")
 }
 
 fn source(is_wanted: bool, binary: &Option<PathBuf>, version: &Option<Version>) -> Option<Source> {

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use nomad_harness::docker::{self, DockerEngine};
 use nomad_harness::failure::Failure;
-use nomad_harness::process::{self, Processes, Runtime};
-use nomad_harness::target::docker::FolderError;
+use rehearse_cluster::backend::FolderError;
+use rehearse_cluster::docker::{self, DockerEngine};
+use rehearse_cluster::process::{self, Processes, Runtime};
 
 use crate::context::Context;
 use crate::live::Where;

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use clap::builder::FalseyValueParser;
-use nomad_harness::engine::gateway::AllowedHost;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::{BootSettings, Terraform};
+use rehearse_cluster::engine::gateway::AllowedHost;
 
 use crate::options::values::ValueArgs;
 

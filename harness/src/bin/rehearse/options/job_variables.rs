@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use agent::jobspec::Values;
-use nomad_harness::adapt::Variables;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::terraform_environment;
 use nomad_harness::jobs::launch::JobInputs;
 use nomad_harness::jobs::read_values;
+use rehearse_jobspec::jobspec::Values;
+use rehearse_scenario::adapt::Variables;
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]

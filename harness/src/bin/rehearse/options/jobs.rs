@@ -4,12 +4,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-
 use nomad_harness::jobs::launch::JobInputs;
 use nomad_harness::jobs::{ChangedOption, Files, Jobs, OldOptions, OldTree, Watched};
-use nomad_harness::own_job::{Application, Mode, UserRequest};
 use nomad_harness::runs::Selection;
-use nomad_harness::scenario::duration_or_seconds;
+use rehearse_scenario::own_job::{Application, Mode, UserRequest};
+use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::options::job_variables::{self, VariableArgs};

@@ -88,7 +88,7 @@ pub struct Selection {
 pub fn parse(names: &[String], adopted: &[String]) -> Result<ParsedNames, Failure> {
     let (agents, mut clusters): (Vec<_>, Vec<_>) = names.iter().cloned().partition(|name| {
         is_agent(name)
-            || nomad_harness::companion::Product::of(name).is_some()
+            || rehearse_nomad::companion::Product::of(name).is_some()
             || adopted.contains(name)
     });
     let examples = match adopted {
@@ -112,7 +112,7 @@ fn is_agent(name: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::engine::parse_version;
+    use rehearse_cluster::engine::parse_version;
 
     use super::*;
 

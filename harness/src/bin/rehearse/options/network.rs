@@ -1,7 +1,7 @@
 //! What the tasks of a cluster can reach.
 
-use nomad_harness::engine::gateway::AllowedHost;
-use nomad_harness::target::docker::JobNetwork;
+use rehearse_cluster::backend::JobNetwork;
+use rehearse_cluster::engine::gateway::AllowedHost;
 
 use crate::context::Context;
 

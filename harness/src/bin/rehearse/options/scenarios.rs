@@ -4,9 +4,9 @@ use std::path::Path;
 
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::{SCENARIO_FOLDER, Scripts, Selection};
-use nomad_harness::scenario::{self, Scenario};
-use nomad_harness::terraform::VariableOption;
 use rehearse_nomad::listing::Depth;
+use rehearse_scenario::scenario::{self, Scenario};
+use rehearse_terraform::VariableOption;
 
 use super::values::variable;
 use crate::command_line::tips::LONG_DASHES;

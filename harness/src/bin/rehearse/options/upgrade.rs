@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::AgentFiles;
-use nomad_harness::target::docker::ClusterRequest;
-use nomad_harness::target::docker::snapshot::Snapshot;
-use nomad_harness::terraform::source::read_text;
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::backend::snapshot::Snapshot;
+use rehearse_hcl::source::read_text;
+use rehearse_nomad::causes::with_causes;
+use rehearse_scenario::runner::AgentFiles;
 
 use crate::context::Context;
 

@@ -6,8 +6,8 @@ use clap::builder::{PathBufValueParser, TypedValueParser};
 use clap::parser::ValueSource;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::TerraformValues;
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{Configuration, VariableOption};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_terraform::{Configuration, VariableOption};
 
 use crate::print::terminal::Terminal;
 

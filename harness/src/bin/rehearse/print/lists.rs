@@ -1,8 +1,8 @@
 //! Lists that several commands show.
 
-use nomad_harness::jobs::JobName;
-use nomad_harness::scenario::{APP, APP_SCENARIOS, Scenario};
-use nomad_harness::target::AgentState;
+use rehearse_nomad::target::AgentState;
+use rehearse_scenario::guard::JobName;
+use rehearse_scenario::scenario::{APP, APP_SCENARIOS, Scenario};
 use serde::Serialize;
 
 use super::output::{self, Format};
@@ -15,7 +15,7 @@ pub fn print_scenarios(scenarios: &[Scenario], format: Format) {
     }
     let mut rows = Vec::new();
     for scenario in scenarios {
-        let takes_jobs = nomad_harness::own_job::replace_sample_service(scenario, &[]).is_ok();
+        let takes_jobs = rehearse_scenario::own_job::replace_sample_service(scenario, &[]).is_ok();
         rows.push(vec![
             scenario.name.clone(),
             if takes_jobs { "yes" } else { "no" }.to_owned(),

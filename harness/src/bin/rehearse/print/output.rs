@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use serde::Serialize;
 
@@ -65,7 +65,7 @@ pub fn document(text: &str) -> bool {
 /// Returns whether standard output is a terminal or, in a CI build, the pipe to its log.
 fn is_shown_to_people() -> bool {
     let out = std::io::stdout();
-    out.is_terminal() || (nomad_harness::environment::is_ci() && !is_file(&out))
+    out.is_terminal() || (rehearse_nomad::environment::is_ci() && !is_file(&out))
 }
 
 fn is_file(out: &std::io::Stdout) -> bool {

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use indicatif::{HumanBytes, ProgressBar};
-use nomad_harness::escape;
-use nomad_harness::host::lock;
-use nomad_harness::progress::{Event, Progress};
+use rehearse_cluster::progress::{Event, Progress};
+use rehearse_nomad::escape;
+use rehearse_scenario::mutex::lock;
 
 use crate::print::output;
 
@@ -47,7 +47,7 @@ impl Drop for View {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
         }
-        if let Some(annotation) = nomad_harness::engine::take_annotation() {
+        if let Some(annotation) = rehearse_cluster::engine::take_annotation() {
             output::print_message(&annotation);
         }
     }

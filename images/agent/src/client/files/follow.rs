@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use bytes::Bytes;
+use rehearse_jobspec::clock;
+use rehearse_tools::task;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 use tokio::sync::mpsc;
 
 use super::FileError;
-use crate::clock;
-use crate::task;
 
 /// The largest piece in bytes (Nomad's `streamFrameSize`).
 const MAX_PIECE_SIZE: usize = 64 * 1024;

@@ -15,8 +15,8 @@ use serde::Serialize;
 pub use follow::{Logs, Origin, Piece, PieceStream, Source, follow};
 pub use frames::{framed_body, plain_body};
 
-use crate::clock;
-use crate::types::Nanos;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
 
 /// Why a file cannot be read. The messages are the same as in Nomad.
 #[derive(Debug, thiserror::Error)]

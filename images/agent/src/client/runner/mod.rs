@@ -8,6 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Task, TaskGroup,
+    TaskState, TaskStateKind, unregistrable_service,
+};
 use tokio::sync::{mpsc, watch};
 
 use super::checks::{CheckResult, Checks};
@@ -16,12 +22,7 @@ use super::health::HealthRule;
 use super::store::{Record, Store};
 use super::task::{AllocContext, TaskCommand, TaskReport};
 use super::updates::Updates;
-use crate::clock;
 use crate::drivers::TaskHandle;
-use crate::types::{
-    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Nanos, Task,
-    TaskGroup, TaskState, TaskStateKind, unregistrable_service,
-};
 
 /// How often the health is evaluated.
 const HEALTH_TICK: Duration = Duration::from_millis(500);

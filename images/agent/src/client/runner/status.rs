@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDeploymentStatus, Allocation, TaskState, TaskStateKind,
+};
+
 use super::{AllocRunner, tasks_of};
 use crate::client::events;
 use crate::client::health::Verdict;
 use crate::client::store::Record;
-use crate::clock;
 use crate::drivers::TaskHandle;
-use crate::types::{
-    AllocClientStatus, AllocDeploymentStatus, Allocation, TaskState, TaskStateKind,
-};
 
 impl AllocRunner {
     /// Evaluates the health. Returns whether it was determined now.

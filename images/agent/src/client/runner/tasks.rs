@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{Task, TaskEvent, TaskStateKind};
 use tokio::sync::mpsc;
 
 use super::{AllocRunner, group_of, tasks_of};
 use crate::client::events;
 use crate::client::lifecycle::{self, Phase};
 use crate::client::task::{TaskCommand, TaskReport, TaskRunner, kill_timeout};
-use crate::clock;
 use crate::drivers::TaskHandle;
-use crate::types::{Task, TaskEvent, TaskStateKind};
 
 /// The task because of which the others are killed, and the event that says so.
 type KillCause<'a> = (&'a str, fn(&str) -> TaskEvent);
@@ -90,7 +90,7 @@ impl AllocRunner {
             answers: BTreeMap::new(),
         };
         self.commands.insert(name.to_owned(), commands);
-        crate::task::spawn(runner.run());
+        rehearse_tools::task::spawn(runner.run());
     }
 
     /// Restarts ended tasks because a user requested it.

@@ -8,21 +8,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::template::Answers;
+use rehearse_jobspec::types::{Allocation, JobType, Node, SECOND, Task, TaskEvent};
+use rehearse_tools::plant::{self, Plant};
 use tokio::sync::{mpsc, watch};
 
-use super::Servers;
-use super::events;
 use super::identity::Identity;
 use super::lifecycle::Phase;
 use super::restarts::{RestartDecision, RestartTracker};
 use super::taskenv::TaskDirs;
-use super::template::Answers;
-use crate::clock;
+use super::{Servers, events};
 use crate::drivers::docker::{self, Docker};
 use crate::drivers::raw_exec::{self, Exit, signal_named};
 use crate::drivers::{RunningTask, TaskHandle};
-use crate::plant::{self, Plant};
-use crate::types::{Allocation, JobType, Nanos, Node, SECOND, Task, TaskEvent};
 
 /// Nomad's default for `client.max_kill_timeout`.
 const MAX_KILL_TIMEOUT: Nanos = 30 * SECOND;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use rehearse_jobspec::types::Task;
+
 use super::{DOCKER, TaskRunner};
 use crate::client::events;
 use crate::client::taskenv::{EnvSource, TaskDirs, TaskEnv};
-use crate::drivers::docker;
 use crate::drivers::raw_exec::{self, Process, Rotation, StartError, TaskConfig};
-use crate::drivers::{RunningTask, TaskHandle};
-use crate::types::Task;
+use crate::drivers::{RunningTask, TaskHandle, docker};
 
 impl TaskRunner {
     /// Starts the task, or takes over its existing process or container.
@@ -67,7 +67,7 @@ impl TaskRunner {
     fn start_process(
         &self,
         task: &Task,
-        existing: Option<raw_exec::ProcessHandle>,
+        existing: Option<rehearse_tools::proc::ProcessHandle>,
         env: &TaskEnv,
     ) -> Result<Process, StartError> {
         let dirs = self.dirs();

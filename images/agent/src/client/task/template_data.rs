@@ -1,16 +1,16 @@
 //! Writes the templates of a task, with data from the servers.
 
+use rehearse_jobspec::clock;
+use rehearse_jobspec::template::Question;
+use rehearse_jobspec::types::Task;
+
 use super::{TEMPLATE_POLL_INTERVAL, TaskCommand, TaskRunner};
-use crate::client::ServersError;
-use crate::client::events;
 use crate::client::identity::Identity;
 use crate::client::taskenv::TaskEnv;
-use crate::client::template::Question;
 use crate::client::templates::{self, Written};
-use crate::clock;
+use crate::client::{ServersError, events};
 use crate::drivers::RunningTask;
 use crate::drivers::raw_exec::signal_named;
-use crate::types::Task;
 
 impl TaskRunner {
     /// Writes the task's templates as soon as the servers have returned the necessary data. Returns the

@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use rehearse_jobspec::config::hcl::Block;
+use rehearse_jobspec::version;
+use rehearse_tools::cloud;
+use rehearse_tools::connection::TlsSettings;
 use semver::Version;
 
-use super::hcl::Block;
 use super::reader::{ConfigRemarks, Reader};
 use super::{AutopilotOptions, ClientOptions, ServerOptions};
-use crate::rpc::TlsSettings;
-use crate::{cloud, version};
 
 /// The values in the files, before defaults are added and values are compared with each other.
 #[derive(Debug, Default)]

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
+use rehearse_jobspec::config::hcl::Block;
+use rehearse_tools::connection::TlsSettings;
+
 use super::Raw;
-use crate::config::hcl::Block;
 use crate::config::{Addresses, AgentConfig, address};
-use crate::rpc::TlsSettings;
 
 impl Raw {
     /// Adds the defaults, and compares values with each other.

@@ -9,13 +9,13 @@
 
 mod table;
 
+use rehearse_jobspec::config::Part;
+use rehearse_jobspec::config::hcl::{Block, Value};
+use rehearse_jobspec::version;
 use semver::Version;
 use serde_json::{Value as Json, json};
 
-use super::Part;
-use super::hcl::{Block, Value};
 use super::reader::parse_duration;
-use crate::version;
 use table::{AGENT, CLIENT, SERVER};
 
 /// Nomad's values for an empty configuration (`DefaultConfig` in `command/agent/config.go`, and Go's
@@ -83,7 +83,7 @@ fn plugins(files: &Block) -> Json {
     let Some(Value::Block(labels)) = files.get("plugin") else {
         return Json::Null;
     };
-    let plugin = |item: &super::hcl::Item| {
+    let plugin = |item: &rehearse_jobspec::config::hcl::Item| {
         let Value::Block(block) = &item.value else {
             return json!({ "Name": item.key, "Args": null, "Config": null });
         };
@@ -160,7 +160,8 @@ fn plain(value: &Value) -> Json {
 
 #[cfg(test)]
 mod tests {
-    use super::super::hcl;
+    use rehearse_jobspec::config::hcl;
+
     use super::*;
 
     fn shown(text: &str) -> Json {

@@ -1,7 +1,9 @@
 //! The position of each key in the JSON of `agent/self`.
 
+use rehearse_jobspec::config::Part;
+
 use super::Form::{self, List, Map, Nanos, Open, Plain, Text};
-use super::{Part, drain, raft_boltdb, scheduler};
+use super::{drain, raft_boltdb, scheduler};
 
 pub(super) const AGENT: &[Part<Form>] = &[
     Part {

@@ -9,16 +9,16 @@ use axum::http::{Method, StatusCode};
 use base64::Engine as _;
 use http_body_util::BodyExt as _;
 use nix::sys::signal::Signal;
+use rehearse_jobspec::clock;
+use rehearse_tools::cloud::sign::escaped;
+use rehearse_tools::docker::{Engine, EngineError, Frames, Stream};
+use rehearse_tools::task;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::logs::{RotatedFile, Rotation};
 use super::raw_exec::Exit;
-use crate::clock;
-use crate::cloud::sign::escaped;
-use crate::docker::{Engine, EngineError, Frames, Stream};
-use crate::task;
 
 pub use request::{ContainerContext, config_problem};
 pub(crate) use request::{NOT_SIMULATED, login};
@@ -155,7 +155,7 @@ impl Docker {
             _ => Some(self.follow_container(
                 handle.container.clone(),
                 config,
-                clock::now() / crate::types::SECOND,
+                clock::now() / rehearse_jobspec::types::SECOND,
             )),
         }
     }

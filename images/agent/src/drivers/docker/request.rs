@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use rehearse_jobspec::types::AllocatedPort;
 use serde_json::{Map, Value, json};
-
-use crate::types::AllocatedPort;
 
 /// Options in `config` (`taskConfigSpec` of Nomad's driver).
 const SUPPORTED: &[&str] = &[
@@ -90,7 +89,7 @@ pub fn config_problem(config: Option<&Map<String, Value>>) -> Option<String> {
         }
         None => return None,
     };
-    Some(crate::state::multierror(&[
+    Some(rehearse_jobspec::multierror(&[
         "failed to parse config: ".to_owned(),
         problem,
     ]))

@@ -1,10 +1,10 @@
 //! Parses an expression. `not` binds stronger than `and`, and `and` stronger than `or`.
 
 use regex::Regex;
+use rehearse_jobspec::version;
 use semver::Version;
 
 use super::{Expression, FilterError, Match, Selector, Test};
-use crate::version;
 
 /// The maximum nesting depth of brackets and `not`, so that a query cannot exhaust the stack.
 const MAX_DEPTH: usize = 100;

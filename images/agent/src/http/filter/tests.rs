@@ -98,9 +98,9 @@ fn an_unknown_field_and_a_wrong_kind_are_errors() {
 
 #[test]
 fn from_1_11_3_on_a_field_can_be_compared_with_nil() {
-    crate::version::follow_in_this_test(1, 11, 3);
+    rehearse_jobspec::version::follow_in_this_test(1, 11, 3);
     assert!(accepts("Nothing is nil and Meta is not nil"));
     assert!(!accepts("Empty is nil"));
-    crate::version::follow_in_this_test(1, 11, 2);
+    rehearse_jobspec::version::follow_in_this_test(1, 11, 2);
     assert!(Filter::new("Nothing is nil").is_err());
 }

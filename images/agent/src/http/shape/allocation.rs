@@ -1,11 +1,12 @@
 //! The JSON of allocations in the API.
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::jobspec::{DISK_MB, add_missing};
+use rehearse_jobspec::types::Allocation;
 use serde_json::{Map, Value, json};
 
 use super::{fields, job, without_empty};
-use crate::clock;
-use crate::jobspec::{DISK_MB, add_missing};
-use crate::types::{Allocation, Nanos};
 
 /// Returns a full allocation.
 pub fn alloc(alloc: &Allocation) -> Value {
@@ -55,7 +56,7 @@ fn task_resources(alloc: &Allocation) -> Value {
     let groups = alloc.job.iter().flat_map(|job| &job.task_groups);
     let mut groups = groups.filter(|group| group.name == alloc.task_group);
     let tasks = groups.next().map_or(&[][..], |group| &group.tasks);
-    let task_entry = |task: &crate::types::Task| {
+    let task_entry = |task: &rehearse_jobspec::types::Task| {
         let required = task.resources.clone().unwrap_or_default();
         let resources = old_resources(required.cpu, required.memory_mb, 0);
         (task.name.clone(), resources)
@@ -173,7 +174,7 @@ fn allocated(alloc: &Allocation) -> Value {
         tasks.insert(task.name.clone(), allocated);
     }
     let ip = alloc.ports.first().map(|port| port.host_ip.clone());
-    let labelled = |port: &crate::types::AllocatedPort| {
+    let labelled = |port: &rehearse_jobspec::types::AllocatedPort| {
         json!({
             "Label": port.label,
             "Value": port.value,

@@ -4,18 +4,17 @@
 
 mod allocation;
 
+use rehearse_jobspec::jobspec::{DISK_MB, OmittedFields, add_missing};
+use rehearse_jobspec::types::{
+    AclToken, AllocClientStatus, Deployment, EvalStatus, Evaluation, Job, JobStatus, Node,
+    NodeResources,
+};
+use rehearse_jobspec::{clock, version};
 use semver::Version;
 use serde_json::{Map, Value, json};
 
 use self::allocation::{old_resources, time};
-use crate::clock;
-use crate::jobspec::{DISK_MB, OmittedFields, add_missing};
 use crate::state::State;
-use crate::types::{
-    AclToken, AllocClientStatus, Deployment, EvalStatus, Evaluation, Job, JobStatus, Node,
-    NodeResources,
-};
-use crate::version;
 
 pub use self::allocation::{alloc, alloc_fields, alloc_stub};
 
@@ -384,7 +383,7 @@ pub fn token(state: &State, token: &AclToken) -> Value {
     );
     let ttl = match token.expiration_ttl {
         0 => String::new(),
-        ttl => crate::jobspec::duration::format(ttl),
+        ttl => rehearse_hcl::duration::format(ttl),
     };
     object.insert("ExpirationTTL".to_owned(), json!(ttl));
     object.insert("ExpirationTime".to_owned(), time(token.expiration_time));

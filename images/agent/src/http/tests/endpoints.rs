@@ -612,7 +612,7 @@ async fn related_evaluations_are_only_returned_on_request() {
     let reply = server.put("/v1/jobs", &json!({ "Job": service(1) })).await;
     let reply = reply.json();
     let path = format!("/v1/evaluation/{}", reply["EvalID"].as_str().unwrap());
-    let waits = |eval: &crate::types::Evaluation| !eval.blocked_eval.is_empty();
+    let waits = |eval: &rehearse_jobspec::types::Evaluation| !eval.blocked_eval.is_empty();
     let blocked = |state: &crate::state::State| state.evals.values().any(|eval| waits(eval));
     server.until("a blocked evaluation", blocked).await;
     let eval = server.get(&path).await.json();

@@ -3,13 +3,13 @@
 use axum::body::Body;
 use axum::http::Request;
 use futures::StreamExt;
+use rehearse_jobspec::version::follow_in_this_test;
 use serde_json::{Value, json};
 use tower::ServiceExt;
 
 use super::with_job;
 use crate::solo::{Server, service};
 use crate::state::{ArchiveMeta, Command, pack, wrap};
-use crate::version::follow_in_this_test;
 
 /// An open stream. It is read line by line.
 struct Stream {

@@ -5,6 +5,7 @@ use axum::http::Request;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use http_body_util::BodyExt;
+use rehearse_jobspec::version::follow_in_this_test;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tower::ServiceExt;
@@ -12,7 +13,6 @@ use tower::ServiceExt;
 use super::with_job;
 use crate::solo::{OTHER, Server, peer, service};
 use crate::state::{ArchiveMeta, pack};
-use crate::version::follow_in_this_test;
 
 fn three() -> Server {
     let server = Server::leading();

@@ -182,8 +182,9 @@ async fn tokens_expire() {
     let token = server.put("/v1/acl/token", &hour).await.json();
     assert_eq!(token["ExpirationTTL"], "1h0m0s");
     let accessor = token["AccessorID"].as_str().unwrap().to_owned();
-    let at = crate::clock::from_rfc3339(token["ExpirationTime"].as_str().unwrap()).unwrap();
-    let left = at - crate::clock::now();
+    let at =
+        rehearse_jobspec::clock::from_rfc3339(token["ExpirationTime"].as_str().unwrap()).unwrap();
+    let left = at - rehearse_jobspec::clock::now();
     assert!(
         (3_590_000_000_000..=3_600_000_000_000).contains(&left),
         "{left}"
@@ -192,7 +193,8 @@ async fn tokens_expire() {
     let management = std::mem::replace(&mut server.token, secret);
     assert_eq!(server.get("/v1/jobs").await.status, 200);
     // Simulate that it was created an hour ago, so that it expires.
-    let mut expired = crate::types::AclToken::clone(&server.state().acl_tokens[&accessor]);
+    let mut expired =
+        rehearse_jobspec::types::AclToken::clone(&server.state().acl_tokens[&accessor]);
     expired.expiration_time = 1;
     let tokens = vec![expired];
     let command = crate::state::Command::AclTokenUpsert { tokens };

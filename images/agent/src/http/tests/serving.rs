@@ -198,9 +198,9 @@ async fn a_read_is_sent_to_the_new_leader_if_the_old_one_is_silent() {
         .push(RelayFailure::Silence);
     let election = async {
         // Longer than requests wait if there is no leader.
-        crate::clock::sleep(std::time::Duration::from_secs(20)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(20)).await;
         server.solo.elect(None);
-        crate::clock::sleep(std::time::Duration::from_secs(2)).await;
+        rehearse_jobspec::clock::sleep(std::time::Duration::from_secs(2)).await;
         server.solo.elect(Some(OWN));
     };
     let (reply, ()) = tokio::join!(server.get("/v1/job/web"), election);

@@ -8,19 +8,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    Allocation, DesiredTransition, DrainStrategy, EvalTrigger, Evaluation, Job, JobType, Node,
+    SECOND, TaskGroup,
+};
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
 use super::wait::wait_for_change;
 use super::{commit, new_eval};
-use crate::clock;
 use crate::http::Context;
-use crate::plant::{self, Plant};
 use crate::state::{Command, DrainChange, State, Table};
-use crate::types::{
-    Allocation, DesiredTransition, DrainStrategy, EvalTrigger, Evaluation, Job, JobType, Nanos,
-    Node, SECOND, TaskGroup,
-};
-use crate::version;
 
 /// How long Nomad collects migrations before it applies them (`drainer.BatchUpdateInterval`).
 const BATCH: Duration = Duration::from_secs(1);

@@ -1,9 +1,10 @@
 //! Tests of drains with the scheduler's test world: the real state and scheduler, and simulated
 //! clients.
 
+use rehearse_jobspec::types::{AllocClientStatus, DrainStatus, NodeEligibility};
+
 use super::*;
 use crate::scheduler::world::{World, from_hcl, job};
-use crate::types::{AllocClientStatus, DrainStatus, NodeEligibility};
 
 const HOUR: Nanos = 3600 * SECOND;
 

@@ -16,12 +16,12 @@ use redb::{
     Database, DatabaseError, Durability, ReadableTable, StorageBackend, TableDefinition,
     WriteTransaction,
 };
+use rehearse_tools::plant::{self, Plant};
+use rehearse_tools::task;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
 
 use super::{LogId, SnapshotMeta, StorageError, TypeConfig, encode};
-use crate::plant::{self, Plant};
-use crate::task;
 
 /// Log entries as JSON, by index.
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");

@@ -3,18 +3,20 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{
+    AllocDesiredStatus, Allocation, DeploymentState, Job, JobType, TaskGroup,
+};
+use rehearse_jobspec::version;
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
 use super::{
     Allocs, Decisions, LOST, MIGRATING, NOT_NEEDED, Placement, RESCHEDULED, SortedAllocs, Stop,
     is_drained_for_good,
 };
-use crate::plant::{self, Plant};
 use crate::scheduler::DesiredUpdates;
 use crate::scheduler::names::{self, NameIndex};
 use crate::scheduler::rollout::Rollout;
-use crate::types::{AllocDesiredStatus, Allocation, DeploymentState, Job, JobType, TaskGroup};
-use crate::version;
 
 /// The decisions for a group.
 pub(super) struct GroupPlan<'a> {

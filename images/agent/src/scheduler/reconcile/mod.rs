@@ -10,21 +10,21 @@ mod unseen;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDesiredStatus, Allocation, Deployment, DeploymentStatus, Job, JobType,
+    NodeStatus, TaskGroup,
+};
+use rehearse_jobspec::version;
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
 use self::group::GroupPlan;
 use self::unseen::is_unreachable;
-use super::DesiredUpdates;
-use super::names;
 use super::reschedule::{self, Due};
 use super::rollout::Rollout;
-use crate::plant::{self, Plant};
+use super::{DesiredUpdates, names};
 use crate::state::State;
-use crate::types::{
-    AllocClientStatus, AllocDesiredStatus, Allocation, Deployment, DeploymentStatus, Job, JobType,
-    Nanos, NodeStatus, TaskGroup,
-};
-use crate::version;
 
 /// Nomad's descriptions for stopped allocations (`scheduler/util.go`).
 pub(super) const NOT_NEEDED: &str = "alloc not needed due to job update";

@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{AllocClientStatus, Allocation, Node, NodeStatus, TaskGroup};
+use rehearse_jobspec::{clock, version};
 use semver::Version;
 
 use super::{Decisions, GroupPlan, Reconciler, SortedAllocs, is_version};
-use crate::clock;
 use crate::scheduler::reschedule::{self, Due};
 use crate::state::State;
-use crate::types::{AllocClientStatus, Allocation, Nanos, Node, NodeStatus, TaskGroup};
-use crate::version;
 
 /// Nomad's description (`scheduler/util.go`).
 const UNKNOWN: &str = "alloc is unknown since its node is disconnected";

@@ -8,22 +8,20 @@ mod rollout;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, EvalTrigger,
+    Evaluation, Job, JobType, Node, NodeStatus, TaskGroup,
+};
+use rehearse_jobspec::version;
 use semver::Version;
 
-use super::diff;
-use super::feasible;
 use super::ids::EvalRng;
-use super::names;
 use super::outcome::{self, PlacementResults};
 use super::place::{Placer, group_resources};
 use super::reconcile::{LOST, NOT_NEEDED, TAINTED, UPDATING, is_version};
-use super::{DesiredUpdates, Outcome};
+use super::{DesiredUpdates, Outcome, diff, feasible, names};
 use crate::state::{Plan, State};
-use crate::types::{
-    AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, EvalTrigger,
-    Evaluation, Job, JobType, Nanos, Node, NodeStatus, TaskGroup,
-};
-use crate::version;
 
 /// Processes an evaluation of a system or sysbatch job.
 pub(super) fn process(state: &State, eval: &Evaluation, now: Nanos) -> Outcome {
@@ -355,7 +353,7 @@ impl Run<'_> {
         if self.replaced_later {
             let job = self.state.job(&self.eval.namespace, &self.eval.job_id);
             let stagger = job.and_then(|j| j.update.as_ref()).map_or(0, |u| u.stagger);
-            let wait = crate::clock::scaled_nanos(stagger).as_nanos();
+            let wait = rehearse_jobspec::clock::scaled_nanos(stagger).as_nanos();
             let next = Evaluation {
                 triggered_by: EvalTrigger::RollingUpdate,
                 wait_until: self.now + Nanos::try_from(wait).unwrap_or(0),

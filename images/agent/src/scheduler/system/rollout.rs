@@ -10,6 +10,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{
+    Allocation, Deployment, DeploymentState, DeploymentStatus, Job, Node, TaskGroup,
+};
+
 use super::super::rollout::{
     NEWER_JOB, STOPPED_JOB, SUCCESSFUL, is_for_version, new_deployment, new_group_state,
     update_description,
@@ -17,9 +21,6 @@ use super::super::rollout::{
 use super::super::{diff, feasible};
 use super::{NodePlacement, Run, is_version};
 use crate::scheduler::reconcile::{LOST, NOT_NEEDED, TAINTED, UPDATING};
-use crate::types::{
-    Allocation, Deployment, DeploymentState, DeploymentStatus, Job, Node, TaskGroup,
-};
 
 type Allocs = Vec<Arc<Allocation>>;
 

@@ -1,11 +1,12 @@
 //! Tests behaviour that depends on the version of Nomad that is simulated.
 
-use super::super::world::{World, from_hcl, job};
-use crate::state::Command;
-use crate::types::{
+use rehearse_jobspec::types::{
     AllocClientStatus, Allocation, DeploymentStatus, DesiredTransition, EvalTrigger, Job, JobStatus,
 };
-use crate::version::follow_in_this_test;
+use rehearse_jobspec::version::follow_in_this_test;
+
+use super::super::world::{World, from_hcl, job};
+use crate::state::Command;
 
 fn system(version: &str, update: &str) -> Job {
     from_hcl(&format!(
@@ -251,7 +252,7 @@ fn from_1_10_1_on_a_rescheduled_allocation_has_no_description() {
         let failed = world.wanted()[0].id.clone();
         world.fail(&failed);
         world.settle();
-        world.now += 30 * crate::types::SECOND;
+        world.now += 30 * rehearse_jobspec::types::SECOND;
         world.settle();
         let failed = &world.state.allocs[&failed];
         assert!(!failed.next_allocation.is_empty());

@@ -2,13 +2,14 @@ mod followed;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::world::{World, from_hcl, job};
-use super::*;
-use crate::state::Command;
-use crate::types::{
+use rehearse_jobspec::types::{
     AllocClientStatus, AllocDesiredStatus, Allocation, DeploymentStatus, DesiredTransition,
     EvalTrigger, NodeStatus, SECOND,
 };
+
+use super::world::{World, from_hcl, job};
+use super::*;
+use crate::state::Command;
 
 #[test]
 fn a_job_gets_its_count_with_the_lowest_names_on_different_nodes() {
@@ -475,11 +476,11 @@ const CHANGED_SINCE: &[&str] = &["network mode"];
 #[test]
 fn changes_of_a_job_are_classified_as_by_nomad() {
     // Use the oldest supported version, because the record does not contain the changes of 1.10.0.
-    crate::version::follow_in_this_test(1, 8, 0);
+    rehearse_jobspec::version::follow_in_this_test(1, 8, 0);
     let plans: Vec<RealPlan> = serde_json::from_str(REAL_PLANS).expect("JSON");
     let read = |plan: &RealPlan| {
         let mut job: Job = serde_json::from_value(plan.job.clone()).expect(&plan.case);
-        crate::jobspec::canonicalize(&mut job);
+        rehearse_jobspec::jobspec::canonicalize(&mut job);
         job
     };
     let mut world = World::with_nodes(1);
@@ -571,7 +572,7 @@ fn reconnect(world: &mut World, id: &str) {
 
 #[test]
 fn before_1_11_2_an_allocation_on_a_disconnected_node_is_unknown_and_replaced_at_once() {
-    crate::version::follow_in_this_test(1, 11, 1);
+    rehearse_jobspec::version::follow_in_this_test(1, 11, 1);
     let (world, id) = just_disconnected(&job_with_disconnect(1, ""));
     let original = &world.state.allocs[&id];
     assert_eq!(original.client_status, AllocClientStatus::Unknown);
@@ -594,7 +595,7 @@ fn an_unknown_allocation_is_replaced_once_after_the_reschedule_delay() {
         ((11, 2), "disconnect {\n lost_after = \"60s\"\n }"),
         ((9, 7), "max_client_disconnect = \"60s\""),
     ] {
-        crate::version::follow_in_this_test(1, minor, patch);
+        rehearse_jobspec::version::follow_in_this_test(1, minor, patch);
         let job = job(1, "1", block);
         let (mut world, id) = just_disconnected(&job);
         for (seconds, replacements) in [(28, 0), (2, 1), (10, 1), (30, 1)] {

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{AclPolicy, AclRole, AclToken};
+
 use super::Refusal;
 use crate::state::{Command, State, Table};
-use crate::types::{AclPolicy, AclRole, AclToken};
 
 impl State {
     pub(super) fn change_acl(&mut self, index: u64, command: &Command) -> Result<(), Refusal> {

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AllocClientStatus, Allocation, DesiredTransition, NodeEligibility, NodeStatus,
+};
+
 use super::Refusal;
 use crate::state::{Command, Plan, State, Table};
-use crate::types::{
-    AllocClientStatus, Allocation, DesiredTransition, Nanos, NodeEligibility, NodeStatus,
-};
 
 impl State {
     /// The snapshot for a plan may be old. Therefore, placements on nodes that are no longer ready are

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AllocDeploymentStatus, Allocation, Deployment, DeploymentState, DeploymentStatus, Job,
+};
+use rehearse_jobspec::{clock, multierror, version};
 use semver::Version;
 
 use super::Refusal;
-use crate::clock;
-use crate::state::{Command, State, Table, multierror};
-use crate::types::{
-    AllocDeploymentStatus, Allocation, Deployment, DeploymentState, DeploymentStatus, Job, Nanos,
-};
-use crate::version;
+use crate::state::{Command, State, Table};
 
 /// Nomad's description of a deployment that only waits for its allocations.
 const RUNNING: &str = "Deployment is running";

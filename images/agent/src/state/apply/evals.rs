@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{EvalStatus, Evaluation};
+
 use crate::state::{State, Table};
-use crate::types::{EvalStatus, Evaluation};
 
 impl State {
     pub(super) fn upsert_evals(&mut self, index: u64, evals: &[Evaluation]) {

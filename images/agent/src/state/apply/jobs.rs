@@ -2,16 +2,17 @@
 
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    Deployment, EvalStatus, Evaluation, Job, JobStatus, JobSubmission, JobType, SECOND,
+    ScalingEvent,
+};
+use rehearse_jobspec::version;
+use rehearse_tools::plant::{self, Plant};
 use semver::Version;
 
 use super::Refusal;
-use crate::plant::{self, Plant};
 use crate::state::{Command, State, Table};
-use crate::types::{
-    Deployment, EvalStatus, Evaluation, Job, JobStatus, JobSubmission, JobType, Nanos, SECOND,
-    ScalingEvent,
-};
-use crate::version;
 
 /// The number of versions that Nomad stores of a job (`structs.JobDefaultTrackedVersions`).
 const VERSIONS_MAX: usize = 6;

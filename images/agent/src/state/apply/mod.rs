@@ -20,9 +20,10 @@ mod variables;
 
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{Job, JobStatus};
+use rehearse_tools::plant::{self, Plant};
+
 use super::{Applied, ArchiveError, Command, State, Table, unwrap};
-use crate::plant::{self, Plant};
-use crate::types::{Job, JobStatus};
 
 /// Why a command was refused.
 type Refusal = String;

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use rehearse_jobspec::types::{JobStatus, Namespace};
+
 use super::Refusal;
 use crate::state::{State, Table};
-use crate::types::{JobStatus, Namespace};
 
 impl State {
     pub(super) fn put_namespaces(

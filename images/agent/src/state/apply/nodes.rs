@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use super::Refusal;
-use crate::clock;
-use crate::state::{Command, DrainChange, State, Table};
-use crate::types::{
-    DrainStatus, DrainStrategy, LastDrain, Nanos, Node, NodeEligibility, NodeEvent, NodeStatus,
-    SECOND,
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
+use rehearse_jobspec::types::{
+    DrainStatus, DrainStrategy, LastDrain, Node, NodeEligibility, NodeEvent, NodeStatus, SECOND,
 };
+
+use super::Refusal;
+use crate::state::{Command, DrainChange, State, Table};
 
 /// The number of events that Nomad stores of a node (`structs.MaxRetainedNodeEvents`).
 const EVENTS_MAX: usize = 10;

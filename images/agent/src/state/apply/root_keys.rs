@@ -1,8 +1,9 @@
 //! The root keyring.
 
+use rehearse_jobspec::types::RootKey;
+
 use super::Refusal;
 use crate::state::{State, Table};
-use crate::types::RootKey;
 
 impl State {
     /// Adds a key as the active one. All others become inactive.

@@ -7,12 +7,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::Refusal;
-use crate::plant::{self, Plant};
-use crate::state::{State, Table};
-use crate::types::{
+use rehearse_jobspec::types::{
     AllocClientStatus, AllocDesiredStatus, Allocation, Service, ServiceInstance, service_port,
 };
+use rehearse_tools::plant::{self, Plant};
+
+use super::Refusal;
+use crate::state::{State, Table};
 
 impl State {
     pub(super) fn delete_services(&mut self, index: u64, ids: &[String]) -> Result<(), Refusal> {

@@ -1,10 +1,12 @@
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AclToken, AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Deployment,
+    DeploymentState, DeploymentStatus, EvalStatus, Evaluation, Job, JobStatus, JobSubmission, Node,
+    NodeEligibility, NodeStatus, SECOND, TaskGroup,
+};
+
 use super::*;
 use crate::state::Plan;
-use crate::types::{
-    AclToken, AllocClientStatus, AllocDeploymentStatus, AllocDesiredStatus, Allocation, Deployment,
-    DeploymentState, DeploymentStatus, EvalStatus, Evaluation, Job, JobStatus, JobSubmission,
-    Nanos, Node, NodeEligibility, NodeStatus, SECOND, TaskGroup,
-};
 
 const NOW: Nanos = 1_700_000_000 * SECOND;
 

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use rehearse_tools::plant::{self, Plant};
+
 use super::Refusal;
-use crate::plant::{self, Plant};
 use crate::state::{Command, State, Table};
 
 impl State {

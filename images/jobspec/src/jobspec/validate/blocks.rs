@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use hcl_edit::structure::{Body, Structure};
+use rehearse_hcl::duration::{self, Nanos};
 
 use super::violations::Field;
-use crate::jobspec::duration;
 use crate::jobspec::reader::{Reader, start_of};
 use crate::jobspec::values::text_of;
-use crate::types::Nanos;
 
 /// A block of a job file, or the whole file.
 #[derive(Clone, Debug, Default)]

@@ -1,10 +1,10 @@
 //! Checks `restart`, `reschedule`, `update` and `migrate`.
 
+use rehearse_hcl::duration::{Nanos, format as format_duration};
+
 use super::{Rules, Violations};
-use crate::jobspec::duration::format as format_duration;
 use crate::types::{
-    JobType, MigrateStrategy, Nanos, ReschedulePolicy, RestartPolicy, SECOND, TaskGroup,
-    UpdateStrategy,
+    JobType, MigrateStrategy, ReschedulePolicy, RestartPolicy, SECOND, TaskGroup, UpdateStrategy,
 };
 
 pub(super) fn restart(policy: &RestartPolicy) -> Violations {

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
+use rehearse_hcl::duration;
 
 use super::{Rules, Violations, ports};
-use crate::jobspec::duration;
 use crate::types::{SECOND, Service, ServiceCheck, TaskGroup};
 
 /// The shortest interval and timeout of a check.

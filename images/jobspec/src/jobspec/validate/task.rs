@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration;
+
 use super::{
     DISK_MB, Rules, Violations, conditions, escapes, escapes_from, parse_uint_error, ports,
     services,
 };
-use crate::jobspec::duration;
 use crate::types::{JobType, LogConfig, Resources, Task, TaskGroup, Template};
 
 pub(super) fn errors(

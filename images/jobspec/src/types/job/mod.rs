@@ -4,10 +4,11 @@ mod policies;
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::duration::Nanos;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use super::{Nanos, Service};
+use super::Service;
 use crate::version;
 
 pub use self::policies::{

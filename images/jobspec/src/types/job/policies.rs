@@ -1,8 +1,8 @@
 //! The blocks of a job that say where its tasks are placed, and how they are updated and restarted.
 
+use rehearse_hcl::duration::Nanos;
 use serde::{Deserialize, Serialize};
 
-use super::super::Nanos;
 use crate::types::SECOND;
 
 /// How new versions are deployed.

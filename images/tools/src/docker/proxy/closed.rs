@@ -4,13 +4,13 @@
 
 use axum::body::Body;
 use axum::http::{Method, StatusCode};
+use rehearse_jobspec::BUILT_IN;
 use serde_json::{Map, Value, json};
 use tokio::io::AsyncReadExt as _;
 
 use super::Proxy;
 use super::create::Client;
 use super::requests::Refusal;
-use crate::BUILT_IN;
 use crate::docker::engine::read_body;
 use crate::docker::{BlockedEgress, CLOSED, EngineError, Frames, NETWORK, WATCHES_EGRESS};
 use crate::tools::net::WAY_IS_CLOSED;

@@ -4,12 +4,12 @@
 use axum::http::Method;
 use hyper::upgrade::Upgraded;
 use hyper_util::rt::TokioIo;
+use rehearse_jobspec::BUILT_IN;
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::Mutex;
 
 use super::create::ResolvedPaths;
-use crate::BUILT_IN;
 use crate::docker::inside::{Command, Reply};
 use crate::docker::{Engine, EngineError, Frames, Stream};
 

@@ -7,11 +7,11 @@ use std::time::Duration;
 use axum::http::Method;
 use futures::future::join_all;
 use http_body_util::BodyExt as _;
+use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 
 use super::Proxy;
 use super::serve::ports;
-use crate::clock;
 use crate::cloud::sign::escaped;
 use crate::docker::inside::Command;
 use crate::docker::{CLIENT, EngineError, ROLE, RUN, TASK};

@@ -9,6 +9,7 @@ use axum::http::{HeaderValue, Method, Request, Response, StatusCode, Uri, header
 use hyper::body::Incoming;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
+use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinSet;
@@ -16,7 +17,6 @@ use tokio::task::JoinSet;
 use super::create::{self, Client, Port};
 use super::requests::{self, Action, Query, Refusal, classify};
 use super::{Proxy, closed};
-use crate::clock;
 use crate::docker::engine::read_body;
 use crate::docker::inside::Command;
 use crate::docker::{CLIENT, EngineError, PORTS};
@@ -261,7 +261,7 @@ impl Proxy {
         let image = body["Image"].as_str().unwrap_or_default();
         if self.is_missing_infra_image(image).await? {
             body["Image"] = json!(self.options.image);
-            body["Entrypoint"] = json!([crate::BUILT_IN, "data", "keep"]);
+            body["Entrypoint"] = json!([rehearse_jobspec::BUILT_IN, "data", "keep"]);
             body["Cmd"] = Value::Null;
         }
         let inspected = self.ask(&format!("/containers/{client}/json")).await?;

@@ -7,11 +7,11 @@ use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::http::{Method, StatusCode, Uri};
 use axum::response::{IntoResponse as _, Response};
+use rehearse_jobspec::clock;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::*;
-use crate::clock;
 use crate::docker::{CLIENT, EngineError, ROLE};
 
 /// The engine has a container `task-N` for each client `client-N`, an image, and the events that the

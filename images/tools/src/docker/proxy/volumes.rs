@@ -2,12 +2,12 @@
 //! that the program runs as, and a new volume usually belongs to root.
 
 use axum::http::{Method, StatusCode};
+use rehearse_jobspec::BUILT_IN;
 use serde_json::{Value, json};
 
 use super::Proxy;
 use super::create::Client;
 use super::requests::Refusal;
-use crate::BUILT_IN;
 use crate::docker::SUBSTITUTE_VOLUME;
 
 impl Proxy {

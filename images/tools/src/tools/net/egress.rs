@@ -8,10 +8,10 @@ use std::{fmt, io};
 
 use nix::sys::socket::{AddressFamily, SockFlag, SockProtocol, SockType, socket};
 use nix::unistd::{Uid, setuid};
+use rehearse_jobspec::clock;
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::dropped::counter;
-use crate::clock;
 use crate::workload::say;
 
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -5,6 +5,9 @@ mod parse;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use rehearse_hcl::source::{Site, Source};
+use rehearse_hcl::value::Value;
+use rehearse_nomad::spec::{PLACEHOLDER, Role};
 use serde::{Serialize, Serializer};
 
 use self::parse::{as_written, parse_file};
@@ -12,9 +15,6 @@ use super::places::Places;
 use super::script::WrittenFile;
 use super::services::{self, Service, config_paths};
 use crate::aws::roles::source::RoleSource;
-use crate::spec::{PLACEHOLDER, Role};
-use crate::terraform::source::{Site, Source};
-use crate::terraform::value::Value;
 
 /// The agent's configuration of one machine: all files, merged as Nomad does it.
 #[derive(Clone, Debug, Default)]
@@ -605,7 +605,7 @@ mod tests {
             let path = scratch.path().join("main.tf");
             std::fs::write(&path, text).unwrap();
             let configuration =
-                crate::terraform::read(scratch.path(), &Default::default()).unwrap();
+                rehearse_terraform::read(scratch.path(), &Default::default()).unwrap();
             let cluster = crate::aws::AwsCluster::of(&configuration, scratch.path());
             let site = cluster.machines[0].agent.get(key).unwrap().site;
             let site = site.to_string();

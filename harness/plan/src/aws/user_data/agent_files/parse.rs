@@ -1,12 +1,12 @@
 //! Parses a configuration file of an agent, in HCL or JSON, into settings with dotted keys.
 
+use rehearse_hcl::functions::from_json;
+use rehearse_hcl::source::{Site, Source, SyntaxError};
+use rehearse_hcl::value::{Unknown, Value, Why};
 use rehearse_jobspec::config::hcl;
 use serde_json::Value as Json;
 
 use super::{ParsedFile, Setting};
-use crate::terraform::functions::from_json;
-use crate::terraform::source::{Site, Source, SyntaxError};
-use crate::terraform::value::{Unknown, Value, Why};
 
 /// Parses a file as the agent does. It is HCL 1, which has no expressions and allows quoted keys, or
 /// JSON. The file name does not matter.

@@ -5,9 +5,9 @@ use std::fmt;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use crate::terraform::Configuration;
-use crate::terraform::provenance::Provenance;
-use crate::terraform::source::Site;
+use rehearse_hcl::provenance::Provenance;
+use rehearse_hcl::source::Site;
+use rehearse_terraform::Configuration;
 
 /// The places of the lines of all texts that a configuration computes.
 #[derive(Default)]

@@ -1,6 +1,7 @@
+use rehearse_terraform::{Inputs, read};
+
 use super::*;
 use crate::aws::AwsCluster;
-use crate::terraform::{Inputs, read};
 
 /// A configuration that was read from a temporary folder.
 struct Folder {

@@ -7,11 +7,13 @@ use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{Rng as _, SeedableRng as _};
 use rehearse_jobspec::config::keys::Key;
+use rehearse_nomad::agent_config::{originals, parse_agent_self};
+use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::{self, Subject};
+use rehearse_nomad::setting::Path;
+use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
 
-use crate::agent_config::{originals, parse_agent_self};
-use crate::exit::Exit;
-use crate::finding::{self, Subject};
 use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
 use crate::parity::outcome::{Kind, Row};
@@ -19,8 +21,6 @@ use crate::parity::side::{Run, Side};
 use crate::parity::{Comparison, Gate, Outcome, Tolerances};
 use crate::report::inventory::{Details, Format};
 use crate::report::{Configuration, Verdict};
-use crate::setting::Path;
-use crate::spec::{Adopted, AgentName, Role, Substitution};
 
 const LIVE: &str = "aws";
 const LOCAL: &str = "binary";

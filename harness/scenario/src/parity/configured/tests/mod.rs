@@ -2,6 +2,8 @@
 
 mod inventories;
 
+use rehearse_nomad::agent_config::{self, Secrets};
+use rehearse_nomad::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 use serde_json::{Value, json};
 
 use super::super::tests::{compared, reason_not_compared, report, side};
@@ -10,9 +12,7 @@ use super::super::{
 };
 use super::pair::NEVER_IN_REPORTS;
 use super::*;
-use crate::agent_config::{self, Secrets};
 use crate::report::{AgentReport, Configured, NotRead, Report};
-use crate::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 
 /// Returns the configuration of three servers and a client, with these settings in addition to the usual
 /// ones.
@@ -420,7 +420,7 @@ fn run_from(changed: &[&str]) -> Report {
         });
     }
     Report {
-        notes: crate::finding::to_notes(&agent_config::originals::findings(&agents, &[])),
+        notes: rehearse_nomad::finding::to_notes(&agent_config::originals::findings(&agents, &[])),
         ..run(configuration)
     }
 }

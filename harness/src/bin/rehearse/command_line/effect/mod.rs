@@ -12,7 +12,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, CommandFactory as _};
 use nomad_harness::failure::Failure;
 use nomad_harness::runs;
-use nomad_harness::scenario::Scenario;
+use rehearse_scenario::scenario::Scenario;
 
 use self::table::{IGNORED, REFUSED};
 use crate::command_line::settings::Settings;

@@ -1,9 +1,9 @@
 //! When options have no effect. The first rule that applies gives the reason.
 
 use nomad_harness::runs::checks_agent_files;
-use nomad_harness::scenario::{APP, Scenario};
-use nomad_harness::step::Step;
-use nomad_harness::target::Capability;
+use rehearse_nomad::target::Capability;
+use rehearse_scenario::scenario::{APP, Scenario};
+use rehearse_scenario::step::Step;
 
 use super::Options::{AllExcept, These};
 use super::{Invocation, Rule};

@@ -1,4 +1,4 @@
-use nomad_harness::scenario::built_in;
+use rehearse_scenario::scenario::built_in;
 
 use super::table::{AGENTS, COMPANIONS, PROGRAM, SHAPE};
 use super::*;

@@ -21,10 +21,10 @@ pub fn trusted(path: PathBuf) -> Result<PathBuf, SettingsError> {
 
 /// Reads the file's text.
 pub fn text(path: &Path) -> Result<String, SettingsError> {
-    let text = nomad_harness::terraform::source::read_text(path).map_err(|error| {
+    let text = rehearse_hcl::source::read_text(path).map_err(|error| {
         SettingsError(vec![format!("cannot read `{}`: {error}", path.display())])
     })?;
-    Ok(agent::without_mark(&text).to_owned())
+    Ok(rehearse_hcl::without_mark(&text).to_owned())
 }
 
 #[cfg(test)]

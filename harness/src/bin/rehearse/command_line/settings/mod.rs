@@ -12,9 +12,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::failure::Failure;
-use nomad_harness::grammar::nearest;
-use nomad_harness::settings::SettingsError;
-use nomad_harness::settings::{self, CLUSTER, PREFIX, Setting, is_meant_for, key_of, variable};
+use nomad_harness::settings::{
+    self, CLUSTER, PREFIX, Setting, SettingsError, is_meant_for, key_of, variable,
+};
+use rehearse_hcl::nearest;
 
 use crate::Cli;
 use crate::command_line::help;
@@ -126,13 +127,13 @@ struct ClusterOptions {
 /// Known variables that do not set an option. They are for this program, for the one in containers, and for tests.
 const OTHERS: &[&str] = &[
     NAMED,
-    agent::TIME_SCALE,
-    agent::docker::ENGINE_VERSION,
+    rehearse_jobspec::TIME_SCALE,
+    rehearse_tools::docker::ENGINE_VERSION,
     "REHEARSE_AGENT",
-    agent::version::ANNOUNCED,
-    agent::version::FOLLOWED,
-    nomad_harness::cluster::KEEP_CLUSTER,
-    nomad_harness::environment::DOCKER_SOCKET,
+    rehearse_jobspec::version::ANNOUNCED,
+    rehearse_jobspec::version::FOLLOWED,
+    rehearse_cluster::cluster::KEEP_CLUSTER,
+    rehearse_nomad::environment::DOCKER_SOCKET,
     "REHEARSE_NO_FALLBACK",
     "REHEARSE_PLANT",
     "REHEARSE_RELEASE_KEY_ADDRESS",

@@ -4,19 +4,19 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use nomad_harness::boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use nomad_harness::failure::Failure;
-use nomad_harness::parity::config::{
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_first_boot::from_terraform::{BootResults, assume_roles, take_out_others};
+use rehearse_nomad::exit::Exit;
+use rehearse_nomad::spec::{self, Substitution};
+use rehearse_plan::aws::{AgentFiles, AwsCluster};
+use rehearse_plan::lint;
+use rehearse_scenario::parity::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
-use nomad_harness::parity::drifts;
-use nomad_harness::runner;
-use nomad_harness::spec::Substitution;
-use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::terraform::Configuration;
-use nomad_harness::terraform::aws::{AgentFiles, AwsCluster};
-use nomad_harness::{lint, spec};
-use rehearse_nomad::exit::Exit;
+use rehearse_scenario::parity::drifts;
+use rehearse_scenario::runner;
+use rehearse_terraform::Configuration;
 
 use crate::context::Context;
 use crate::options::values::ValueArgs;
@@ -255,7 +255,7 @@ fn add_architecture(cluster: &DockerCluster, aws: &AwsCluster, outcome: &mut Con
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::terraform::{Inputs, read};
+    use rehearse_terraform::{Inputs, read};
 
     use super::*;
 

@@ -5,10 +5,10 @@ mod drift;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use nomad_harness::causes::with_causes;
 use nomad_harness::failure::Failure;
-use nomad_harness::parity::{Gate, Outcome, Side, SideError, Tolerances};
-use nomad_harness::runner;
+use rehearse_nomad::causes::with_causes;
+use rehearse_scenario::parity::{Gate, Outcome, Side, SideError, Tolerances};
+use rehearse_scenario::runner;
 
 use crate::context::Context;
 use crate::options::values::ValueArgs;
@@ -41,7 +41,7 @@ pub struct Args {
     #[arg(long, value_name = "NAME=TIMES")]
     tolerance: Vec<String>,
     /// Ignore differences between times up to this, e.g. `1s`.
-    #[arg(long, value_name = "TIME", value_parser = nomad_harness::scenario::duration)]
+    #[arg(long, value_name = "TIME", value_parser = rehearse_scenario::scenario::duration)]
     slack: Option<std::time::Duration>,
     /// Also list what is accepted or was not compared, the times that follow from the agents'
     /// timers, and the block for `rehearse.hcl` that would accept the differences.

@@ -3,18 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use nomad_harness::advisories;
-use nomad_harness::causes::with_causes;
-use nomad_harness::escape;
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
-use nomad_harness::finding::Finding;
 use nomad_harness::from::values::{terraform_environment, unreadable};
-use nomad_harness::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
 use nomad_harness::jobs::{UserJob, ValuesFor, flaws};
-use nomad_harness::terraform::aws::AwsCluster;
-use nomad_harness::terraform::{self, Inputs};
+use nomad_harness::terraform;
+use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::finding::Finding;
+use rehearse_nomad::{advisories, escape};
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
+use rehearse_terraform::Inputs;
 use semver::Version;
 
 use crate::context::Context;
@@ -35,7 +35,7 @@ pub struct Args {
     #[arg(required = true)]
     files: Vec<PathBuf>,
     /// The Nomad version that you will use.
-    #[arg(long, value_name = "VERSION", value_parser = nomad_harness::engine::parse_version)]
+    #[arg(long, value_name = "VERSION", value_parser = rehearse_cluster::engine::parse_version)]
     nomad_version: Option<Version>,
     /// Drivers that your nodes offer, separated by commas.
     #[arg(long, value_name = "DRIVERS", value_delimiter = ',')]
@@ -167,7 +167,7 @@ fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
         ..Inputs::default()
     };
     let configuration =
-        terraform::read(dir, &inputs).map_err(|error| unreadable(&error, "--with-var"))?;
+        rehearse_terraform::read(dir, &inputs).map_err(|error| unreadable(&error, "--with-var"))?;
     Ok(AwsCluster::of(&configuration, dir))
 }
 

@@ -5,12 +5,12 @@ use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::future::try_join_all;
-use nomad_harness::directory::Directory;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
-use nomad_harness::nomad::types::AllocStub;
-use nomad_harness::nomad::{Api, ApiError, Stream, cause};
-use nomad_harness::spec::AgentName;
+use rehearse_nomad::client::types::AllocStub;
+use rehearse_nomad::client::{Api, ApiError, Stream, cause};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::AgentName;
 
 use super::run::{locate, servers};
 use crate::context::Context;

@@ -2,10 +2,10 @@
 
 use std::process::ExitCode;
 
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::has_canaries;
-use nomad_harness::nomad::Api;
+use rehearse_nomad::client::Api;
+use rehearse_nomad::escape;
 
 use super::run::{locate, servers};
 use crate::context::Context;

@@ -4,15 +4,14 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::launch::{self, JobCluster};
-use nomad_harness::jobs::{
-    self, Candidate, Ending, Files, JobName, Jobs, UserJob, ValuesFor, exit_code,
-};
-use nomad_harness::nomad::DEFAULT_NAMESPACE;
-use nomad_harness::scenario::duration_or_seconds;
+use nomad_harness::jobs::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::directory::Directory;
 use rehearse_nomad::exit::Exit;
+use rehearse_scenario::guard::JobName;
+use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
 use crate::options::names;

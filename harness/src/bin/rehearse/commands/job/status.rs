@@ -2,12 +2,13 @@
 
 use std::process::ExitCode;
 
-use nomad_harness::directory::Directory;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::{JobName, PURGE_WITHIN};
-use nomad_harness::nomad::types::{AllocStub, Deployment, Job};
-use nomad_harness::nomad::{Api, Query, cause};
+use nomad_harness::jobs::PURGE_WITHIN;
+use rehearse_nomad::client::types::{AllocStub, Deployment, Job};
+use rehearse_nomad::client::{Api, Query, cause};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::escape;
+use rehearse_scenario::guard::JobName;
 use serde::Serialize;
 
 use super::run::{locate, servers};
@@ -96,7 +97,7 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
     let stop = |api: Api| async move {
         if args.purge {
             api.purge_job(id, PURGE_WITHIN).await?;
-            nomad_harness::adapt::remove_variables(&api, job).await
+            rehearse_scenario::adapt::remove_variables(&api, job).await
         } else {
             api.stop_job(id, false).await.map(drop)
         }

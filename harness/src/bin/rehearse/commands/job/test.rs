@@ -3,17 +3,17 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use agent::jobspec::releases::NEWEST;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
-use nomad_harness::engine::DEFAULT_VERSION;
-use nomad_harness::engine::gateway::AllowedHost;
 use nomad_harness::failure::Failure;
 use nomad_harness::jobs::Watched;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
-use nomad_harness::spec::Role;
-use nomad_harness::target::docker::ClusterRequest;
-use nomad_harness::{EngineKind, escape};
+use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::engine::gateway::AllowedHost;
+use rehearse_cluster::engine::{DEFAULT_VERSION, EngineKind};
+use rehearse_jobspec::jobspec::releases::NEWEST;
+use rehearse_nomad::escape;
+use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use crate::command_line::repeat;

@@ -8,10 +8,10 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
-use nomad_harness::job_check::is_job_file;
-use nomad_harness::lint::{self, Finding, JobFile, Severity};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::{self, Reason};
+use rehearse_plan::job_check::is_job_file;
+use rehearse_plan::lint::{self, Finding, JobFile, Severity};
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;

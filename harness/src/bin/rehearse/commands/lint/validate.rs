@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use nomad_harness::environment::Environment;
-use nomad_harness::lint::{self, Finding};
-use nomad_harness::terraform::source::Site;
+use rehearse_hcl::source::Site;
+use rehearse_nomad::environment::Environment;
+use rehearse_plan::lint::{self, Finding};
 use serde::Deserialize;
 
 #[derive(Deserialize)]

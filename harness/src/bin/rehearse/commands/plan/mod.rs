@@ -6,19 +6,19 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use nomad_harness::boot::BootOptions;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::read_terraform_output;
-use nomad_harness::lint::{self, Severity};
-use nomad_harness::scenario::duration_or_seconds;
-use nomad_harness::terraform::Configuration;
-use nomad_harness::terraform::aws::AwsCluster;
+use rehearse_first_boot::BootOptions;
+use rehearse_nomad::exit::Exit;
+use rehearse_plan::aws::AwsCluster;
+use rehearse_plan::lint::{self, Severity};
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::scenario::duration_or_seconds;
+use rehearse_terraform::Configuration;
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
 use crate::print::output::{self, Format};
-use rehearse_nomad::exit::Exit;
 
 /// Show what a Terraform configuration would create on AWS. Needs no Terraform, account or network.
 ///

@@ -3,12 +3,12 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use nomad_harness::boot::machines::boot_machines;
-use nomad_harness::boot::{self, BootOptions, Booted};
 use nomad_harness::failure::Failure;
 use nomad_harness::from::user_data::Workbench;
-use nomad_harness::terraform::aws::AwsCluster;
+use rehearse_first_boot::machines::boot_machines;
+use rehearse_first_boot::{self, BootOptions, Booted};
 use rehearse_nomad::exit::Exit;
+use rehearse_plan::aws::AwsCluster;
 
 use crate::context::Context;
 use crate::print::output::{self, Format};
@@ -23,7 +23,7 @@ pub async fn run(
 ) -> Result<ExitCode, Failure> {
     let runs = boot_machines(cluster, dir, &*bench.docker, options, |booted: &Booted| {
         if context.format == Format::Text {
-            output::lines(&boot::render(booted));
+            output::lines(&rehearse_first_boot::render(booted));
         }
     });
     let outcome = bench.unless_interrupted(&options.run, runs).await??;

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::failure::Failure;
-use nomad_harness::runner::PAGE;
+use rehearse_scenario::runner::PAGE;
 
 use crate::print::{browser, output};
 

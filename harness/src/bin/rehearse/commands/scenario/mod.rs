@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Subcommand;
-use nomad_harness::causes::with_causes;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::SCENARIO_FOLDER;
-use nomad_harness::scenario::{self, Scenario};
-use nomad_harness::step::Step;
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::Depth;
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::scenario::{self, Scenario};
+use rehearse_scenario::step::Step;
 
 use crate::context::Context;
 use crate::options::scenarios::Which;
@@ -207,7 +207,7 @@ fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
     let mut found_unformatted = false;
     for path in files.into_iter().map(own_file) {
         let shown = path.display().to_string();
-        let text = nomad_harness::terraform::source::read_text(&path)
+        let text = rehearse_hcl::source::read_text(&path)
             .map_err(|error| Failure::input(format!("`{shown}`: {error}")))?;
         let formatted = scenario::format(&shown, &text)
             .map_err(|error| Failure::of_problems(&error.problems, |_| Some(&text)))?;
@@ -217,7 +217,7 @@ fn format_files(named: Vec<PathBuf>, check: bool) -> Result<ExitCode, Failure> {
         found_unformatted = true;
         output::line(&shown);
         if !check {
-            let written = nomad_harness::files::replace(&path, &formatted);
+            let written = rehearse_nomad::files::replace(&path, &formatted);
             written.map_err(|error| {
                 Failure::environment(format!("cannot write `{shown}`: {error}"))
             })?;

@@ -8,14 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use nomad_harness::engine::EngineKind;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
-use nomad_harness::scenario::{self, ENDING, Script};
-use nomad_harness::soak::{self, Plan};
-use nomad_harness::{escape, grammar, runner};
+use rehearse_cluster::engine::EngineKind;
+use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::scenario::{self, ENDING, Script};
+use rehearse_scenario::soak::{self, Plan};
+use rehearse_scenario::{grammar, runner};
 
 use crate::context::Context;
 use crate::fleet::{self, FleetArgs};
@@ -220,7 +221,7 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
     let mut unknown = Vec::new();
     for name in &args.without {
         if !known.contains(name.as_str()) {
-            let hint = grammar::suggest(name, known.iter().copied());
+            let hint = rehearse_nomad::spelling::suggest(name, known.iter().copied());
             unknown.push(format!("unknown fault `{name}`{hint}"));
         }
     }

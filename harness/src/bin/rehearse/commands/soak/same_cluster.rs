@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use clap::{ArgMatches, Args as _, CommandFactory as _, FromArgMatches as _};
-use nomad_harness::engine::{EngineKind, parse_binary};
 use nomad_harness::failure::Failure;
-use nomad_harness::report::Report;
-use nomad_harness::target::EngineInfo;
+use rehearse_cluster::engine::{EngineKind, parse_binary};
+use rehearse_nomad::target::EngineInfo;
+use rehearse_scenario::report::Report;
 
 use crate::command_line::effect::{Invocation, is_in};
 use crate::command_line::repeat;
@@ -224,7 +224,7 @@ fn parse(words: Vec<String>) -> Result<ArgMatches, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use nomad_harness::scenario::Scenario;
+    use rehearse_scenario::scenario::Scenario;
 
     use super::*;
     use crate::command_line::settings::tests::without_environment;

@@ -5,18 +5,19 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use hcl_edit::Decorate as _;
-use nomad_harness::escape;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::Printer;
-use nomad_harness::progress::Progress;
-use nomad_harness::report::{FullReport, Report};
-use nomad_harness::runner::{Interrupt, write_whole};
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
-use nomad_harness::scenario::{self, ENDING};
-use nomad_harness::shrink::{self, BrokenRule, Steps};
-use nomad_harness::target::{EngineInfo, Target};
-use nomad_harness::timeline::Listener;
+use rehearse_cluster::progress::Progress;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::interrupt::Interrupt;
+use rehearse_nomad::target::{EngineInfo, Target};
+use rehearse_nomad::timeline::Listener;
+use rehearse_scenario::report::{FullReport, Report};
+use rehearse_scenario::runner::write_whole;
+use rehearse_scenario::scenario::{self, ENDING};
+use rehearse_scenario::shrink::{self, BrokenRule, Steps};
 
 use super::same_cluster;
 use crate::command_line::repeat;
@@ -179,7 +180,7 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> 
 fn named_after(file: &Path, text: &str) -> String {
     let file = file.file_name().unwrap_or_default().to_string_lossy();
     let name = file.trim_end_matches(ENDING);
-    let Ok(mut body) = agent::hcl_text::parse_body(text) else {
+    let Ok(mut body) = rehearse_hcl::text::parse_body(text) else {
         return text.to_owned();
     };
     for block in body.get_blocks_mut("scenario") {
@@ -533,7 +534,7 @@ mod tests {
             "rehearse-soak-1-9-1766395200/soak-7-3fa2c1",
         ] {
             let folder = reports.path().join(folder);
-            let json = nomad_harness::report::to_json(&report);
+            let json = rehearse_scenario::report::to_json(&report);
             write_whole(&folder.join("result.json"), &json).unwrap();
             let found = find_scenario(&folder).unwrap_or_else(|_| panic!("{}", folder.display()));
             assert_eq!((found.file, found.seed), (schedule.clone(), 7));

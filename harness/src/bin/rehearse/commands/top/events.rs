@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use nomad_harness::directory::Directory;
-use nomad_harness::host::lock;
-use nomad_harness::nomad::{Api, ApiError, Exchange};
-use nomad_harness::poll;
+use rehearse_nomad::client::{Api, ApiError, Exchange};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::poll;
+use rehearse_scenario::mutex::lock;
 use serde_json::Value;
 
 /// Number of lines to keep: more than fit on a terminal.

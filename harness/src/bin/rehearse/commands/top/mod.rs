@@ -17,9 +17,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
-use nomad_harness::directory::Directory;
 use nomad_harness::failure::Failure;
-use nomad_harness::target::docker::DockerCluster;
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::directory::Directory;
 
 use crate::context::Context;
 use crate::options::names;

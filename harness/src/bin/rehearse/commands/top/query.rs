@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use nomad_harness::directory::Directory;
-use nomad_harness::host::lock;
-use nomad_harness::nomad::types::{AllocStub, Deployment as Stub, NodeStub};
-use nomad_harness::nomad::{Api, ApiError, Query};
-use nomad_harness::spec::Role;
-use nomad_harness::target::docker::DockerCluster;
-use nomad_harness::target::{AgentInfo, AgentState, Target as _};
+use rehearse_cluster::backend::DockerCluster;
+use rehearse_nomad::client::types::{AllocStub, Deployment as Stub, NodeStub};
+use rehearse_nomad::client::{Api, ApiError, Query};
+use rehearse_nomad::directory::Directory;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::{AgentInfo, AgentState, Target as _};
+use rehearse_scenario::mutex::lock;
 use time::OffsetDateTime;
 
 use super::events::RecentEvents;

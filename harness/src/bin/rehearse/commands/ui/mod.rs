@@ -6,8 +6,9 @@ use std::net::Ipv4Addr;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::target::Target as _;
-use nomad_harness::{files, proxy};
+use nomad_harness::proxy;
+use rehearse_nomad::files;
+use rehearse_nomad::target::Target as _;
 use tokio::net::TcpListener;
 
 use self::guard::Guard;
