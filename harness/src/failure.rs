@@ -3,15 +3,15 @@
 use std::error::Error;
 use std::fmt;
 
-use rehearse_cluster::backend::as_written::FilesError;
-use rehearse_cluster::backend::snapshot::SnapshotError;
-use rehearse_cluster::backend::{
-    FolderError, LifecycleError, OpenError, ReachError, SweepError, UpError,
-};
 use rehearse_cluster::cluster::StartError;
 use rehearse_cluster::docker::{ConnectError, DockerError};
 use rehearse_cluster::engine::EngineError;
 use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::snapshot::SnapshotError;
+use rehearse_cluster::local::{
+    FolderError, LifecycleError, OpenError, ReachError, SweepError, UpError,
+};
 use rehearse_first_boot::BootError;
 use rehearse_first_boot::from_terraform::FromError;
 use rehearse_first_boot::verdict::BootFinding as _;

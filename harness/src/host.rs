@@ -5,8 +5,8 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 pub use rehearse_scenario::mutex::lock;
 
-use rehearse_cluster::backend::{ClusterRequest, StateRoot};
 use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::local::{ClusterRequest, StateRoot};
 use rehearse_cluster::process;
 use rehearse_cluster::progress::Progress;
 use rehearse_nomad::environment::Environment;

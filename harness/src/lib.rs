@@ -5,6 +5,8 @@ mod newer_nomad;
 
 // What the command does between reading its options and printing.
 #[doc(hidden)]
+pub mod deploy;
+#[doc(hidden)]
 pub mod excerpt;
 #[doc(hidden)]
 pub mod failure;
@@ -15,13 +17,15 @@ pub mod from;
 #[doc(hidden)]
 pub mod host;
 #[doc(hidden)]
-pub mod jobs;
+pub mod job_test;
 #[doc(hidden)]
-pub mod live;
+pub mod live_runs;
 #[doc(hidden)]
 pub mod proxy;
 #[doc(hidden)]
 pub mod runs;
+#[doc(hidden)]
+pub mod secrets;
 #[doc(hidden)]
 pub mod up;
 
@@ -34,7 +38,7 @@ pub mod target {
     //! Running clusters, local or on AWS, and the operations that they support.
 
     #[doc(hidden)]
-    pub use rehearse_cluster::backend as docker;
+    pub use rehearse_cluster::local as docker;
     #[doc(hidden)]
     pub use rehearse_live::cluster as aws;
     pub use rehearse_nomad::target::*;
@@ -90,17 +94,26 @@ pub use rehearse_nomad::{companion, measure, spec};
 pub use rehearse_scenario::{fault, report};
 
 #[doc(hidden)]
-pub use {
-    rehearse_cluster::{cluster, docker, doctor, emulation, engine, owner, pki, process, progress},
-    rehearse_conformance as conformance, rehearse_first_boot as boot,
-    rehearse_live::aws,
-    rehearse_nomad::{
-        advisories, agent_config, causes, directory, environment, escape, files, finding, poll,
-        setting, slowness, spent, time_scale, timeline, tls,
-    },
-    rehearse_plan::{job_check, lint},
-    rehearse_scenario::{
-        adapt, adapt as stand_in, grammar, own_job, parity, pick, probe, runner, scenario, shrink,
-        soak, step, workload,
-    },
+pub use rehearse_cluster::{
+    cluster, docker, doctor, emulation, engine, owner, pki, process, progress,
+};
+#[doc(hidden)]
+pub use rehearse_conformance as conformance;
+#[doc(hidden)]
+pub use rehearse_first_boot as boot;
+#[doc(hidden)]
+pub use rehearse_live::aws;
+#[doc(hidden)]
+pub use rehearse_nomad::{
+    advisories, agent_config, causes, directory, environment, escape, files, finding, poll,
+    setting, slowness, spent, time_scale, timeline, tls,
+};
+#[doc(hidden)]
+pub use rehearse_plan::{job_check, lint};
+#[doc(hidden)]
+pub use rehearse_scenario::job::{adapt, adapt as stand_in};
+#[doc(hidden)]
+pub use rehearse_scenario::{
+    compare as parity, grammar, job_test as own_job, pick, probe, runner, scenario, shrink, soak,
+    step, workload,
 };

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_nomad::secrets::RunSecrets;
 pub use rehearse_nomad::secrets::is_secret_name;
-use rehearse_scenario::adapt::json::list;
+use rehearse_scenario::job::adapt::json::list;
 use serde_json::{Value, json};
 
 /// Adds all texts and numbers of a value.
@@ -142,9 +142,9 @@ mod tests {
         let read = |text: &str| {
             let file = folder.path().join("values.hcl");
             std::fs::write(&file, text).unwrap();
-            crate::jobs::read_values(BTreeMap::new(), &[file])
+            crate::deploy::read_values(BTreeMap::new(), &[file])
         };
-        let given = crate::jobs::launch::JobInputs {
+        let given = crate::deploy::launch::JobInputs {
             values: read("pin = 48151623\ncount = 3\n").unwrap(),
             ..Default::default()
         };

@@ -1,13 +1,13 @@
 //! Starts one cluster, for `rehearse up` and for tests.
 
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_cluster::local::{ClusterRequest, DockerCluster};
 use rehearse_first_boot::from_terraform::Coverage;
 use rehearse_nomad::target::Target as _;
 
+use crate::deploy::Files;
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform, brief};
 use crate::host::Host;
-use crate::jobs::Files;
 use crate::runs::ignored_settings;
 
 /// A cluster that is ready.

@@ -116,7 +116,9 @@ impl DevAgent {
         let file = format!("{CONFIG_DIR}/nomad.hcl");
         let run = labels::new_run();
         #[cfg(feature = "simulator")]
-        crate::cluster::reaper::watch_containers(&run, environment);
+        if let Err(warning) = crate::local::reaper::watch_containers(&run, environment) {
+            crate::cluster::disclose(&warning);
+        }
         Ok(Self {
             run,
             name: name.to_owned(),

@@ -22,9 +22,8 @@
 //! The crate `nomad-harness` adds jobs, scenarios and Terraform.
 
 #[doc(hidden)]
-pub mod backend;
-#[doc(hidden)]
 pub mod cluster;
+mod compat;
 #[cfg(feature = "testcontainers")]
 pub mod dev_agent;
 #[doc(hidden)]
@@ -36,6 +35,8 @@ pub mod emulation;
 #[doc(hidden)]
 pub mod engine;
 mod former_names;
+#[doc(hidden)]
+pub mod local;
 mod log_excerpt;
 #[doc(hidden)]
 pub mod pki;
@@ -55,6 +56,7 @@ pub use rehearse_nomad::{
     time_scale, tls,
 };
 
+pub use self::compat::*;
 #[doc(inline)]
 pub use self::{
     cluster::{Agent, Cluster, ClusterBuilder, StartError},

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::backend::Unready;
+use rehearse_cluster::local::Unready;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::EngineInfo;
 use semver::Version;

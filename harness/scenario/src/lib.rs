@@ -3,8 +3,8 @@
 //! Clusters are used through the trait [`target::Target`], so the same scenario runs on Docker and on AWS.
 
 #[doc(hidden)]
-pub mod adapt;
-mod diagnosis;
+pub mod compare;
+mod compat;
 mod failure_kind;
 pub mod fault;
 mod files;
@@ -17,15 +17,13 @@ pub mod guard;
 #[doc(hidden)]
 pub mod inventory;
 #[doc(hidden)]
-mod job;
+pub mod job;
+#[doc(hidden)]
+pub mod job_test;
 mod lists;
 #[doc(hidden)]
 pub mod mutex;
 mod need;
-#[doc(hidden)]
-pub mod own_job;
-#[doc(hidden)]
-pub mod parity;
 pub mod pick;
 mod plural;
 pub mod probe;
@@ -42,6 +40,4 @@ pub mod workload;
 #[cfg(test)]
 mod fake;
 
-/// The former name of [`adapt`].
-#[doc(hidden)]
-pub use self::adapt as stand_in;
+pub use self::compat::*;

@@ -1,8 +1,8 @@
 //! Boots a Terraform configuration in a test.
 
 use futures::future::BoxFuture;
-use rehearse_cluster::backend::ClusterRequest;
 use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::Role;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{DockerCluster, StateRoot};
 use rehearse_cluster::progress::Progress;
 use rehearse_cluster::{Agent, Cluster};
 use rehearse_nomad::poll::eventually;
@@ -16,7 +16,7 @@ use rehearse_scenario::runner::{self, UndoScope};
 use super::deployment::{failed, servers, working_agents};
 use super::launch::deploy;
 use super::test_host::{for_test, noting_load};
-use crate::jobs::launch::{namespaces, provide_given};
+use crate::deploy::launch::{namespaces, provide_given};
 use crate::proxy::ApiProxy;
 use crate::runs::{check_fault, nomad_variables};
 use crate::{Deployment, Failure, Job};

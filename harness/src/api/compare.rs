@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::parity::{Gate, Outcome, Side, Tolerances};
+use rehearse_scenario::compare::{Gate, Outcome, Side, Tolerances};
 use rehearse_scenario::report::Report;
 
 use super::test_host::print;

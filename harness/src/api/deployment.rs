@@ -15,8 +15,8 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{Look, eventually};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::AgentState;
-use rehearse_scenario::adapt::json::{list, ports};
 use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::adapt::json::{list, ports};
 use rehearse_scenario::probe::own_services::open_port;
 use rehearse_scenario::probe::wait_until_whole;
 use serde_json::Value;
@@ -25,7 +25,7 @@ use tokio::task::JoinSet;
 use super::job::DEFAULT_TIMEOUT;
 use super::test_host::noting_load;
 use crate::Failure;
-use crate::jobs::{all_jobs, find_job};
+use crate::deploy::{all_jobs, find_job};
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(100);
 

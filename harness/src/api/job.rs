@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::adapt::{ParsedJob, Variables};
+use rehearse_scenario::job::adapt::{ParsedJob, Variables};
 
 use crate::Failure;
+use crate::deploy::launch::JobInputs;
+use crate::deploy::{Files, UserJob, ValuesFor, read_values};
 use crate::from::values::terraform_environment;
-use crate::jobs::launch::JobInputs;
-use crate::jobs::{Files, UserJob, ValuesFor, read_values};
 
 pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
 

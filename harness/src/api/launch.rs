@@ -11,17 +11,16 @@ use rehearse_nomad::directory::Directory;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{self, Look, PollError, eventually};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::adapt::FittedJob;
-use rehearse_scenario::adapt::json::text_or;
 use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::adapt::FittedJob;
+use rehearse_scenario::job::adapt::json::text_or;
 
 use super::deployment::{INTERVAL, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
-use crate::jobs::launch::JobCluster;
-use crate::jobs::{Files, Jobs, allocations, exit_code, has_canaries};
-use crate::runs::secrets;
-use crate::{ClusterExt as _, Deployment, Failure, TaskOutput};
+use crate::deploy::launch::JobCluster;
+use crate::deploy::{Files, Jobs, allocations, exit_code, has_canaries};
+use crate::{ClusterExt as _, Deployment, Failure, TaskOutput, secrets};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
 pub(super) fn deploy<'c>(

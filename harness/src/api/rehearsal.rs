@@ -1,11 +1,12 @@
 //! Runs a scenario in a test.
 
 use futures::future::BoxFuture;
-use rehearse_cluster::cluster::{disclose, folder_for_test};
+use rehearse_cluster::cluster::disclose;
+use rehearse_cluster::local::folder_for_test;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::Kind;
-use rehearse_scenario::own_job::{Application, Mode, UserRequest};
+use rehearse_scenario::job_test::{Application, Mode, UserRequest};
 use rehearse_scenario::report::{self, Report, Verdict};
 use rehearse_scenario::runner::AgentFiles;
 use rehearse_scenario::scenario::JOB_TEMPLATE;
@@ -13,11 +14,9 @@ use rehearse_scenario::scenario::JOB_TEMPLATE;
 use super::boot::refuse_own_agents;
 use super::job::{Job, read_all};
 use super::test_host::{TestHost, for_test, print};
-use crate::jobs::Watched;
-use crate::runs::{
-    self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection, secrets,
-};
-use crate::{Failure, Outcome, Terraform};
+use crate::job_test::Watched;
+use crate::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection};
+use crate::{Failure, Outcome, Terraform, secrets};
 
 /// A run of one scenario or of `app`, as with `rehearse run`. Its report is written to `target/rehearsals/`.
 #[derive(Clone)]
@@ -272,7 +271,7 @@ impl Rehearsal {
             watched.changes_templates =
                 is_cluster_new && runs.iter().any(|run| run.argument == JOB_TEMPLATE);
             if mode.is_app() {
-                runs = runs::plan_app(runs, watched, false);
+                runs = crate::job_test::plan_app(runs, watched, false);
             }
         }
         Ok(RehearsalInputs {
@@ -334,7 +333,7 @@ impl Rehearsal {
             _ => &self.selection.patterns[0],
         });
         let secrets = secrets::of_cluster(&test.setup.request);
-        let mut secrets = crate::jobs::add_job_secrets(secrets, inputs.watched.as_ref());
+        let mut secrets = crate::job_test::add_job_secrets(secrets, inputs.watched.as_ref());
         secrets::add_named(&mut secrets, &self.selection.values);
         if let Some(terraform) = &self.terraform {
             terraform.add_secrets(&mut secrets);

@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use rehearse_cluster::Cluster;
-use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{DockerCluster, StateRoot};
 use rehearse_scenario::runner::BusyWatch;
 use rehearse_scenario::workload::{Requests, Running, route};
 use tokio::net::TcpListener;

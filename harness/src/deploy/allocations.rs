@@ -5,7 +5,7 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::{Companion, Product};
 use rehearse_nomad::directory::Directory;
 use rehearse_nomad::poll::Look;
-use rehearse_scenario::adapt::json::list;
+use rehearse_scenario::job::adapt::json::list;
 use rehearse_scenario::probe::health::{self, Checks, Health};
 use serde_json::Value;
 

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _};
-use rehearse_cluster::backend::ClusterRequest;
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::listing::is_ignored;
@@ -13,7 +13,7 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 use rehearse_plan::job_check::JobText;
-use rehearse_scenario::adapt::{self, ClusterFeatures, Shape};
+use rehearse_scenario::job::adapt::{self, ClusterFeatures, Shape};
 
 use super::launch::{self, JobCluster, JobInputs};
 use super::{Candidate, UserJob, ValuesFor};
@@ -35,7 +35,7 @@ impl Files {
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.given.secrets();
         for job in self.jobs.iter().filter_map(|job| job.file.to_json()) {
-            crate::runs::secrets::add_names(&mut secrets, &job);
+            crate::secrets::add_names(&mut secrets, &job);
         }
         secrets
     }
@@ -66,7 +66,7 @@ impl Files {
     }
 
     /// Keeps some of the jobs, and forgets what was given only for the others. Returns those.
-    pub(super) fn retain(&mut self, keep: impl Fn(&str) -> bool) -> Vec<UserJob> {
+    pub(crate) fn retain(&mut self, keep: impl Fn(&str) -> bool) -> Vec<UserJob> {
         let (mut kept, mut left_out) = (Vec::new(), Vec::new());
         let others = self.jobs.extract_if(.., |job| {
             let profile = job.profile();
@@ -131,7 +131,7 @@ impl Files {
     }
 
     /// Like [`Self::check_for`], with a result for each file.
-    pub(super) async fn check_each(
+    pub(crate) async fn check_each(
         &mut self,
         request: &ClusterRequest,
         others: &[UserJob],
@@ -274,7 +274,7 @@ impl Files {
 }
 
 /// Finds the files that match the patterns, in their order and without duplicates.
-pub(super) fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
+pub(crate) fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
     let mut files: Vec<PathBuf> = Vec::new();
     for pattern in patterns {
         // A path first: its name may contain brackets.

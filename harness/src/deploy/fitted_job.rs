@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use rehearse_nomad::escape;
 use rehearse_nomad::finding::{Finding, Kind};
-use rehearse_scenario::adapt::{
+use rehearse_scenario::job::adapt::{
     self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, JobDiff, ParsedJob,
 };
-use rehearse_scenario::own_job::{Application, Lines, OwnJob};
+use rehearse_scenario::job_test::{Application, Lines, OwnJob};
 use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;
@@ -18,9 +18,9 @@ use crate::failure::Failure;
 #[derive(Clone)]
 pub struct Candidate {
     pub fitted: FittedJob,
-    pub(super) lines: Lines,
+    pub(crate) lines: Lines,
     /// The warnings of `job check`, and those about the change of `--since`.
-    pub(super) remarks: Vec<Finding>,
+    pub(crate) remarks: Vec<Finding>,
 }
 
 /// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster.
@@ -62,7 +62,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
 }
 
 impl Candidate {
-    pub(super) fn has_containers(&self) -> bool {
+    pub(crate) fn has_containers(&self) -> bool {
         adapt::has_containers(&self.fitted.written)
     }
 
@@ -94,7 +94,7 @@ impl Candidate {
     }
 
     /// Adds a warning for each assumption that its old version did not need. That one shows what production has.
-    pub(super) fn warn_of_new_assumptions(
+    pub(crate) fn warn_of_new_assumptions(
         &mut self,
         old: Option<&Self>,
         diff: &JobDiff,
@@ -138,7 +138,7 @@ impl Candidate {
     }
 
     /// Puts what was replaced beside the job's lines, where a diagnosis finds it.
-    pub(super) fn collect_substitutes(&mut self) {
+    pub(crate) fn collect_substitutes(&mut self) {
         self.lines.substitutes = self.fitted.substitutes(&self.lines.outline);
     }
 
@@ -150,7 +150,7 @@ impl Candidate {
     }
 
     /// Returns all that a report must say about the job, except for its mistakes.
-    pub(super) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = Finding> {
+    pub(crate) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = Finding> {
         let mut findings = self.warnings();
         findings.extend(self.assumptions(given));
         for difference in self.fitted.changes.differences() {
@@ -163,7 +163,7 @@ impl Candidate {
 
     /// With `--pull never`, the images of this machine are all that exist. So if a task has its image, the next
     /// version's must be here, too.
-    pub(super) fn check_image_after(&mut self, first: &FittedJob) {
+    pub(crate) fn check_image_after(&mut self, first: &FittedJob) {
         let replaced: Vec<_> = self
             .facts()
             .filter_map(|(change, fact)| match fact {
@@ -188,7 +188,7 @@ impl Candidate {
     }
 
     /// Refuses stand-ins or assumptions, if the user has asked for that.
-    pub(super) fn check(&self, given: &JobInputs) -> Result<(), Failure> {
+    pub(crate) fn check(&self, given: &JobInputs) -> Result<(), Failure> {
         let mut problems = Vec::new();
         for (change, fact) in self.facts() {
             if let (Fact::Program(why), Some(rule)) = (fact, given.no_stand_ins) {
@@ -230,7 +230,7 @@ impl Candidate {
             ..Application::default()
         };
         let mut secrets = given.secrets();
-        crate::runs::secrets::add_names(&mut secrets, &self.fitted.job);
+        crate::secrets::add_names(&mut secrets, &self.fitted.job);
         let request = RunRequest {
             application: Some(application),
             secrets,

@@ -1,11 +1,11 @@
 //! Checks that a job's images exist for the architecture of the clients. The engine would run an image of any
 //! architecture that it can, also for an emulated client.
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::adapt::{self, Fact, FittedJob, Image};
+use rehearse_scenario::job::adapt::{self, Fact, FittedJob, Image};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::step::Step;
 

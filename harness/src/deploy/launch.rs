@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::time::Duration;
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
@@ -15,17 +15,17 @@ use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
-use rehearse_scenario::adapt::{
+use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::adapt::{
     self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
 };
-use rehearse_scenario::guard::JobName;
 use serde_json::Value;
 
 use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
 use super::{Candidate, Files, UserJob};
 use crate::failure::Failure;
-use crate::runs::secrets::add_texts;
+use crate::secrets::add_texts;
 
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
@@ -66,7 +66,7 @@ impl<'c> JobCluster<'c> {
     }
 
     /// Like [`Self::look`], but all jobs run in `default`, where the steps of a scenario expect them.
-    pub(super) async fn for_scenario(
+    pub(crate) async fn for_scenario(
         cluster: &'c DockerCluster,
         timeout: Duration,
         progress: &'c (dyn Fn(&str) + Sync),

@@ -1,40 +1,29 @@
-//! Runs the user's own job files on a local cluster: for `up --job`, `run --job` and `job run`.
+//! Puts the user's own job files on a local cluster, and follows them: for `up --job`, `run --job` and `job run`.
 
 pub(crate) mod allocations;
-mod candidate;
-mod files;
+pub(crate) mod files;
+mod fitted_job;
 mod follow;
 pub(crate) mod image_arch;
 pub mod launch;
 mod named;
-mod old_jobs;
-mod old_tree;
-mod outcomes;
 mod own_program;
 mod progress;
 mod pull;
-mod since;
 mod start;
-mod unfollowed;
 mod user_job;
-mod watched;
-mod written;
 
 use std::time::Duration;
 
 use rehearse_jobspec::jobspec::{JobspecError, Problem};
 
-pub use self::candidate::{Candidate, flaws};
 pub use self::files::Files;
+pub use self::fitted_job::{Candidate, flaws};
 pub use self::follow::{Ending, follow};
 pub use self::named::{all_jobs, find_job};
-pub use self::old_jobs::{ChangedOption, OldOptions};
-pub use self::old_tree::OldTree;
 pub use self::progress::has_canaries;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
-pub use self::watched::{Watched, WithJobs, add_job_secrets};
-pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
 use rehearse_nomad::target::{AgentInfo, Target};
 pub use rehearse_scenario::guard::JobName;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{AllocStub, Deployment, Evaluation, Job, JobRegistered};
-use rehearse_scenario::adapt::json::list;
+use rehearse_scenario::job::adapt::json::list;
 use serde_json::Value;
 
 const NONE_RUNS: &str = "none of its allocations is running";

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, Login};
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::adapt::{self, ClusterFeatures, Image};
+use rehearse_scenario::job::adapt::{self, ClusterFeatures, Image};
 use rehearse_scenario::mutex::lock;
 use tokio::sync::OnceCell;
 

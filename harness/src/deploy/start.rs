@@ -3,11 +3,11 @@
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::adapt::Difference;
 use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::adapt::Difference;
 use serde::Serialize;
 
 use super::files::{Files, PARALLEL};

@@ -8,15 +8,15 @@ use rehearse_jobspec::jobspec::{Values, ValuesFile};
 use rehearse_nomad::advisories;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_plan::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
-use rehearse_scenario::adapt::{JobFile, JobSettings, Outline, Profile};
-use rehearse_scenario::own_job::Lines;
+use rehearse_scenario::job::adapt::{JobFile, JobSettings, Outline, Profile};
+use rehearse_scenario::job_test::Lines;
 use semver::Version;
 
 use super::launch::JobInputs;
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::newer_nomad;
-use crate::runs::secrets::hide_value_of;
+use crate::secrets::hide_value_of;
 
 /// A job that was read and parsed.
 pub struct UserJob {
@@ -25,7 +25,7 @@ pub struct UserJob {
     /// The programs that a test has built, by the names of their tasks.
     pub(crate) programs: BTreeMap<String, PathBuf>,
     /// The ID of the job that its file had before the change of `--since`.
-    pub(super) former_id: Option<String>,
+    pub(crate) former_id: Option<String>,
 }
 
 /// Whom the values of variables are for.
@@ -77,14 +77,14 @@ impl UserJob {
     }
 
     /// Returns the same job from a text that contains its values and files.
-    pub(super) fn with_values_in(&self, source: JobText) -> Self {
+    pub(crate) fn with_values_in(&self, source: JobText) -> Self {
         let mut job = Self::of(source, &Values::default(), ValuesFor::SeveralJobs);
         job.file.inherit_changes(&self.file);
         job
     }
 
     /// Refuses a template of Levant or Nomad Pack.
-    pub(super) fn check_rendered(&self) -> Result<(), Failure> {
+    pub(crate) fn check_rendered(&self) -> Result<(), Failure> {
         match unrendered::find(self.name(), &self.source.text) {
             Some((_, message)) if self.file.has_syntax_error => {
                 Err(Failure::input(format!("{}: {message}", self.name())))
@@ -93,7 +93,7 @@ impl UserJob {
         }
     }
 
-    pub(super) fn profile(&self) -> Profile {
+    pub(crate) fn profile(&self) -> Profile {
         let mut profile = Profile::of(&self.file.to_json().unwrap_or_default());
         if profile.id.is_empty() {
             let label = self
@@ -115,7 +115,7 @@ impl UserJob {
     }
 
     /// Returns what `--since` compares. See [`JobSettings::of`] for `rewrite`.
-    pub(super) fn settings(&self, rewrite: &dyn Fn(String) -> String) -> JobSettings {
+    pub(crate) fn settings(&self, rewrite: &dyn Fn(String) -> String) -> JobSettings {
         match self.translated() {
             Some((hcl, _)) => JobSettings::of(&self.file, &hcl, rewrite),
             None => JobSettings::of(&self.file, &self.file, rewrite),
@@ -123,7 +123,7 @@ impl UserJob {
     }
 
     /// Returns the places of [`Self::settings`].
-    pub(super) fn outline(&self) -> Outline {
+    pub(crate) fn outline(&self) -> Outline {
         let Some((hcl, lines)) = self.translated() else {
             return self.lines().outline;
         };
@@ -135,7 +135,7 @@ impl UserJob {
     }
 
     /// Turns the refusal of its file into a finding.
-    pub(super) fn refusal(&self, version: &Version, failure: &Failure) -> Finding {
+    pub(crate) fn refusal(&self, version: &Version, failure: &Failure) -> Finding {
         let mut finding = Kind::Problem.with(failure.one_line());
         let mut errors = self.findings(version, &self.source.text).into_iter();
         if let Some(error) =
@@ -163,7 +163,7 @@ impl UserJob {
     }
 
     /// Returns why the default release is too old for it.
-    pub(super) fn why_newer_nomad(&self) -> Option<String> {
+    pub(crate) fn why_newer_nomad(&self) -> Option<String> {
         newer_nomad::for_job(|version| {
             let mut findings = self.findings(version, &self.source.text);
             for finding in &mut findings {
@@ -179,7 +179,7 @@ impl UserJob {
     }
 
     /// Refuses the file if this version of Nomad would. Otherwise returns its warnings.
-    pub(super) fn check(
+    pub(crate) fn check(
         &self,
         version: &Version,
         reads_hcl1: bool,
@@ -247,7 +247,7 @@ impl UserJob {
     }
 
     /// Returns the places of its settings.
-    pub(super) fn lines(&self) -> Lines {
+    pub(crate) fn lines(&self) -> Lines {
         let mut lines = Lines::read(self.name(), &self.file, &|line| {
             self.source.site(line).to_string()
         });

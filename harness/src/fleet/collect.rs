@@ -16,8 +16,8 @@ use rehearse_scenario::runner::{PAGE, write_whole};
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
 use super::{Spread, label};
+use crate::deploy::PURGE_WITHIN;
 use crate::failure::Failure;
-use crate::jobs::PURGE_WITHIN;
 use crate::runs::{Reporter, ScenarioRun};
 
 /// How often to look for new reports.

@@ -79,7 +79,7 @@ mod tests {
     use rehearse_scenario::scenario::Scenario;
 
     use super::*;
-    use crate::runs::Part;
+    use crate::job_test::Part;
 
     fn runs(seeds: std::ops::Range<u64>) -> Vec<ScenarioRun> {
         let run = |seed| ScenarioRun {

@@ -14,7 +14,7 @@ use rehearse_hcl::source::read_text;
 use rehearse_terraform::VariableOption;
 
 use self::values::TerraformValues;
-use crate::runs::secrets::add_from_file;
+use crate::secrets::add_from_file;
 
 /// A Terraform configuration for Nomad on AWS, as for `rehearse up --from`. It needs Docker, but neither Terraform nor
 /// an AWS account.

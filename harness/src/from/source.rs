@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_cluster::backend::as_written::FilesError;
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster, UpError, tear_down};
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_cluster::engine::EngineKind;
+use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::{ClusterRequest, DockerCluster, UpError, tear_down};
 use rehearse_cluster::process::Runtime;
 use rehearse_cluster::progress::{Event, Progress};
 use rehearse_first_boot::as_written::AsWritten;

@@ -4,10 +4,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_cluster::backend::ClusterRequest;
 use rehearse_cluster::docker::{DockerEngine, labels, remove_labelled};
 use rehearse_cluster::engine::Supply;
 use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::progress::Progress;
 use rehearse_first_boot::BootOptions;
 use rehearse_first_boot::from_terraform::{self, BootResults, BootSummary};

@@ -1,11 +1,13 @@
 //! `--since`: compares the jobs that have not passed with their versions before the change. Usually the first run has
 //! started those already. Only if that does not decide, they get a cluster of their own.
 
+use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::report::FullReport;
-use rehearse_scenario::report::app::JobOutcomes;
 
-use super::{Part, Reporter, RunOptions, ScenarioRun, run_all, secrets};
+use super::Part;
 use crate::host::Printer;
+use crate::runs::{Reporter, RunOptions, ScenarioRun, run_all};
+use crate::secrets;
 
 /// The folder for the reports of the old jobs, among the others.
 const FOLDER: &str = "before";
@@ -26,7 +28,7 @@ pub async fn compare_with_before(
 
 /// The change may be the one that fixes a job. Returns the jobs whose old versions this run has shown not to start, so
 /// that it must be repeated with the new ones.
-pub(super) fn broken_old_versions(
+pub(crate) fn broken_old_versions(
     options: &RunOptions<'_>,
     run: &ScenarioRun,
     report: &FullReport,
@@ -83,7 +85,7 @@ async fn run_old_versions(
     printer.progress(&format!(
         "trying the jobs from before the change, to compare: {names}"
     ));
-    let hidden = crate::jobs::add_job_secrets(options.reporter.secrets().clone(), Some(&old));
+    let hidden = super::add_job_secrets(options.reporter.secrets().clone(), Some(&old));
     let reporter = Reporter::open(
         &options.reporter.folder.join(FOLDER),
         &runs,

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Mutex;
 
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_cluster::local::{ClusterRequest, DockerCluster};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{Finding, Kind};
@@ -11,17 +11,17 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
-use rehearse_scenario::adapt::{FittedJob, Profile, Substitute};
+use rehearse_scenario::job::adapt::{FittedJob, Profile, Substitute};
+use rehearse_scenario::job_test::{Application, Lines, Mode, OwnJob};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::own_job::{Application, Lines, Mode, OwnJob};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
-use super::files::Files;
-use super::launch::{JobCluster, JobInputs};
 use super::since::Since;
-use super::{Candidate, UserJob, ValuesFor};
+use crate::deploy::files::Files;
+use crate::deploy::launch::{JobCluster, JobInputs};
+use crate::deploy::{Candidate, UserJob, ValuesFor};
 use crate::failure::Failure;
 
 /// How long a server may take to parse a large job.
@@ -89,14 +89,14 @@ impl WithJobs {
 
 /// Jobs in the API's format, and the versions that replace some of them in a rollout.
 #[derive(Default)]
-pub(super) struct Versions {
-    pub(super) first: Vec<(Value, Lines)>,
-    pub(super) next: Vec<(Value, Lines)>,
+pub(crate) struct Versions {
+    pub(crate) first: Vec<(Value, Lines)>,
+    pub(crate) next: Vec<(Value, Lines)>,
 }
 
 impl Versions {
     /// Adds jobs that run on the cluster, as they are registered.
-    pub(super) async fn add_running(&mut self, api: &Api, ids: &[String]) -> Result<(), Failure> {
+    pub(crate) async fn add_running(&mut self, api: &Api, ids: &[String]) -> Result<(), Failure> {
         for id in ids {
             match api.job_whole(id).await {
                 Err(error) if error.status() == Some(404) => {
@@ -110,7 +110,7 @@ impl Versions {
         Ok(())
     }
 
-    pub(super) fn add_next(&mut self, file: &str, job: Value, lines: Lines) -> Result<(), Failure> {
+    pub(crate) fn add_next(&mut self, file: &str, job: Value, lines: Lines) -> Result<(), Failure> {
         if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
             let id = job["ID"].as_str().unwrap_or_default();
             return Err(Failure::input(format!(
@@ -129,12 +129,12 @@ impl Versions {
         Ok(())
     }
 
-    pub(super) fn into_application(
+    pub(crate) fn into_application(
         self,
         tests: &Application,
         target: &dyn Target,
     ) -> Result<Application, Failure> {
-        let clients = super::nodes(target).len();
+        let clients = crate::deploy::nodes(target).len();
         let mut application = tests.clone();
         for (job, lines) in self.first {
             let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
@@ -211,7 +211,7 @@ impl Watched {
         warnings
     }
 
-    pub(super) fn leave_out_skipped(&mut self) {
+    pub(crate) fn leave_out_skipped(&mut self) {
         let ids = &self.skipped_ids;
         let skipped = self.files.retain(|id| ids.iter().all(|other| other != id));
         self.skipped.extend(skipped);

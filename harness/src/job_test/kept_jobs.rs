@@ -8,7 +8,7 @@ use rehearse_nomad::directory::Directory;
 use rehearse_nomad::finding::Finding;
 use rehearse_nomad::poll::{self, Look};
 use rehearse_nomad::target::Target;
-use rehearse_scenario::own_job::{Application, JobsAtStart};
+use rehearse_scenario::job_test::{Application, JobsAtStart};
 use rehearse_scenario::report::{FullReport, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -21,7 +21,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 
 /// Chooses the client for a fault on the first of `aims`. Adds those of the `waiting` jobs that run there, too.
 /// Returns whether the job has instances that could take over, if it runs already.
-pub(super) async fn choose_node(
+pub(crate) async fn choose_node(
     application: &mut Application,
     aims: &mut Vec<String>,
     waiting: &[String],
@@ -68,7 +68,7 @@ pub(super) async fn choose_node(
 }
 
 /// Notes the system jobs that have only one client here, which therefore pause when they are updated.
-pub(super) async fn note_lone_instances(application: &mut Application, target: &dyn Target) {
+pub(crate) async fn note_lone_instances(application: &mut Application, target: &dyn Target) {
     for job in application.jobs.iter_mut().filter(|job| job.is_system()) {
         if let Some(mut groups) = running_by_group(&Directory::of(target), &job.id).await {
             groups.retain(|_, running| running.len() == 1);
@@ -79,15 +79,15 @@ pub(super) async fn note_lone_instances(application: &mut Application, target: &
 
 /// The jobs that earlier runs have left running on a worker's cluster.
 #[derive(Clone)]
-pub(super) struct RunningJobs {
-    pub(super) application: Application,
-    pub(super) findings: Vec<Finding>,
+pub(crate) struct RunningJobs {
+    pub(crate) application: Application,
+    pub(crate) findings: Vec<Finding>,
     /// The jobs and groups that Nomad has put on several nodes without a fault of ours.
     spread: BTreeSet<(String, String)>,
 }
 
 impl RunningJobs {
-    pub(super) fn new((application, findings): (Application, Vec<Finding>)) -> Self {
+    pub(crate) fn new((application, findings): (Application, Vec<Finding>)) -> Self {
         Self {
             application,
             findings,
@@ -96,7 +96,7 @@ impl RunningJobs {
     }
 
     /// Makes the jobs ready for the next run. Returns `None` if that needs a new cluster.
-    pub(super) async fn after(
+    pub(crate) async fn after(
         mut self,
         part: &Part,
         scenario: &Scenario,

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_plan::job_check::{JobText, is_job_file};
-use rehearse_scenario::adapt::{JobSettings, Profile};
+use rehearse_scenario::job::adapt::{JobSettings, Profile};
 
-use super::files::files;
-use super::launch::JobInputs;
 use super::old_tree::{OldTree, resolved};
-use super::{UserJob, ValuesFor, read_values};
+use crate::deploy::files::files;
+use crate::deploy::launch::JobInputs;
+use crate::deploy::{UserJob, ValuesFor, read_values};
 use crate::failure::Failure;
 
 /// The options as they would be with the old `rehearse.hcl`.
@@ -33,21 +33,21 @@ pub struct ChangedOption {
     pub place: String,
 }
 
-pub(super) struct OldJob {
+pub(crate) struct OldJob {
     /// Its text contains its values and the files that it reads.
-    pub(super) job: UserJob,
-    pub(super) profile: Profile,
+    pub(crate) job: UserJob,
+    pub(crate) profile: Profile,
     /// `None` if it lacked a file that the change has added.
-    pub(super) settings: Option<JobSettings>,
-    pub(super) overridden_defaults: BTreeMap<String, serde_json::Value>,
+    pub(crate) settings: Option<JobSettings>,
+    pub(crate) overridden_defaults: BTreeMap<String, serde_json::Value>,
     /// The absolute path that its file has today. It may be deleted.
-    pub(super) path: Option<PathBuf>,
+    pub(crate) path: Option<PathBuf>,
     /// The name that this file gets if today's patterns find it.
-    pub(super) name_today: Option<PathBuf>,
+    pub(crate) name_today: Option<PathBuf>,
 }
 
 impl OldTree {
-    pub(super) fn values(&self, options: &OldOptions) -> Result<Values, Failure> {
+    pub(crate) fn values(&self, options: &OldOptions) -> Result<Values, Failure> {
         let mut values = read_values(options.arguments.clone(), &[])?;
         let paths = options.var_files.iter();
         for path in paths.filter_map(|path| self.old_input(path)) {
@@ -60,7 +60,7 @@ impl OldTree {
     }
 
     /// Returns the jobs that the patterns would have found.
-    pub(super) fn jobs(
+    pub(crate) fn jobs(
         &self,
         patterns: &[String],
         values: &Values,
@@ -92,7 +92,7 @@ impl OldTree {
     }
 
     /// Returns the jobs of all deleted files, if a pattern found nothing at the commit: they may have moved there.
-    pub(super) fn moved_jobs(&self, patterns: &[String], values: &Values) -> Vec<OldJob> {
+    pub(crate) fn moved_jobs(&self, patterns: &[String], values: &Values) -> Vec<OldJob> {
         let is_new = |pattern: &String| {
             self.find(Path::new(pattern)).is_none() && self.matches(pattern).is_empty()
         };

@@ -6,19 +6,19 @@ use std::process::Command;
 
 use rehearse_nomad::escape;
 
-use super::files::files;
+use crate::deploy::files::files;
 use crate::failure::Failure;
 
 /// The files of a commit, in a temporary folder.
 pub struct OldTree {
     folder: tempfile::TempDir,
-    pub(super) repository: PathBuf,
+    pub(crate) repository: PathBuf,
     /// How the user has named the commit.
-    pub(super) name: String,
+    pub(crate) name: String,
     /// Whether the commit is not the one from which the current branch has started, because git does not know that.
-    pub(super) lacks_merge_base: bool,
+    pub(crate) lacks_merge_base: bool,
     /// The absolute paths of the files that git tracks, and that were added, changed or deleted since.
-    pub(super) changed: BTreeSet<PathBuf>,
+    pub(crate) changed: BTreeSet<PathBuf>,
 }
 
 impl OldTree {
@@ -89,7 +89,7 @@ impl OldTree {
     }
 
     /// A shallow clone knows only one branch, so the command must name the other one.
-    pub(super) fn how_to_fetch(&self) -> String {
+    pub(crate) fn how_to_fetch(&self) -> String {
         let mut command = "git fetch".to_owned();
         let shallow = self.git(&["rev-parse", "--is-shallow-repository"]);
         if shallow.is_ok_and(|answer| answer == "true") {
@@ -105,7 +105,7 @@ impl OldTree {
         command
     }
 
-    pub(super) fn root(&self) -> PathBuf {
+    pub(crate) fn root(&self) -> PathBuf {
         self.folder.path().join("files")
     }
 
@@ -117,7 +117,7 @@ impl OldTree {
     }
 
     /// Returns the path of today that a path of this tree has.
-    pub(super) fn today(&self, old: &Path) -> Option<PathBuf> {
+    pub(crate) fn today(&self, old: &Path) -> Option<PathBuf> {
         Some(self.repository.join(old.strip_prefix(self.root()).ok()?))
     }
 
@@ -131,7 +131,7 @@ impl OldTree {
 
     /// Returns the old version of an input; `None` if the change has added it. One that git does not track, such as a
     /// generated file, is the same on both sides.
-    pub(super) fn old_input(&self, path: &Path) -> Option<PathBuf> {
+    pub(crate) fn old_input(&self, path: &Path) -> Option<PathBuf> {
         if self.has_changed(path) {
             self.find(path)
         } else {
@@ -151,7 +151,7 @@ fn git(directory: &Path, arguments: &[&str]) -> Command {
 }
 
 /// Returns the absolute path without links, also of a file that does not exist.
-pub(super) fn resolved(path: &Path) -> PathBuf {
+pub(crate) fn resolved(path: &Path) -> PathBuf {
     let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
     let found = absolute.ancestors().find_map(|outer| {
         let mut whole = outer.canonicalize().ok()?;

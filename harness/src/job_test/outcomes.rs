@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::Finding;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_scenario::job_test::report::{Change, JobOutcomes};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::report::app::{Change, JobOutcomes};
 use semver::Version;
 
-use super::{UserJob, Watched};
+use super::Watched;
+use crate::deploy::UserJob;
 use crate::failure::Failure;
 
 impl Watched {

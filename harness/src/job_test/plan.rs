@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::target::Target;
-use rehearse_scenario::adapt::Profile;
-use rehearse_scenario::own_job::{Application, Mode};
+use rehearse_scenario::job::adapt::Profile;
+use rehearse_scenario::job_test::{Application, Mode};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
 
-use super::ScenarioRun;
-use crate::jobs::Watched;
+use super::Watched;
+use crate::runs::ScenarioRun;
 
 /// What a run is for, and the jobs that it disturbs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
@@ -26,7 +26,7 @@ pub enum Part {
 }
 
 impl Part {
-    pub(super) fn aims(&self) -> &[String] {
+    pub(crate) fn aims(&self) -> &[String] {
         match self {
             Self::Rollout(jobs)
             | Self::Restart(jobs)
@@ -37,7 +37,7 @@ impl Part {
     }
 
     /// Keeps some of its jobs. Returns whether the run is still needed.
-    pub(super) fn retain(&mut self, keep: impl Fn(&String) -> bool) -> bool {
+    pub(crate) fn retain(&mut self, keep: impl Fn(&String) -> bool) -> bool {
         match self {
             Self::Rollout(jobs)
             | Self::Restart(jobs)
@@ -60,7 +60,7 @@ impl Part {
         if *self == Self::Alone {
             return;
         }
-        let clients = crate::jobs::nodes(target).len();
+        let clients = crate::deploy::nodes(target).len();
         (application.aim, application.aims) = (None, self.aims().to_vec());
         application.mode = if target.is_live() {
             Mode::LiveApp

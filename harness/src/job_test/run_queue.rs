@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use rehearse_scenario::own_job::{Application, Mode};
+use rehearse_scenario::job_test::report::JobOutcomes;
+use rehearse_scenario::job_test::{Application, Mode};
 use rehearse_scenario::report::FullReport;
-use rehearse_scenario::report::app::JobOutcomes;
 
-use super::{Part, ScenarioRun};
-use crate::jobs::Watched;
+use super::{Part, Watched};
+use crate::runs::ScenarioRun;
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(crate) struct Schedule {
     needs: BTreeMap<String, Vec<String>>,
     mode: Mode,
     /// Whether some of its runs may move to a second cluster.
-    pub(super) may_split: bool,
+    pub(crate) may_split: bool,
     is_closed: bool,
 }
 
@@ -61,7 +61,7 @@ impl Schedule {
     }
 
     /// Makes a run the next one again.
-    pub(super) fn put_back(&mut self, number: usize, run: ScenarioRun) {
+    pub(crate) fn put_back(&mut self, number: usize, run: ScenarioRun) {
         self.runs.push_front((number, run));
     }
 
@@ -115,7 +115,7 @@ impl Schedule {
 
     /// Takes out the runs of the jobs that neither need one of the `stragglers` of a run, nor are needed by one. `plan`
     /// gives a number to the part that is split from a run.
-    pub(super) fn split_off(
+    pub(crate) fn split_off(
         &mut self,
         current: &ScenarioRun,
         stragglers: &[String],
@@ -150,12 +150,12 @@ impl Schedule {
     }
 
     /// Returns the jobs that have their next version when this run begins.
-    pub(super) fn rolled_out(&mut self, run: &ScenarioRun) -> &mut BTreeSet<String> {
+    pub(crate) fn rolled_out(&mut self, run: &ScenarioRun) -> &mut BTreeSet<String> {
         self.rolled_out.entry(run.seed).or_default()
     }
 
     /// Removes the jobs that a run must not start again.
-    pub(super) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut Application) {
+    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut Application) {
         let outcomes = self.outcomes.get(&run.seed);
         let is_absent = |job: &str| {
             self.elsewhere.contains(job) || outcomes.is_some_and(|all| all.has_failed_to_start(job))
@@ -167,7 +167,7 @@ impl Schedule {
     }
 
     /// Returns the jobs that still wait for the scenario of a run.
-    pub(super) fn waiting_for(&self, run: &ScenarioRun) -> Vec<String> {
+    pub(crate) fn waiting_for(&self, run: &ScenarioRun) -> Vec<String> {
         let same = self
             .runs
             .iter()

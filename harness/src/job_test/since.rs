@@ -6,37 +6,38 @@ use std::sync::Arc;
 
 use rehearse_nomad::setting::checksum;
 use rehearse_plan::job_check::{JobText, is_job_file, read_in_any_encoding};
-use rehearse_scenario::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
-use rehearse_scenario::own_job::{Application, Mode};
+use rehearse_scenario::job::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
+use rehearse_scenario::job_test::{Application, Mode};
 
+use super::Watched;
 use super::old_jobs::{OldJob, OldOptions};
 use super::old_tree::{OldTree, resolved};
 use super::unfollowed::UnreadFiles;
-use super::{Files, UserJob, ValuesFor, Watched};
+use crate::deploy::{Files, UserJob, ValuesFor};
 use crate::failure::Failure;
 
 /// What a change has done to the jobs.
 pub(crate) struct Since {
     tree: OldTree,
-    pub(super) changed: Vec<ChangedJob>,
+    pub(crate) changed: Vec<ChangedJob>,
     deleted: Vec<String>,
     /// The old versions of the changed jobs, as far as they had one.
-    pub(super) old: Vec<UserJob>,
+    pub(crate) old: Vec<UserJob>,
     /// The positions of the skipped jobs that have changed.
-    pub(super) changed_skipped: Vec<usize>,
-    pub(super) unread: UnreadFiles,
+    pub(crate) changed_skipped: Vec<usize>,
+    pub(crate) unread: UnreadFiles,
     /// All jobs before the change.
     before: Vec<UserJob>,
-    pub(super) old_profiles: Vec<Profile>,
+    pub(crate) old_profiles: Vec<Profile>,
 }
 
-pub(super) struct ChangedJob {
-    pub(super) id: String,
-    pub(super) diff: Arc<JobDiff>,
+pub(crate) struct ChangedJob {
+    pub(crate) id: String,
+    pub(crate) diff: Arc<JobDiff>,
     /// Its position in [`Since::old`].
-    pub(super) old: Option<usize>,
+    pub(crate) old: Option<usize>,
     /// Whether the runs start its old version, and then roll out the new one.
-    pub(super) rolls_out: bool,
+    pub(crate) rolls_out: bool,
 }
 
 impl Since {
@@ -277,7 +278,7 @@ impl Watched {
             .map_or(&[], |since| &since.unread.others)
     }
 
-    pub(super) fn change_of(&self, id: &str) -> Option<&ChangedJob> {
+    pub(crate) fn change_of(&self, id: &str) -> Option<&ChangedJob> {
         self.since.as_ref()?.changed.iter().find(|job| job.id == id)
     }
 
@@ -324,7 +325,7 @@ impl Watched {
         drop(self.files.retain(|id| kept.iter().any(|own| own == id)));
     }
 
-    pub(super) fn old_version_of(&self, id: &str) -> Option<&UserJob> {
+    pub(crate) fn old_version_of(&self, id: &str) -> Option<&UserJob> {
         let since = self.since.as_ref()?;
         since
             .before
@@ -332,14 +333,14 @@ impl Watched {
     }
 
     /// Returns whether it stands for a service that the change has removed. Production will lack that, too.
-    pub(super) fn has_removed(&self, substitute: &Substitute) -> bool {
+    pub(crate) fn has_removed(&self, substitute: &Substitute) -> bool {
         let old = self.since.iter().flat_map(|since| &since.old_profiles);
         old.flat_map(|old| &old.provides)
             .any(|name| substitute.is_for_service(name))
     }
 
     /// Marks the jobs whose start shows how they were before the change.
-    pub(super) fn mark_old_versions(&self, application: &mut Application) {
+    pub(crate) fn mark_old_versions(&self, application: &mut Application) {
         let Some(since) = &self.since else {
             for job in &mut application.jobs {
                 job.is_baseline = self.is_baseline;
@@ -410,7 +411,7 @@ impl Watched {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::jobs::launch::JobInputs;
+    use crate::deploy::launch::JobInputs;
 
     fn shell(folder: &Path, script: &str) {
         let git = "git() { command git -c user.name=a -c user.email=a@b.test \"$@\"; }";

@@ -5,19 +5,20 @@ use std::sync::Mutex;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::FullReport;
 use rehearse_scenario::runner::{self, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use tokio::sync::{mpsc, oneshot};
 
-use super::workers::{Queue, work};
-use super::{Part, RunOptions, ScenarioRun};
+use super::Part;
 use crate::failure::Failure;
+use crate::runs::workers::{Queue, work};
+use crate::runs::{RunOptions, ScenarioRun};
 
 /// Runs a scenario, and beside it the later runs that it would hold up.
-pub(super) async fn run(
+pub(crate) async fn run(
     options: &RunOptions<'_>,
     queue: &Queue,
     run: &ScenarioRun,

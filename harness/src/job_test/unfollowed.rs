@@ -9,12 +9,13 @@ use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::listing::{self, Depth, Reason};
 use rehearse_plan::job_check::{is_job_file, read_in_any_encoding, unrendered};
-use rehearse_scenario::adapt::{Spot, Untested};
+use rehearse_scenario::job::adapt::{Spot, Untested};
 use serde_json::Value;
 
-use super::launch::JobInputs;
+use super::ChangedOption;
 use super::old_tree::{OldTree, resolved};
-use super::{ChangedOption, UserJob};
+use crate::deploy::UserJob;
+use crate::deploy::launch::JobInputs;
 
 /// The options that choose what the jobs run on.
 const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
@@ -23,15 +24,15 @@ const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"]
 type Declared<'j> = BTreeSet<&'j String>;
 
 #[derive(Default)]
-pub(super) struct UnreadFiles {
+pub(crate) struct UnreadFiles {
     /// By their names.
-    pub(super) unfollowed: BTreeMap<String, Untested>,
-    pub(super) others: Vec<String>,
+    pub(crate) unfollowed: BTreeMap<String, Untested>,
+    pub(crate) others: Vec<String>,
 }
 
 impl UnreadFiles {
     /// Sorts the changed files in the directories among `patterns`. `known` are the old jobs' files.
-    pub(super) fn find(
+    pub(crate) fn find(
         tree: &OldTree,
         patterns: &[String],
         jobs: &[&UserJob],
@@ -71,7 +72,7 @@ impl UnreadFiles {
     }
 
     /// Adds the values in files that no job gets, if they are new, or if a job has declared them before.
-    pub(super) fn add_unused_values(
+    pub(crate) fn add_unused_values(
         &mut self,
         tree: &OldTree,
         (now, declared): (&Values, &Declared<'_>),
@@ -108,7 +109,7 @@ impl UnreadFiles {
     }
 
     /// Adds the changed defaults of variables that get another value here. Production may use them.
-    pub(super) fn add_overridden_defaults(&mut self, job: &UserJob, old: &BTreeMap<String, Value>) {
+    pub(crate) fn add_overridden_defaults(&mut self, job: &UserJob, old: &BTreeMap<String, Value>) {
         // Terraform gives production the same values.
         if job.source.values.is_some() {
             return;
@@ -124,7 +125,7 @@ impl UnreadFiles {
     }
 
     /// Adds the options that choose a version. Both sides of a comparison would get the new one.
-    pub(super) fn add_versions(&mut self, changed: &[ChangedOption]) {
+    pub(crate) fn add_versions(&mut self, changed: &[ChangedOption]) {
         for ChangedOption {
             key, now, place, ..
         } in changed

@@ -8,12 +8,12 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
 use rehearse_plan::job_check::JobText;
-use rehearse_scenario::adapt;
-use rehearse_scenario::own_job::Application;
+use rehearse_scenario::job::adapt;
+use rehearse_scenario::job_test::Application;
 use serde_json::{Value, json};
 
-use super::UserJob;
-use super::watched::{Versions, Watched};
+use super::jobs_under_test::{Versions, Watched};
+use crate::deploy::UserJob;
 use crate::failure::Failure;
 
 /// Jobs as the cluster itself has parsed them.
@@ -107,7 +107,7 @@ fn completed(job: &UserJob) -> Result<String, Failure> {
         return Ok(text.clone());
     }
     jobspec::complete(text, &job.file.given)
-        .map_err(|errors| super::wrong(name, Some(text), &errors))
+        .map_err(|errors| crate::deploy::wrong(name, Some(text), &errors))
 }
 
 /// Returns the namespace that a job's text names, or null. After a normal parse, every job has one.

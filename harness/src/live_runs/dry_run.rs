@@ -12,8 +12,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::{PlannedRun, Session};
 use crate::failure::Failure;
-use crate::jobs::Watched;
-use crate::runs::{Part, ScenarioRun};
+use crate::job_test::{Part, Watched};
+use crate::runs::ScenarioRun;
 
 /// After this time, `--yes` plans as it does without a dry run.
 const BINDS_FOR: Duration = Duration::from_secs(24 * 3600);

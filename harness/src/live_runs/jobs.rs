@@ -6,8 +6,8 @@ use std::time::Duration;
 use rehearse_live::attach::{AttachError, TaskPorts};
 use rehearse_nomad::client::{ApiError, Query, cause, segment};
 use rehearse_nomad::escape;
-use rehearse_scenario::adapt::json::list;
 use rehearse_scenario::guard::{JobName, listed};
+use rehearse_scenario::job::adapt::json::list;
 use rehearse_scenario::probe::Condition;
 use rehearse_scenario::scenario::is_built_in_job;
 use rehearse_scenario::step::Step;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use super::{PlannedRun, Session, needs};
 use crate::failure::Failure;
-use crate::jobs::{check_region, named_namespace, refused};
+use crate::job_test::{check_region, named_namespace, refused};
 
 /// Nomad's default for `progress_deadline`, after which it fails the deployment itself.
 const CANARIES_WITHIN: Duration = Duration::from_secs(600);

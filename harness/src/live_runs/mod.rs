@@ -34,13 +34,13 @@ use rehearse_nomad::directory::Directory;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
-use rehearse_scenario::own_job::Application;
+use rehearse_scenario::job_test::Application;
 use rehearse_scenario::runner;
 
 use self::risk::OnStop;
 use crate::failure::Failure;
-use crate::jobs::{Watched, WrittenJobs};
-use crate::runs::{Reporter, ScenarioRun, Schedule};
+use crate::job_test::{Schedule, Watched, WrittenJobs};
+use crate::runs::{Reporter, ScenarioRun};
 
 /// What the user asks for, and allows.
 pub struct Request<'a> {

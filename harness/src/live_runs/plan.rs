@@ -21,7 +21,7 @@ use super::reach::{Agents, Reach};
 use super::risk::{OnStop, Risk};
 use super::{Session, own_names, protected};
 use crate::failure::Failure;
-use crate::jobs::{Watched, WithJobs};
+use crate::job_test::{Watched, WithJobs};
 use crate::runs::ScenarioRun;
 
 /// What a run would do.

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::timeline::Recorder;
-use rehearse_scenario::parity::Side;
-use rehearse_scenario::report::matrix::{CellReport, MatrixReport};
+use rehearse_scenario::compare::Side;
+use rehearse_scenario::compare::matrix::{CellReport, MatrixReport};
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner;
 use rehearse_scenario::scenario::Scenario;

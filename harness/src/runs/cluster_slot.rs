@@ -2,16 +2,16 @@
 //! was not fully restored or does not fit the next scenario.
 
 use futures::FutureExt as _;
-use rehearse_cluster::backend::as_written::FilesError;
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
 use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
 use rehearse_nomad::target::Target as _;
 
-use super::app::RunningJobs;
 use super::history::History;
 use super::workers::{ClusterSource, RunOptions};
 use super::{NewClusters, Size};
 use crate::failure::Failure;
+use crate::job_test::kept_jobs::RunningJobs;
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Once};
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_cluster::progress::Progress;
 use rehearse_first_boot::as_written::AsWritten;
 use rehearse_first_boot::from_terraform::Coverage;

@@ -76,7 +76,7 @@ fn repetitions(runs: &[(&str, u64)], names: &[&str]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::runs::Part;
+    use crate::job_test::Part;
 
     fn run((name, seed): (&str, u64)) -> ScenarioRun {
         ScenarioRun::alone(Scenario::new(name, ""), name.to_owned(), seed)

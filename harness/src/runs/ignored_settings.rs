@@ -1,6 +1,6 @@
 //! Warns about `--set` options that simulated agents ignore: the user expects that they have an effect.
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_nomad::agent_config;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;

@@ -1,9 +1,6 @@
 //! Runs scenarios, for `run`, `soak` and `tour`: workers take the scenarios from a queue and run them on clusters,
 //! and the reporter collects and writes the results.
 
-mod app;
-mod app_plan;
-mod before;
 mod cluster_slot;
 pub mod differences;
 mod from;
@@ -11,26 +8,20 @@ mod history;
 pub mod ignored_settings;
 mod new_clusters;
 mod reporter;
-mod schedule;
-pub mod secrets;
 mod selection;
-mod stragglers;
-mod workers;
+pub(crate) mod workers;
 
 use std::collections::BTreeMap;
 
 use rehearse_nomad::exit::Exit;
 
-pub use self::app_plan::{Part, plan_app};
-pub use self::before::compare_with_before;
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
 pub use self::reporter::{Reporter, Summary};
-pub(crate) use self::schedule::Schedule;
 pub use self::selection::{Scripts, Selection};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_cluster::progress::Progress;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::Directory;
@@ -38,12 +29,13 @@ use rehearse_nomad::escape;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_nomad::timeline::Listener;
 use rehearse_scenario::fault::AnyFault;
-use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::job_test::Mode;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner::Folder;
 use rehearse_scenario::scenario::{self, Scenario};
 
 use crate::failure::Failure;
+use crate::job_test::Part;
 
 /// The folder of the user's own scenarios.
 pub const SCENARIO_FOLDER: &str = "scenarios";
@@ -250,7 +242,7 @@ fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
 
 /// Returns the exit code of `job test`, which counts jobs and not runs.
 fn exit_code_of_jobs(
-    jobs: &report::app::JobOutcomes,
+    jobs: &rehearse_scenario::job_test::report::JobOutcomes,
     reports: &[FullReport],
     written: bool,
 ) -> Exit {

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
-use rehearse_cluster::backend::ClusterRequest;
-use rehearse_cluster::backend::snapshot::Snapshot;
 use rehearse_cluster::engine::EngineKind;
+use rehearse_cluster::local::ClusterRequest;
+use rehearse_cluster::local::snapshot::Snapshot;
 use rehearse_nomad::spec::{ClusterSpec, DataSize, Role};
 use rehearse_nomad::target::Capability;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::Scenario;
 
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
-use crate::jobs::Watched;
+use crate::job_test::Watched;
 use crate::newer_nomad;
 
 /// The clusters that runs create, and what only some of them get.

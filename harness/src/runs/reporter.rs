@@ -13,9 +13,9 @@ use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::Recorder;
 use rehearse_plan::lists::{grouped, joined};
+use rehearse_scenario::job_test::Mode;
+use rehearse_scenario::job_test::report::{AppTable, JobOutcomes};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::own_job::Mode;
-use rehearse_scenario::report::app::{AppTable, JobOutcomes};
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner::{self, PAGE};
 
@@ -67,7 +67,7 @@ pub struct Reporter {
     /// When the files were last written, and how long that took.
     written: Mutex<Option<(Instant, Duration)>>,
     /// Why the boot of `--from` proves too little.
-    pub(super) weak_boot: OnceLock<&'static str>,
+    pub(crate) weak_boot: OnceLock<&'static str>,
     outcomes: Mutex<JobOutcomes>,
 }
 
@@ -100,7 +100,7 @@ impl Summary {
             weaknesses.push("the agents were simulated".to_owned());
         }
         if self.has(Kind::Assumed) {
-            weaknesses.push(crate::jobs::ASSUMED.to_owned());
+            weaknesses.push(crate::deploy::ASSUMED.to_owned());
         }
         let skipped = self
             .reports
@@ -180,22 +180,22 @@ impl Reporter {
     }
 
     /// Adds what was found later to the report of the first run.
-    pub(super) fn add_to_first(&self, findings: Vec<Finding>) {
+    pub(crate) fn add_to_first(&self, findings: Vec<Finding>) {
         if let Some(first) = lock(&self.reports).values_mut().next() {
             first.findings.extend(findings);
         }
     }
 
-    pub(super) fn outcomes(&self) -> MutexGuard<'_, JobOutcomes> {
+    pub(crate) fn outcomes(&self) -> MutexGuard<'_, JobOutcomes> {
         lock(&self.outcomes)
     }
 
-    pub(super) fn mode(&self) -> Mode {
+    pub(crate) fn mode(&self) -> Mode {
         self.outcomes().mode
     }
 
     /// Plans one more run, and returns its number.
-    pub(super) fn plan(&self, run: &ScenarioRun) -> usize {
+    pub(crate) fn plan(&self, run: &ScenarioRun) -> usize {
         let mut planned = lock(&self.planned);
         planned.push(run.clone());
         planned.len() - 1
@@ -206,7 +206,7 @@ impl Reporter {
     }
 
     /// Says which run begins, and how many there can still be.
-    pub(super) fn announce(&self, number: usize, run: &ScenarioRun) {
+    pub(crate) fn announce(&self, number: usize, run: &ScenarioRun) {
         // A run on a second cluster may begin before those that were planned earlier.
         let mut begun = lock(&self.begun);
         begun.extend(lock(&self.reports).keys().chain([&number]));
@@ -355,7 +355,7 @@ impl Reporter {
 }
 
 /// Lists each name once, with its count if there are several.
-pub(super) fn counted(names: &[String]) -> String {
+pub(crate) fn counted(names: &[String]) -> String {
     let groups = grouped(names.iter().map(|name| (name, ())));
     let words = groups.iter().map(|(name, all)| match all.len() {
         1 => (*name).clone(),

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
-use rehearse_scenario::own_job::Mode;
+use rehearse_scenario::job_test::Mode;
 use rehearse_scenario::scenario::{self, ParsedScript, Problem, Scenario, Script};
 
 use super::SCENARIO_FOLDER;
 use crate::failure::Failure;
-use crate::jobs::Watched;
+use crate::job_test::Watched;
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
 #[derive(Clone, Default)]

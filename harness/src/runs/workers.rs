@@ -4,29 +4,26 @@
 use std::sync::{Arc, Mutex};
 
 use futures::future::join_all;
-use rehearse_cluster::backend::{DockerCluster, Lock};
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_cluster::docker::probe::EngineReport;
+use rehearse_cluster::local::{DockerCluster, Lock};
 use rehearse_cluster::process;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{Capability, Target as _};
+use rehearse_scenario::job_test::Mode;
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::own_job::Mode;
 use rehearse_scenario::runner::{self, Folder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 
-use super::app::{self, RunningJobs};
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
-use super::{
-    NewClusters, Part, Reporter, ScenarioRun, Schedule, Size, before, ignored_settings, passed,
-    stragglers,
-};
+use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::failure::Failure;
 use crate::host::Host;
-use crate::jobs::{Watched, WithJobs};
+use crate::job_test::kept_jobs::{self, RunningJobs};
+use crate::job_test::{Part, Schedule, Watched, WithJobs, before, stragglers};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -122,7 +119,7 @@ impl<'o> RunOptions<'o> {
 }
 
 /// The runs that no worker has taken yet.
-pub(super) type Queue = Mutex<Schedule>;
+pub(crate) type Queue = Mutex<Schedule>;
 
 /// Runs all scenarios. Returns the names of those that were not started.
 pub async fn run_all(
@@ -177,7 +174,7 @@ fn take(
 }
 
 /// One worker: runs scenarios until the queue is empty or closed, then removes its cluster.
-pub(super) async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
+pub(crate) async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
     let mut slot = ClusterSlot::new(options);
     let mut is_kept = Ok(false);
     while !options.interrupt.is_raised()
@@ -301,8 +298,7 @@ async fn run_one(
     if options.clusters.is_new() {
         let mut secrets = run.scenario.secrets();
         secrets.add_all(&request.secrets);
-        rehearse_cluster::cluster::store_secrets(cluster, &secrets)
-            .map_err(Failure::environment)?;
+        rehearse_cluster::local::store_secrets(cluster, &secrets).map_err(Failure::environment)?;
     }
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
@@ -380,7 +376,7 @@ async fn aim(
     let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {
-        Part::NodeFault(aims) => app::choose_node(application, aims, &waiting, cluster)
+        Part::NodeFault(aims) => kept_jobs::choose_node(application, aims, &waiting, cluster)
             .await
             .unwrap_or(true),
         part @ Part::Templates(_) => part.retain(|id| {
@@ -396,7 +392,7 @@ async fn aim(
         _ => true,
     };
     run.part.apply(application, &rolled_out, cluster);
-    app::note_lone_instances(application, cluster).await;
+    kept_jobs::note_lone_instances(application, cluster).await;
     is_needed
 }
 
@@ -455,7 +451,7 @@ async fn with_jobs(
             scenario.name
         )));
     }
-    crate::jobs::image_arch::check_steps(cluster, &scenario.steps, request).await;
+    crate::deploy::image_arch::check_steps(cluster, &scenario.steps, request).await;
     request.test = options.host.test.clone();
     request.agent_files = options.agent_files.to_vec();
     if let Some(next) = cluster.next_version() {
@@ -464,7 +460,7 @@ async fn with_jobs(
     }
     request.secrets.add_all(options.reporter.secrets());
     for (_, text) in options.agent_files.iter().flat_map(|agent| &agent.files) {
-        super::secrets::add_from_file(&mut request.secrets, text);
+        crate::secrets::add_from_file(&mut request.secrets, text);
     }
     let only_checks =
         options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
@@ -480,12 +476,12 @@ async fn with_jobs(
 }
 
 impl ClusterSource {
-    pub(super) fn engine(&self) -> &Arc<dyn DockerEngine> {
+    pub(crate) fn engine(&self) -> &Arc<dyn DockerEngine> {
         let (Self::Existing { engine, .. } | Self::New { engine, .. }) = self;
         engine
     }
 
-    pub(super) fn is_new(&self) -> bool {
+    pub(crate) fn is_new(&self) -> bool {
         matches!(self, Self::New { .. })
     }
 

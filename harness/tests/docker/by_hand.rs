@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{DockerCluster, StateRoot};
 use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use nomad_harness::ClusterBuilder;
-use rehearse_cluster::backend::UpError;
 use rehearse_cluster::cluster::StartError;
+use rehearse_cluster::local::UpError;
 
 use super::Sandbox;
 use crate::needs::find;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rehearse_nomad::timeline::Timeline;
-use rehearse_scenario::parity::{self, Side, Tolerances};
+use rehearse_scenario::compare::{self, Side, Tolerances};
 use rehearse_scenario::report::{self, Report};
 use serde_json::Value;
 
@@ -157,10 +157,10 @@ fn comparisons_escape_hostile_text() {
         std::fs::write(folder.join("result.json"), report::to_json(&report)).unwrap();
         Side::read(&folder).unwrap()
     });
-    let comparison = parity::compare(&sides, &Tolerances::default());
-    assert_harmless_lines("compare", &parity::to_text(&comparison));
-    assert_harmless_markdown("compare", &parity::to_markdown(&comparison));
-    assert_harmless_markup("compare", &parity::to_html(&comparison));
+    let comparison = compare::compare(&sides, &Tolerances::default());
+    assert_harmless_lines("compare", &compare::to_text(&comparison));
+    assert_harmless_markdown("compare", &compare::to_markdown(&comparison));
+    assert_harmless_markup("compare", &compare::to_html(&comparison));
 }
 
 /// Runs the command in a folder. Returns standard output and standard error.

@@ -14,7 +14,7 @@ use nomad_harness::{matrix, settings, terraform};
 use rehearse_plan::aws::{AgentFiles, AwsCluster};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;
-use rehearse_scenario::parity::{Side, Tolerances, compare};
+use rehearse_scenario::compare::{Side, Tolerances, compare};
 use rehearse_scenario::scenario;
 use rehearse_terraform::Inputs;
 
@@ -130,7 +130,7 @@ fn read_report(text: &str, folder: &Path) {
     write(folder, "result.json", text);
     if let Ok(side) = Side::read(folder) {
         let other = side.clone();
-        drop(rehearse_scenario::parity::to_text(&compare(
+        drop(rehearse_scenario::compare::to_text(&compare(
             &[side, other],
             &Tolerances::default(),
         )));

@@ -2,7 +2,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use rehearse_cluster::backend::StateRoot;
+use rehearse_cluster::local::StateRoot;
 use rehearse_live::cluster::{Done, Journal};
 use rehearse_scenario::report::{Report, Verdict};
 

@@ -9,10 +9,10 @@ use rehearse_nomad::time_scale::TimeScale;
 
 use super::Cluster;
 use super::setup::{Choices, Setup};
-use crate::backend::{ClusterRequest, JobNetwork, UpError};
 use crate::docker::ConnectError;
 use crate::engine::companion::Source;
 use crate::engine::{EngineKind, EngineRequest};
+use crate::local::{ClusterRequest, JobNetwork, UpError};
 use crate::process::Runtime;
 use crate::progress::Progress;
 

@@ -8,7 +8,7 @@ use std::sync::{Mutex, PoisonError};
 use rehearse_nomad::escape;
 use rehearse_nomad::owner::Owner;
 
-use super::logs::{report_root, test_name};
+use crate::local::saved_logs::{report_root, test_name};
 
 /// Adds a text to the summary, and shows it unless this process has done that before.
 pub fn disclose(text: &str) {

@@ -5,9 +5,6 @@ mod builder;
 mod disclosure;
 mod hints;
 mod leader;
-mod logs;
-#[cfg(feature = "simulator")]
-pub(crate) mod reaper;
 mod setup;
 #[cfg(feature = "simulator")]
 mod shared;
@@ -25,7 +22,6 @@ pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
-pub use self::logs::{folder_for_test, store_secrets};
 pub use self::setup::{KEEP_CLUSTER, Setup};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
@@ -33,7 +29,9 @@ use rehearse_nomad::companion::Companion;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
 
-use crate::backend::{DockerCluster, LifecycleError, StateRoot, tear_down};
+use crate::local::reaper::block_on;
+use crate::local::{DockerCluster, LifecycleError, StateRoot, tear_down};
+use crate::local::{folder_for_test, store_secrets};
 use crate::process::Runtime;
 use crate::progress::Progress;
 
@@ -121,13 +119,6 @@ impl Drop for Cluster {
     }
 }
 
-fn block_on(work: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?
-        .block_on(work)
-}
-
 #[doc(hidden)]
 impl Cluster {
     /// Takes over a cluster that was started for this setup.
@@ -209,7 +200,7 @@ impl Cluster {
         let save = async {
             // Its own connections belong to the test's runtime.
             let opened = DockerCluster::open(name, &root, docker.clone()).await?;
-            logs::write(
+            crate::local::saved_logs::write(
                 &opened,
                 self.turn.as_ref().map_or(0, |turn| turn.first_index),
                 &self.log_folder,

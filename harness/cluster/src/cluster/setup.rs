@@ -13,10 +13,10 @@ use rehearse_nomad::spec::{Arch, Role};
 use rehearse_nomad::target::{AgentInfo, Target};
 
 use super::{Cluster, StartError};
-use crate::backend::as_written::FilesError;
-use crate::backend::{ClusterRequest, UpError};
 use crate::docker::{ConnectError, DockerEngine};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
+use crate::local::as_written::FilesError;
+use crate::local::{ClusterRequest, UpError};
 use crate::process::{self, Runtime};
 use crate::progress::{Event, Progress};
 
@@ -252,7 +252,7 @@ impl Setup {
 
     /// With a box, this large future is compiled here, and not in each of the user's test programs.
     pub(super) fn start(mut self) -> BoxFuture<'static, Result<Cluster, StartError>> {
-        self.request.log_folder = Some(super::folder_for_test("cluster"));
+        self.request.log_folder = Some(crate::local::folder_for_test("cluster"));
         Box::pin(async {
             let (docker, never) = (self.connect().await?, Box::pin(std::future::pending()));
             let inner = self

@@ -15,11 +15,11 @@ use rehearse_nomad::target::Target as _;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::reaper::turn_file;
 use super::{Cluster, Error, Setup, StartError, Turn};
-use crate::backend::as_written::FilesError;
-use crate::backend::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
 use crate::docker::DockerEngine;
+use crate::local::as_written::FilesError;
+use crate::local::reaper::turn_file;
+use crate::local::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
 use crate::process::Runtime;
 use crate::progress::Progress;
 

@@ -9,9 +9,9 @@ use rehearse_nomad::spec::{Arch, ClusterSpec, HTTP_PORT};
 use rehearse_nomad::target::{Target as _, Traffic, Way};
 
 use super::Finding;
-use crate::backend::{ClusterRequest, DockerCluster, UpError};
 use crate::docker::DockerEngine;
 use crate::engine::{BUILT_IN, EngineRequest};
+use crate::local::{ClusterRequest, DockerCluster, UpError};
 use crate::progress::Progress;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;

@@ -30,11 +30,14 @@ mod order;
 mod own_setting;
 mod plan;
 mod proxy;
-mod reach;
+#[cfg(feature = "simulator")]
+pub(crate) mod reaper;
 mod relay;
 mod request;
 mod responder;
+mod route;
 mod sample_jobs;
+pub(crate) mod saved_logs;
 #[doc(hidden)]
 pub mod snapshot;
 mod sweep;
@@ -53,12 +56,13 @@ use std::time::SystemTime;
 use rehearse_nomad::client::{Api, ApiConfig, ApiError, Token};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentInfo, Capability, EngineInfo, Target as _};
+use route::Reach;
 
 use crate::docker::{DockerEngine, DockerError};
 use addresses::Moved;
-use reach::Reach;
 use relay::RelayContainer;
 
+pub use self::saved_logs::{folder_for_test, store_secrets};
 pub use bring_up::{Options, UpError, bring_up};
 pub use certificates::PaperError;
 pub use conditions::{Missing, Unready};
@@ -67,9 +71,9 @@ pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record
 #[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
 pub use lifecycle::{LifecycleError, check, recreate_hint as anew, recreate_hint, tear_down};
-#[doc(hidden)]
-pub use reach::ReachError;
 pub use request::ClusterRequest;
+#[doc(hidden)]
+pub use route::ReachError;
 pub use sweep::{ClusterSummary, Health, Sweep, SweepError, Swept, list, sweep};
 pub use upgrade::UpgradeError;
 

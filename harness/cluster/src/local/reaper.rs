@@ -17,12 +17,13 @@ use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 use waitpid_any::WaitHandle;
 
-use super::{Error, block_on, logs};
-use crate::backend::lifecycle::remove_run;
-use crate::backend::{ClusterRequest, DockerCluster, Phase, Record, StateRoot, deputy};
+use super::lifecycle::remove_run;
+use super::{ClusterRequest, DockerCluster, Phase, Record, StateRoot, deputy, saved_logs};
 use crate::docker::{DaemonAddress, DockerEngine, ExecStream, daemon_address};
 use crate::process::Processes;
 use crate::progress::Progress;
+
+type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// Holds a [`Reaper`] as JSON.
 const VARIABLE: &str = "REHEARSE_INTERNAL_REAPER";
@@ -58,7 +59,7 @@ struct Reaper {
 }
 
 /// Returns the file that a test locks for its turn on a shared cluster.
-pub(super) fn turn_file(state_root: &Path, cluster: &str) -> PathBuf {
+pub(crate) fn turn_file(state_root: &Path, cluster: &str) -> PathBuf {
     state_root.join(format!(".{cluster}.turn"))
 }
 
@@ -94,13 +95,12 @@ pub(crate) fn watch(
         .ok()
 }
 
-/// Starts the reaper of the containers that have this run in their labels.
+/// Starts the reaper of the containers that have this run in their labels. The error is a warning for the user.
 #[cfg(feature = "testcontainers")]
-pub(crate) fn watch_containers(run: &str, environment: &Environment) {
+pub(crate) fn watch_containers(run: &str, environment: &Environment) -> Result<(), String> {
     let reaper = Reaper::new(run, &Owner::this(), environment);
-    if let Err(error) = reaper.spawn_for_docker(environment) {
-        super::disclose(&no_reaper(&error));
-    }
+    let started = reaper.spawn_for_docker(environment);
+    started.map(drop).map_err(|error| no_reaper(&error))
 }
 
 fn no_reaper(error: &io::Error) -> String {
@@ -215,7 +215,7 @@ impl Reaper {
         if let Some(log_folder) = log_folder.filter(|_| record.is_some()) {
             let save = async {
                 let opened = DockerCluster::open(cluster, &root, docker.clone()).await?;
-                logs::write(&opened, 0, log_folder).await
+                saved_logs::write(&opened, 0, log_folder).await
             };
             // Without logs, the cluster must still go.
             drop(tokio::time::timeout(LOGS_WITHIN, save).await);
@@ -253,4 +253,11 @@ impl Reaper {
         }
         Ok(removed?)
     }
+}
+
+pub(crate) fn block_on(work: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?
+        .block_on(work)
 }

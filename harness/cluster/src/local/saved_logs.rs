@@ -15,8 +15,8 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target as _;
 
-use super::Error;
-use crate::backend::DockerCluster;
+type Error = Box<dyn std::error::Error + Send + Sync>;
+use super::DockerCluster;
 
 const SECRETS: &str = "secrets.json";
 const AGENT_LINES: usize = 2000;
@@ -61,7 +61,7 @@ fn folder_for_attempt(parent: &Path, name: &str, attempt: u32) -> PathBuf {
     parent.join(name)
 }
 
-pub(super) fn report_root() -> PathBuf {
+pub(crate) fn report_root() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let target = program
         .ancestors()
@@ -70,7 +70,7 @@ pub(super) fn report_root() -> PathBuf {
 }
 
 /// Rust's test runner names a thread after its test. With other runners, several processes could have the same name.
-pub(super) fn test_name() -> String {
+pub(crate) fn test_name() -> String {
     match std::thread::current().name() {
         Some(name) if name != "main" && !name.starts_with("tokio-") => name.to_owned(),
         _ => format!("process-{}", std::process::id()),
@@ -104,7 +104,7 @@ fn stored_secrets(cluster: &DockerCluster) -> io::Result<RunSecrets> {
 }
 
 /// Leaves out the allocations up to `first_index`.
-pub(super) async fn write(
+pub(crate) async fn write(
     opened: &DockerCluster,
     first_index: u64,
     folder: &Path,

@@ -1,7 +1,7 @@
 //! Runs the Consul agents that the machines start, with their own files. It is all of them or none.
 
-use rehearse_cluster::backend::as_written::OwnConsul;
-use rehearse_cluster::backend::companions::CompanionRequest;
+use rehearse_cluster::local::as_written::OwnConsul;
+use rehearse_cluster::local::companions::CompanionRequest;
 use rehearse_nomad::agent_config::Forced;
 use rehearse_nomad::finding::Finding;
 use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec};

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_nomad::finding::Kind;
 use rehearse_nomad::poll::{Look, eventually};
 use rehearse_nomad::spec::AgentName;

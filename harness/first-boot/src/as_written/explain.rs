@@ -1,7 +1,7 @@
 //! Says why the agents did not form a cluster, in their own words, and with the line in the user's files.
 
-use rehearse_cluster::backend::UpError;
-use rehearse_cluster::backend::as_written::blocking_rule;
+use rehearse_cluster::local::UpError;
+use rehearse_cluster::local::as_written::blocking_rule;
 use rehearse_hcl::source::Site;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::companion::Product;

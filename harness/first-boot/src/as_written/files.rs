@@ -4,7 +4,7 @@
 //! its groups, or everything if it is root.
 
 use regex::regex;
-use rehearse_cluster::backend::as_written::{START_FILE, USER};
+use rehearse_cluster::local::as_written::{START_FILE, USER};
 use rehearse_nomad::agent_config::{DATA_DIR, Forced, HOME_DIR};
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::PLACEHOLDER;

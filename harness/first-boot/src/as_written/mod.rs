@@ -29,9 +29,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
-use rehearse_cluster::backend::as_written::FilesError;
-use rehearse_cluster::backend::{Record, UpError};
 use rehearse_cluster::engine::companion::CompanionError;
+use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::{Record, UpError};
 use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::backend::Record;
-use rehearse_cluster::backend::as_written::{
+use rehearse_cluster::local::Record;
+use rehearse_cluster::local::as_written::{
     FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
 };
 use rehearse_nomad::agent_config::Forced;

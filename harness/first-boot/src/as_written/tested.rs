@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::backend::Record;
-use rehearse_cluster::backend::as_written::Access;
+use rehearse_cluster::local::Record;
+use rehearse_cluster::local::as_written::Access;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::CloudJoin;
 use rehearse_plan::lists::quoted;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use crate::verdict::BootFinding as _;
-
-use rehearse_cluster::backend::Record;
+use rehearse_cluster::local::Record;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_plan::aws::AwsCluster;
 use serde::{Serialize, Serializer};
+
+use crate::verdict::BootFinding as _;
 
 /// What a cluster that has come up shows about its configuration.
 #[derive(Clone, Default, Serialize)]

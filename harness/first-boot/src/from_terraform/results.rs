@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_cluster::backend::Folder;
+use rehearse_cluster::local::Folder;
 use rehearse_plan::aws::{AwsCluster, words_of};
 use serde::{Deserialize, Serialize};
 

@@ -9,8 +9,8 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::readable::AGENTS_AT_ONCE;
 use rehearse_nomad::spec::Role;
 
+use super::agents::Agent;
 use super::intent::production;
-use super::roster::Agent;
 use super::route::Route;
 use super::{AttachError, Intent, Keys, Ssh, by_address};
 use crate::aws::{Instance, InstanceState};

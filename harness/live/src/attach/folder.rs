@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::AttachError;
-use super::roster::{Names, Roster};
+use super::agents::{Names, Roster};
 
 const RECORD: &str = "agents.json";
 const FORMAT: u32 = 1;
@@ -208,7 +208,7 @@ fn has_entries(journal: &Path) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::attach::roster::tests::roster;
+    use crate::attach::agents::tests::roster;
 
     #[test]
     fn a_machine_that_joined_after_the_dry_run_is_refused_until_the_next_one() {

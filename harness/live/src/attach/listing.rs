@@ -9,8 +9,8 @@ use rehearse_nomad::client::{ApiError, ReadOnlyApi, segment};
 use rehearse_nomad::spec::Role;
 use serde::Deserialize;
 
+use super::agents::{Agent, NodeFacts, Roster};
 use super::intent::production;
-use super::roster::{Agent, NodeFacts, Roster};
 use super::{AttachError, Intent};
 
 #[derive(Deserialize)]

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
+use super::agents::Roster;
 use super::entrance::enter;
 use super::nomad_cluster::running_machine;
-use super::roster::Roster;
 use super::state::Managed;
 use super::{AttachError, Folder, Intent, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask};
 use crate::aws::{Aws, GROUP_TAG, Instance};

@@ -4,6 +4,7 @@
 //! with the machines. A [`Live`] cluster has a way to each agent, and runs scenarios. A [`ReadableCluster`] is found by
 //! the same steps, for an inventory.
 
+mod agents;
 mod entrance;
 mod error;
 mod folder;
@@ -13,7 +14,6 @@ mod listing;
 mod machines;
 mod nomad_cluster;
 mod readable;
-mod roster;
 mod route;
 mod sample;
 mod ssh;
@@ -26,6 +26,7 @@ use std::sync::Arc;
 
 use reqwest::Url;
 
+use self::agents::Roster;
 pub use self::error::AttachError;
 pub use self::folder::Folder;
 use self::intent::Intent;
@@ -33,7 +34,6 @@ pub use self::keys::Keys;
 pub use self::machines::{Attached, Description, MachineSearch};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
 pub use self::readable::ReadableCluster;
-use self::roster::Roster;
 use self::route::Route;
 pub(crate) use self::ssh::{Host, Ssh};
 use crate::aws::{Aws, AwsError, Instance, Patience};

@@ -15,7 +15,7 @@ use rehearse_nomad::target::{
 };
 use serde_json::Value;
 
-use super::roster::{Agent, Roster};
+use super::agents::{Agent, Roster};
 use super::route::Route;
 use super::sample::{PYTHON, SampleClients, needs_built_in_program, spread_over_nodes};
 use super::{AttachError, Keys, Ssh, Survey};

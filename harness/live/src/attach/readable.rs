@@ -12,9 +12,9 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, Arch};
 use serde_json::Value;
 
+use super::agents::{Agent, Names, Roster};
 use super::entrance::enter;
 use super::machines::{Described, search};
-use super::roster::{Agent, Names, Roster};
 use super::route::Route;
 use super::{
     AttachError, Intent, Keys, MachineSearch, NomadCluster, Operator, Ssh, Survey, ask, by_address,

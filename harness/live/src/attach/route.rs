@@ -14,8 +14,8 @@ use rehearse_nomad::spec::Role;
 use tokio::net::TcpStream;
 
 use super::Keys;
+use super::agents::{Agent, Roster};
 use super::listing::peers;
-use super::roster::{Agent, Roster};
 use super::ssh::{Host, Ssh, SshError};
 use super::tunnel::Tunnel;
 use crate::aws::Instance;

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::BUILT_IN;
 use serde_json::{Value, json};
 
-use super::roster::{Agent, NodeFacts};
+use super::agents::{Agent, NodeFacts};
 use super::state::items;
 
 pub(super) const PYTHON: &str = "/usr/bin/python3";
@@ -166,7 +166,7 @@ fn push(list: &mut Value, item: Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::attach::roster::tests::roster;
+    use crate::attach::agents::tests::roster;
 
     #[test]
     fn a_sample_job_takes_its_place_and_its_driver_from_the_cluster() {

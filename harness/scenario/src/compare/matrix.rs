@@ -7,11 +7,11 @@ use rehearse_nomad::escape::{self, html as escaped};
 use rehearse_nomad::finding::Kind;
 use serde::Serialize;
 
-use super::html::{escaped_with_code, page, tables};
-use super::text::details_of_cause;
-use super::{FullReport, Verdict, markdown};
+use super::{Outcome, Side, Tolerances};
 use crate::files::PAGE;
-use crate::parity::{Outcome, Side, Tolerances};
+use crate::report::html::{escaped_with_code, page, tables};
+use crate::report::text::details_of_cause;
+use crate::report::{FullReport, Verdict, markdown};
 
 #[derive(Serialize)]
 pub struct CellReport {

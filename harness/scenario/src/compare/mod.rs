@@ -17,6 +17,7 @@ mod defaults;
 pub mod drifts;
 mod html;
 mod known;
+pub mod matrix;
 mod order;
 mod outcome;
 mod released;

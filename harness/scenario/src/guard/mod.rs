@@ -1,8 +1,8 @@
 //! Guards the state in which a run has found a live cluster. It checks the cluster's health before each fault, ends the
 //! run if other people's jobs suffer, lets it undo only what is still its own, and compares the end with the beginning.
 
-mod census;
 mod changes;
+mod existing_jobs;
 mod health;
 mod jobs;
 mod lease;
@@ -16,9 +16,9 @@ use std::time::{Duration, Instant};
 
 use tokio::task::JoinSet;
 
-pub use self::census::{Census, CountedJob, listed};
 pub(crate) use self::changes::versions;
 pub use self::changes::{Changes, marked_nodes};
+pub use self::existing_jobs::{Census, CountedJob, listed};
 pub use self::health::ClusterHealth;
 pub(crate) use self::jobs::Ownership;
 pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
@@ -207,7 +207,7 @@ impl Guard {
         let nodes = agents.read_or_stale(RESPONSE_WITHIN, |api| async move { api.nodes().await });
         let mut excused = self.limits.old_nodes.clone();
         for node in answer!(nodes.await).into_value() {
-            let state = census::node_state(&node);
+            let state = existing_jobs::node_state(&node);
             let agent = AgentName(node.name);
             if node.scheduling_eligibility != "eligible"
                 && !self.lease.changes().nodes.contains_key(&agent)

@@ -8,7 +8,7 @@ use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::finding::{Finding, Kind};
 use rehearse_nomad::spec::AgentName;
 
-use super::census::{Census, CountedJob, listed};
+use super::existing_jobs::{Census, CountedJob, listed};
 use crate::job::JobName;
 use crate::plural::counted;
 

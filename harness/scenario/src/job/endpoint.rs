@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use super::OwnService;
 use super::request::{Question, Request};
-use crate::adapt::is_stand_in;
-use crate::adapt::json::{list, network_ports, strings, text};
+use crate::job::adapt::is_stand_in;
+use crate::job::adapt::json::{list, network_ports, strings, text};
 
 /// A port of a group, with its service if it has one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

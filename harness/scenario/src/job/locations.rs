@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::finding::Place;
 use serde::{Deserialize, Serialize};
 
-use crate::adapt::{JobFile, Outline, Replaced, Substitute};
+use super::adapt::{JobFile, Outline, Replaced, Substitute};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -1,11 +1,13 @@
 //! The user's jobs as data: their versions, services and source lines. Steps, probes and workloads read them.
+//! [`adapt`] fits a job file to a cluster.
 
-mod application;
+pub mod adapt;
 pub(crate) mod endpoint;
-mod lines;
+mod locations;
 mod name;
 pub(crate) mod observed;
 pub(crate) mod request;
+mod scenario_jobs;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,15 +15,15 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::application::{Application, JobsAtStart, Mode, UserRequest};
 pub use self::endpoint::Endpoint;
 pub(crate) use self::endpoint::request_of;
-pub use self::lines::Lines;
-pub(crate) use self::lines::Setting;
+pub use self::locations::Lines;
+pub(crate) use self::locations::Setting;
 pub(crate) use self::name::InNamespace;
 pub use self::name::JobName;
-use crate::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};
-use crate::adapt::{NETWORK_TASK, is_stand_in};
+pub use self::scenario_jobs::{Application, JobsAtStart, Mode, UserRequest};
+use crate::job::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};
+use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 
 /// Nomad's defaults for `min_healthy_time` and `kill_timeout`, in nanoseconds.
 const DEFAULT_MIN_HEALTHY_NANOS: u64 = 10_000_000_000;
@@ -178,7 +180,7 @@ pub struct OwnJob {
     #[serde(default)]
     pub needs: Vec<String>,
     #[serde(default)]
-    pub template_changes: Vec<crate::adapt::TemplateChange>,
+    pub template_changes: Vec<crate::job::adapt::TemplateChange>,
     /// The groups of a system job that were seen running on only one client.
     #[serde(default)]
     on_one_client: Vec<String>,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::adapt::Coverage;
 use crate::failure_kind::FailureKind;
+use crate::job::adapt::Coverage;
 
 /// It is neither stored nor printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,8 +1,11 @@
 //! Puts the user's jobs into a scenario: they replace the sample service, and are checked according to their own files.
+//! `diagnosis` explains their failures, and [`report`] has the result of each job for `rehearse job test`.
 
 mod additions;
+pub(crate) mod diagnosis;
 mod measures;
 mod replacement;
+pub mod report;
 #[cfg(test)]
 mod tests;
 

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::additions::{expect, side_by_side};
 use super::{Application, Endpoint, OwnJob, as_word};
-use crate::adapt::json::{count, field_texts};
+use crate::job::adapt::json::{count, field_texts};
 use crate::job::request::Question;
 use crate::pick::{CompanionPick, Pick};
 use crate::probe::Condition;

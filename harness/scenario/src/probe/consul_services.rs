@@ -7,8 +7,8 @@ use rehearse_nomad::poll::Look;
 use serde_json::Value;
 
 use super::Condition;
-use crate::adapt::json::{list, text};
 use crate::grammar::{Arg, Type, Word};
+use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 
 pub(super) const WORD: Word<Condition> = Word {

@@ -13,8 +13,8 @@ use serde_json::Value;
 use super::health::{self, Checks, Health};
 use super::own_services::instances_that;
 use super::{Condition, deployment, http};
-use crate::adapt::json::{list, text};
 use crate::grammar::{Arg, Type, Word};
+use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 use crate::probe::look::answer;
 

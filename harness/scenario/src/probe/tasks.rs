@@ -13,8 +13,8 @@ use serde_json::Value;
 
 use super::Condition;
 use super::evidence::{About, Evidence, Grounds, IfOld, instant_of, of_running};
-use crate::adapt::json::text;
 use crate::grammar::{Arg, Type, Word};
+use crate::job::adapt::json::text;
 use crate::lists::quoted;
 use crate::probe::look::done_if;
 use crate::step::{OutputMark, Scene, fresh};

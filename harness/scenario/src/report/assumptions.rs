@@ -7,7 +7,7 @@ const NAMED_MAX: usize = 3;
 const WIDTH: usize = 100;
 
 /// Returns a sentence about each kind, with its assumptions.
-pub(super) fn grouped<'f>(all: &[&'f Finding]) -> Vec<(String, Vec<&'f Finding>)> {
+pub(crate) fn grouped<'f>(all: &[&'f Finding]) -> Vec<(String, Vec<&'f Finding>)> {
     let mut groups: Vec<(String, Vec<&Finding>)> = Vec::new();
     for finding in all {
         let topic = topic(finding).unwrap_or("other things are true");
@@ -33,7 +33,7 @@ pub(super) fn grouped<'f>(all: &[&'f Finding]) -> Vec<(String, Vec<&'f Finding>)
     groups
 }
 
-pub(super) fn topic(finding: &Finding) -> Option<&str> {
+pub(crate) fn topic(finding: &Finding) -> Option<&str> {
     finding.subjects.iter().find_map(|subject| match subject {
         Subject::Topic(topic) => Some(topic.as_str()),
         _ => None,
@@ -41,7 +41,7 @@ pub(super) fn topic(finding: &Finding) -> Option<&str> {
 }
 
 /// Returns the lines for `rehearse.hcl` that confirm what no run can test.
-pub(super) fn answers(all: &[&Finding]) -> Vec<String> {
+pub(crate) fn answers(all: &[&Finding]) -> Vec<String> {
     let mut facts = std::collections::BTreeSet::new();
     for subject in all.iter().flat_map(|finding| &finding.subjects) {
         if let Subject::Fact(fact) = subject {
@@ -70,7 +70,7 @@ pub(super) fn answers(all: &[&Finding]) -> Vec<String> {
 }
 
 /// Returns the lines for a terminal.
-pub(super) fn lines(all: &[&Finding]) -> Vec<String> {
+pub(crate) fn lines(all: &[&Finding]) -> Vec<String> {
     let groups = grouped(all).into_iter();
     groups
         .map(|(sentence, group)| format!("{}{sentence}", group[0].kind.prefix()))

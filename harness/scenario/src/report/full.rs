@@ -96,7 +96,7 @@ impl FullReport {
     }
 
     /// Returns its findings of these kinds as notes.
-    pub(super) fn notes_of(&self, kinds: &[Kind]) -> Vec<String> {
+    pub(crate) fn notes_of(&self, kinds: &[Kind]) -> Vec<String> {
         let findings = self.findings.iter();
         rehearse_nomad::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
@@ -113,7 +113,7 @@ impl FullReport {
     }
 
     /// Returns whether it is the first run of `job test` or `app`.
-    pub(super) fn starts_jobs(&self) -> bool {
+    pub(crate) fn starts_jobs(&self) -> bool {
         self.scenario == crate::scenario::JOB_START && !self.not_run && !self.jobs().is_empty()
     }
 
@@ -140,7 +140,7 @@ impl FullReport {
     }
 
     /// Returns whether a cause of its failure is about a job.
-    pub(super) fn blames_job(&self) -> bool {
+    pub(crate) fn blames_job(&self) -> bool {
         self.all(Kind::Cause)
             .any(|cause| cause.jobs().next().is_some())
     }
@@ -155,7 +155,7 @@ impl FullReport {
     }
 
     /// Returns the scenario's name, with the user's jobs if it ran any.
-    pub(super) fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         match self.all(Kind::Jobs).next() {
             Some(jobs) => format!("{} of {}", self.scenario, jobs.text),
             None => self.scenario.clone(),
@@ -163,7 +163,7 @@ impl FullReport {
     }
 
     /// Returns how much of the user's application took part.
-    pub(super) fn tested(&self) -> Option<String> {
+    pub(crate) fn tested(&self) -> Option<String> {
         let parts = [Kind::Tested, Kind::NoRequests, Kind::OnlyChecks].into_iter();
         let texts = Vec::from_iter(
             parts

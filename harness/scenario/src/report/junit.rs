@@ -10,13 +10,13 @@ use super::text::MINOR;
 use super::{FullReport, Verdict};
 
 /// A test case. Its texts are not escaped yet.
-pub(super) struct Case<'r> {
-    pub(super) class: &'r str,
-    pub(super) name: String,
-    pub(super) took_ms: f64,
-    pub(super) verdict: Verdict,
-    pub(super) reason: String,
-    pub(super) output: Vec<String>,
+pub(crate) struct Case<'r> {
+    pub(crate) class: &'r str,
+    pub(crate) name: String,
+    pub(crate) took_ms: f64,
+    pub(crate) verdict: Verdict,
+    pub(crate) reason: String,
+    pub(crate) output: Vec<String>,
 }
 
 /// Returns a test suite with a test case for each report.
@@ -68,7 +68,7 @@ fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> Case<'r> {
     }
 }
 
-pub(super) fn suite(cases: &[Case<'_>]) -> String {
+pub(crate) fn suite(cases: &[Case<'_>]) -> String {
     let count = |verdict| cases.iter().filter(|case| case.verdict == verdict).count();
     let seconds: f64 = cases.iter().map(|case| case.took_ms / 1000.0).sum();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");

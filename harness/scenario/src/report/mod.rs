@@ -2,9 +2,7 @@
 //! input or output.
 
 pub(crate) mod allocations;
-#[doc(hidden)]
-pub mod app;
-mod assumptions;
+pub(crate) mod assumptions;
 mod configuration;
 mod full;
 pub(crate) mod html;
@@ -12,8 +10,6 @@ pub(crate) mod inventory;
 mod json;
 mod junit;
 pub(crate) mod markdown;
-#[doc(hidden)]
-pub mod matrix;
 pub(crate) mod notes;
 mod outages;
 mod released;

@@ -2,8 +2,8 @@
 
 use rehearse_nomad::timeline::Timeline;
 
-use super::app::{AppTable, JobOutcomes};
 use super::{FullReport, Report, html, junit, markdown, text};
+use crate::job_test::report::{AppTable, JobOutcomes};
 
 fn full<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Vec<FullReport> {
     reports.into_iter().cloned().map(Into::into).collect()

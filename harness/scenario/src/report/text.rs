@@ -155,7 +155,7 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
     lines
 }
 
-pub(super) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<String> {
+pub(crate) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
     for kind in [Kind::Line, Kind::Seen, Kind::Output, Kind::Substitute] {
         for finding in of_kind(findings, kind).filter(|finding| finding.jobs().next() == job) {
@@ -270,7 +270,7 @@ fn time_spent(reports: &[FullReport]) -> Option<String> {
     ))
 }
 
-pub(super) fn total_line(reports: &[FullReport]) -> String {
+pub(crate) fn total_line(reports: &[FullReport]) -> String {
     let simulated = if reports.iter().any(|report| report.engine.simulated) {
         " (SIMULATED: nothing here ran on Nomad itself)"
     } else {

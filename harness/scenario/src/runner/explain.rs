@@ -7,7 +7,7 @@ use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::Recorder;
 
 use super::RunRequest;
-use crate::diagnosis::{self, Diagnosis, Lookout};
+use crate::job_test::diagnosis::{self, Diagnosis, Lookout};
 use crate::report::text;
 use crate::step::{Scene, Step};
 

@@ -9,8 +9,8 @@ use rehearse_nomad::poll::{self, Look, PollError};
 use serde_json::Value;
 
 use super::restore::restore_job;
-use crate::adapt;
 use crate::guard::Ownership;
+use crate::job::adapt;
 use crate::probe::look::answered;
 use crate::step::Scene;
 use crate::workload::WRITER_JOB_PREFIX;

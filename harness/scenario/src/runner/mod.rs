@@ -42,8 +42,8 @@ use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{Kind, Listener, Recorder, millis};
 use rehearse_nomad::{finding, spent};
 
-use crate::diagnosis::{self, Lookout, reporting};
 use crate::inventory::{self, Inventory};
+use crate::job_test::diagnosis::{self, Lookout, reporting};
 use crate::report::allocations::Allocation;
 use crate::report::{AgentReport, FullReport, Report, Verdict};
 use crate::scenario::Scenario;
@@ -51,10 +51,10 @@ use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, heal_all, last_check};
 use crate::workload::StopReason;
 
-#[doc(hidden)]
-pub use crate::diagnosis::SUSPECTED;
 pub use crate::files::{FolderError, PAGE, write_whole};
 pub use crate::former_types::{Undone, undo_remaining_changes};
+#[doc(hidden)]
+pub use crate::job_test::diagnosis::SUSPECTED;
 #[doc(hidden)]
 pub use crate::step::inputs::AgentFiles;
 #[doc(hidden)]

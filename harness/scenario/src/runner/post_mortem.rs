@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Role;
 use semver::Version;
 use serde_json::Value;
 
-use crate::adapt::json::{list, text};
+use crate::job::adapt::json::{list, text};
 use crate::scenario::Scenario;
 use crate::step::Scene;
 

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::MachineLoad;
 use super::result::StepsResult;
-use crate::diagnosis::{self, Seen};
+use crate::job_test::diagnosis::{self, Seen};
 use crate::report::Verdict;
 
 /// What a run has seen. It contains the user's jobs with their secrets.

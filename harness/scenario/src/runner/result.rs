@@ -3,8 +3,8 @@
 use rehearse_nomad::finding::{Finding, Kind};
 use serde::{Deserialize, Serialize};
 
-use crate::diagnosis::Diagnosis;
 use crate::failure_kind::FailureKind;
+use crate::job_test::diagnosis::Diagnosis;
 use crate::report::Verdict;
 use crate::step::StepError;
 

@@ -8,7 +8,7 @@ use rehearse_nomad::timeline::millis;
 
 use super::RunRequest;
 use super::result::StepsResult;
-use crate::diagnosis::Lookout;
+use crate::job_test::diagnosis::Lookout;
 use crate::report::{FullReport, StepReport, Verdict};
 use crate::scenario::Scenario;
 use crate::soak::coverage::{self, Coverage};

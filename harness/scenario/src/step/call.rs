@@ -231,7 +231,7 @@ async fn call_until_expected(
     let what = call.to_string();
     let call = &saved::fill_call(scene, call);
     if let Some(job) = call.registered_job() {
-        scene.lock().has_containers |= crate::adapt::has_containers(job);
+        scene.lock().has_containers |= crate::job::adapt::has_containers(job);
     }
     // The status of the last answer.
     let last = Mutex::new(None);

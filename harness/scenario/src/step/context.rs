@@ -501,7 +501,8 @@ impl<'t> Scene<'t> {
     /// Returns whether the run has a job with containers. The user's jobs may be left from the run before.
     pub(crate) fn has_containers(&self) -> bool {
         let mut own = self.inputs.own_jobs();
-        self.lock().has_containers || own.any(|own| crate::adapt::has_containers(&own.first.job))
+        self.lock().has_containers
+            || own.any(|own| crate::job::adapt::has_containers(&own.first.job))
     }
 
     /// Returns why a job of the run lacks the socket of the Task API, if it names that.

@@ -13,7 +13,7 @@ use serde_json::json;
 
 use super::write::{Resend, write};
 use super::{AddedStep, Scene, Step, StepError, hold, operator};
-use crate::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
+use crate::job::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
 use crate::plural::counted;
 use crate::probe::look::answer;
 

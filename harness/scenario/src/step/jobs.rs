@@ -10,9 +10,9 @@ use serde_json::Value;
 
 use super::submitted::replaces_deployment;
 use super::{AddedStep, Scene, Step, StepError};
-use crate::adapt::json::{list, services, text};
 use crate::failure_kind::FailureKind;
 use crate::job::JobName;
+use crate::job::adapt::json::{list, services, text};
 use crate::probe::{AnyProbe, Condition};
 use crate::workload::Workload;
 

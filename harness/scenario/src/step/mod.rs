@@ -1,6 +1,7 @@
 //! The steps of a scenario. A step is plain data: it can be printed, stored in a report and parsed from a
 //! script. Running it changes the [`Scene`].
 
+mod active_faults;
 mod agreement;
 mod authority;
 mod background;
@@ -13,6 +14,7 @@ mod check;
 mod check_addresses;
 mod cluster;
 mod configure;
+mod context;
 mod dispatch;
 mod disturb;
 mod drain;
@@ -23,7 +25,6 @@ mod exec;
 mod expect;
 mod expected_waits;
 mod for_each;
-mod form;
 pub(crate) mod fresh;
 mod goroutines;
 mod heal;
@@ -35,7 +36,6 @@ mod jobs;
 pub mod journal;
 mod json_path;
 pub(crate) mod last_check;
-mod ledger;
 mod measure;
 mod membership;
 mod operator;
@@ -57,7 +57,6 @@ mod rotate;
 pub(crate) mod sample_job;
 mod saved;
 mod scale;
-mod scene;
 mod seconds;
 mod secret;
 mod signal;
@@ -67,6 +66,7 @@ mod snapshot;
 mod stop_job;
 mod submit;
 mod submitted;
+mod syntax;
 mod table;
 mod time_scale;
 mod transfer;
@@ -92,21 +92,21 @@ use crate::probe::{AnyProbe, Condition, Probe};
 use crate::workload::{Load, Workload};
 
 pub use crate::former_types::Injection;
+pub(crate) use active_faults::ActiveFault;
+pub use active_faults::Ledger;
 pub use call::{Call, Certificate, TokenSent};
 pub use check::Phase;
 pub use cluster::ExactCluster;
+pub use context::{Cut, Scene};
 pub(crate) use disturb::Disturbance;
 pub(crate) use dropped::DroppedJob;
 pub use error::StepError;
-pub use form::{Choice, Form, Label, Object, Statement};
 pub use heal::heal_all;
 pub(crate) use heartbeats::last_heartbeat;
 pub(crate) use inject::inject_and_check;
 pub use jobs::Left;
 pub(crate) use jobs::{Lifetime, RunJob};
 pub use json_path::check_path;
-pub(crate) use ledger::ActiveFault;
-pub use ledger::Ledger;
 pub use options::StepOptions;
 pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
@@ -114,7 +114,7 @@ pub use play::StepPosition;
 pub(crate) use poststop::Poststop;
 pub use region::measure_in;
 pub(crate) use saved::placeholder;
-pub use scene::{Cut, Scene};
+pub use syntax::{Choice, Form, Label, Object, Statement};
 
 // `table.rs` explains the parts of an entry.
 steps! {

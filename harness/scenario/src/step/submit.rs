@@ -155,7 +155,7 @@ async fn send(
         return Ok(Err(error));
     }
     scene.record_change_of(id, false).await;
-    scene.lock().has_containers |= crate::adapt::has_containers(job);
+    scene.lock().has_containers |= crate::job::adapt::has_containers(job);
     scene.lock().uses_task_api |= names_task_api(job);
     let body = json!({ "Job": job, "Submission": submission });
     let Some(guard) = scene.guard() else {

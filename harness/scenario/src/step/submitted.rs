@@ -8,8 +8,8 @@ use rehearse_nomad::poll::Look;
 use serde_json::Value;
 
 use super::{Call, Scene, Step};
-use crate::adapt::json::text;
 use crate::job::JobName;
+use crate::job::adapt::json::text;
 use crate::probe::look::answer;
 use crate::probe::{Condition, deployment};
 

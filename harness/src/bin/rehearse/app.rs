@@ -4,7 +4,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::Watched;
+use nomad_harness::job_test::Watched;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun};
 use rehearse_nomad::escape;
 
@@ -65,7 +65,10 @@ pub async fn run_and_compare(
         .map(|_| runs.clone());
     let not_run = runs::run_all(options, runs).await?;
     if let Some(planned) = planned {
-        Box::pin(runs::compare_with_before(options, &planned, terminal)).await;
+        Box::pin(nomad_harness::job_test::compare_with_before(
+            options, &planned, terminal,
+        ))
+        .await;
     }
     Ok(not_run)
 }

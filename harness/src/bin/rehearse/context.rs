@@ -6,10 +6,10 @@ use nomad_harness::failure::Failure;
 use nomad_harness::from::user_data::Workbench;
 use nomad_harness::host::Host;
 use nomad_harness::runs::{ClusterSource, NewClusters};
-use rehearse_cluster::backend::{
+use rehearse_cluster::docker::{self, Docker};
+use rehearse_cluster::local::{
     DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
 };
-use rehearse_cluster::docker::{self, Docker};
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::runner::{TestInputs, UndoScope};

@@ -2,7 +2,7 @@
 //! and the next run undo them.
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::Folder;
+use rehearse_cluster::local::Folder;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;

@@ -8,8 +8,9 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{data_dir, named_workspace};
-use nomad_harness::live::{PlannedRun, Reporting, Request, Session};
-use nomad_harness::runs::{Reporter, ScenarioRun, secrets};
+use nomad_harness::live_runs::{PlannedRun, Reporting, Request, Session};
+use nomad_harness::runs::{Reporter, ScenarioRun};
+use nomad_harness::secrets;
 use rehearse_live::attach::{Attached, Description, Keys, MachineSearch, Operator, Survey};
 use rehearse_nomad::target::Target as _;
 use rehearse_terraform::workspace;
@@ -365,7 +366,7 @@ impl LiveRun<'_> {
         listing.add("others", &session.other_jobs());
         listing.add_plans(&plans);
         listing.add("safety", &session.safety_lines());
-        let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), watched);
+        let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
         if !self.attach.yes {
             if context.invocation.is_typed("report") {
                 let file = session.store_inventory(self.reports, secrets).await?;

@@ -7,8 +7,8 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::spec::AgentName;
-use rehearse_scenario::adapt::json::list;
 use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
+use rehearse_scenario::job::adapt::json::list;
 
 use super::Risk;
 
@@ -16,7 +16,7 @@ use super::Risk;
 const READS_AT_ONCE: usize = 16;
 
 /// Returns the jobs that are known to keep no data on a sticky disk.
-pub(in crate::live) async fn read_disks(api: &Api, census: &Census) -> BTreeSet<JobName> {
+pub(in crate::live_runs) async fn read_disks(api: &Api, census: &Census) -> BTreeSet<JobName> {
     let mut names = Vec::new();
     for (name, job) in &census.jobs {
         if job.placed().next().is_some() {
@@ -41,7 +41,7 @@ pub(in crate::live) async fn read_disks(api: &Api, census: &Census) -> BTreeSet<
 
 impl Risk<'_> {
     /// Returns the jobs on the nodes that may be hit.
-    pub(in crate::live) fn announced(&self) -> Vec<(&JobName, &CountedJob)> {
+    pub(in crate::live_runs) fn announced(&self) -> Vec<(&JobName, &CountedJob)> {
         let (nodes, _) = self.reach.nodes();
         let mut jobs = Vec::from_iter(&self.others.jobs);
         jobs.retain(|(_, job)| job.nodes().iter().any(|node| nodes.contains(node)));

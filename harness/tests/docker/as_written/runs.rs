@@ -25,7 +25,7 @@ async fn run(edits: &[Edit<'_>], more: &[&str]) -> (i32, String, Vec<Report>) {
     for report in reports.iter().filter(|report| !report.not_run) {
         sandbox.assert_nothing_left(&report.cluster).await;
     }
-    let root = rehearse_cluster::backend::StateRoot::new(&sandbox.environment.state_root);
+    let root = rehearse_cluster::local::StateRoot::new(&sandbox.environment.state_root);
     assert!(root.clusters().unwrap().is_empty(), "{err}");
     (code, err, reports)
 }

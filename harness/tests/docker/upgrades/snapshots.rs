@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use rehearse_cluster::backend::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{DockerCluster, StateRoot};
 use rehearse_nomad::client::{Api, Query};
 use rehearse_nomad::poll::{Look, eventually};
 use rehearse_nomad::target::Target as _;

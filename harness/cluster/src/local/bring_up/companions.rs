@@ -8,11 +8,11 @@ use rehearse_nomad::spec::Arch;
 
 use super::layout::main_program;
 use super::{Attempt, UpError};
-use crate::backend::as_written::FilesError;
-use crate::backend::companions::{CompanionRequest, Stored};
 use crate::docker::EngineFacts;
 use crate::engine::companion::{CompanionError, Installed, Source};
 use crate::engine::{BUILT_IN, EngineError, EngineKind, Program};
+use crate::local::as_written::FilesError;
+use crate::local::companions::{CompanionRequest, Stored};
 
 impl Attempt<'_> {
     pub(super) async fn get_companions(

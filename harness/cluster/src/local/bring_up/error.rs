@@ -7,17 +7,17 @@ use rehearse_nomad::spec::{AgentName, RPC_PORT, Role, SERF_PORT, SpecError, is_c
 use rehearse_nomad::tls::TlsError;
 
 use super::hint::hint;
-use crate::backend::conditions::Unready;
-use crate::backend::folder::FolderError;
-use crate::backend::plan::FilesError;
-use crate::backend::snapshot::SnapshotError;
-use crate::backend::sweep::SweepError;
-use crate::backend::tool::ToolError;
-use crate::backend::{CloseError, lifecycle};
 use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
 use crate::engine::companion::CompanionError;
+use crate::local::conditions::Unready;
+use crate::local::folder::FolderError;
+use crate::local::plan::FilesError;
+use crate::local::snapshot::SnapshotError;
+use crate::local::sweep::SweepError;
+use crate::local::tool::ToolError;
+use crate::local::{CloseError, lifecycle};
 use crate::log_excerpt::{last_text, log_text};
 
 /// Why a cluster did not come up.
@@ -216,7 +216,7 @@ impl UpError {
 }
 
 /// Returns an explanation of an exit code that is caused by a signal; otherwise an empty text.
-pub(in crate::backend) fn signal(code: i64) -> &'static str {
+pub(in crate::local) fn signal(code: i64) -> &'static str {
     match code {
         137 => " (SIGKILL: sent by a user, or by the kernel because memory ran out)",
         139 => " (SIGSEGV)",
@@ -239,7 +239,7 @@ fn own_cause(code: i64, log: &str) -> Option<String> {
 }
 
 /// Returns why an agent ended, and the end of its log.
-pub(in crate::backend) fn end_text(agent: &AgentName, code: i64, log: &str) -> String {
+pub(in crate::local) fn end_text(agent: &AgentName, code: i64, log: &str) -> String {
     let cause = own_cause(code, log);
     let cause = cause.map_or_else(String::new, |cause| format!(": {cause}"));
     format!("{cause}{}", last_text(agent, log))

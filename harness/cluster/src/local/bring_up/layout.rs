@@ -13,15 +13,15 @@ use rehearse_nomad::tls::Authority;
 use time::OffsetDateTime;
 
 use super::{Attempt, UpError};
-use crate::backend::as_written::OwnAgent;
-use crate::backend::folder::{AgentRecord, Phase, Record, ToolImage};
-use crate::backend::tool::ToolError;
-use crate::backend::{plan, proxy};
 use crate::docker::{
     DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_in_range,
     free_loopback, free_subnets,
 };
 use crate::engine::{License, Next, Program};
+use crate::local::as_written::OwnAgent;
+use crate::local::folder::{AgentRecord, Phase, Record, ToolImage};
+use crate::local::tool::ToolError;
+use crate::local::{plan, proxy};
 
 /// A planned cluster, with its names, addresses and keys.
 pub(super) struct Planned {

@@ -26,10 +26,10 @@ use super::as_written::{self, Machines};
 use super::companions::CompanionRequest;
 use super::folder::{Folder, Record, StateRoot};
 use super::plan::{Common, FilesError};
+#[cfg(feature = "simulator")]
+use super::reaper;
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, DockerCluster, Reach, RelayContainer};
-#[cfg(feature = "simulator")]
-use crate::cluster::reaper;
 use rehearse_nomad::client::Token;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{ClusterSpec, Subnet};

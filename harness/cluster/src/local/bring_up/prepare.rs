@@ -10,12 +10,12 @@ use rehearse_nomad::spec::{Arch, CloudJoin, Role};
 
 use super::layout::{Extras, main_program};
 use super::{Attempt, UpError};
-use crate::backend::folder::ToolImage;
-use crate::backend::plan;
-use crate::backend::sweep::{self, InTheWay};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, EngineHost};
 use crate::engine::{self, EngineError, EngineRequest, Program, Supply};
+use crate::local::folder::ToolImage;
+use crate::local::plan;
+use crate::local::sweep::{self, InTheWay};
 use crate::progress::Progress;
 
 /// Returns how much longer emulated programs take, and the resulting factor for time limits.

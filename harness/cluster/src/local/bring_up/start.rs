@@ -9,11 +9,11 @@ use rehearse_nomad::client::Token;
 use super::layout::Planned;
 use super::wait::Waited;
 use super::{Attempt, UpError};
-use crate::backend::as_written::OwnAgent;
-use crate::backend::folder::{AgentRecord, Phase, Record};
-use crate::backend::{DockerCluster, Reach, hold, order, plan, proxy, responder};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
+use crate::local::as_written::OwnAgent;
+use crate::local::folder::{AgentRecord, Phase, Record};
+use crate::local::{DockerCluster, Reach, hold, order, plan, proxy, responder};
 use crate::progress::Event;
 
 impl Attempt<'_> {

@@ -7,9 +7,9 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::owner::now_secs;
 
 use super::Attempt;
-use crate::backend::folder::Phase;
-use crate::backend::lifecycle;
 use crate::docker::{DockerError, labels};
+use crate::local::folder::Phase;
+use crate::local::lifecycle;
 use crate::progress::Event;
 
 /// After this time, a sweep removes a cluster of `run` or `soak` if it cannot find out whether its process is running.

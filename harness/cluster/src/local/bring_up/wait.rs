@@ -9,14 +9,14 @@ use rehearse_nomad::poll::{Look, eventually};
 use rehearse_nomad::spec::AgentName;
 
 use super::{Attempt, UpError};
-use crate::backend::DockerCluster;
-use crate::backend::conditions::{self, Region, Unready};
-use crate::backend::folder::Record;
-use crate::backend::own_setting::RefusedSetting;
-use crate::backend::plan::FilesError;
-use crate::backend::tool::{last_lines, log_end};
 use crate::docker::{Death, labels};
 use crate::engine::companion::CompanionError;
+use crate::local::DockerCluster;
+use crate::local::conditions::{self, Region, Unready};
+use crate::local::folder::Record;
+use crate::local::own_setting::RefusedSetting;
+use crate::local::plan::FilesError;
+use crate::local::tool::{last_lines, log_end};
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(60);

@@ -9,12 +9,12 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
 use super::Member;
-use crate::backend::as_written::OwnConsul;
-use crate::backend::plan::Common;
-use crate::backend::{DockerCluster, FolderError, UpError};
 use crate::docker::{Attachment, ContainerPlan, PublishedPort, labels};
 use crate::engine::BUILT_IN;
 use crate::engine::companion::CompanionError;
+use crate::local::as_written::OwnConsul;
+use crate::local::plan::Common;
+use crate::local::{DockerCluster, FolderError, UpError};
 
 pub(super) const HTTPS_PORT: u16 = 8501;
 /// Nomad waits for this file. If it does not find Consul at its start, it only looks again after 15 s.
@@ -27,12 +27,12 @@ const INITIAL_MANAGEMENT_SINCE: Version = Version::new(1, 11, 0);
 
 impl DockerCluster {
     /// Returns the Consul agent on the machine of a Nomad agent.
-    pub(in crate::backend) fn consul_of(&self, agent: &AgentName) -> Option<&Member> {
+    pub(in crate::local) fn consul_of(&self, agent: &AgentName) -> Option<&Member> {
         self.member(&Product::Consul.on(Some(agent)))
     }
 
     /// Makes the container of a Nomad agent wait for Consul, publish its API, and use its DNS.
-    pub(in crate::backend) fn share_with_consul(
+    pub(in crate::local) fn share_with_consul(
         &self,
         agent: &AgentName,
         plan: &mut ContainerPlan,
@@ -69,7 +69,7 @@ impl DockerCluster {
     }
 
     /// Creates the Consul agent for the container of a Nomad agent.
-    pub(in crate::backend) async fn create_consul(
+    pub(in crate::local) async fn create_consul(
         &self,
         common: &Common,
         agent: &AgentName,
@@ -105,7 +105,7 @@ impl DockerCluster {
     }
 
     /// Starts a new Consul agent, and lets Nomad start when it works. The first call creates the tokens.
-    pub(in crate::backend) async fn start_new_consul(
+    pub(in crate::local) async fn start_new_consul(
         &self,
         agent: &AgentName,
         tokens: &OnceCell<()>,

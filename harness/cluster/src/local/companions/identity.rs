@@ -8,8 +8,8 @@ use rehearse_nomad::companion::{AUTH_PATH, Product, ROLE};
 use serde_json::{Value, json};
 use yasna::models::ObjectIdentifier;
 
-use crate::backend::DockerCluster;
 use crate::engine::companion::CompanionError;
+use crate::local::DockerCluster;
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];
 

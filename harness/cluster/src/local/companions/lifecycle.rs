@@ -7,14 +7,14 @@ use semver::Version;
 use serde_json::{Value, json};
 
 use super::{CompanionRequest, Member, vault};
-use crate::backend::DockerCluster;
-use crate::backend::tool::ToolError;
 use crate::docker::{ContainerState, DockerError};
 use crate::engine::companion::CompanionError;
+use crate::local::DockerCluster;
+use crate::local::tool::ToolError;
 
 impl CompanionRequest {
     /// The first Nomad whose tasks log in to Vault and Consul with their identities.
-    pub(in crate::backend) const IDENTITIES_SINCE: Version = Version::new(1, 7, 0);
+    pub(in crate::local) const IDENTITIES_SINCE: Version = Version::new(1, 7, 0);
 }
 
 impl DockerCluster {
@@ -33,7 +33,7 @@ impl DockerCluster {
     }
 
     /// Does what needs a running Nomad, and writes the user's values.
-    pub(in crate::backend) async fn finish_companions(
+    pub(in crate::local) async fn finish_companions(
         &self,
         request: &CompanionRequest,
     ) -> Result<(), CompanionError> {
@@ -65,7 +65,7 @@ impl DockerCluster {
     }
 
     /// Waits until every client has found them. Until then, jobs would get made-up answers.
-    pub(in crate::backend) async fn wait_for_companions(&self) -> Result<(), CompanionError> {
+    pub(in crate::local) async fn wait_for_companions(&self) -> Result<(), CompanionError> {
         if self.companions().is_empty() {
             return Ok(());
         }
@@ -92,7 +92,7 @@ impl DockerCluster {
     }
 
     /// Starts a companion, or lets a paused one continue. Vault is unsealed.
-    pub(in crate::backend) async fn start_member(&self, member: &Member) -> Result<(), ToolError> {
+    pub(in crate::local) async fn start_member(&self, member: &Member) -> Result<(), ToolError> {
         match self.docker.container(&member.container).await?.state {
             ContainerState::Paused => self.docker.unpause_container(&member.container).await?,
             _ => self.docker.start_container(&member.container).await?,
@@ -104,7 +104,7 @@ impl DockerCluster {
     }
 
     /// Brings the Consul agent on a machine into the state of its Nomad agent. A Consul agent that has ended stays so.
-    pub(in crate::backend) async fn let_consul_follow(
+    pub(in crate::local) async fn let_consul_follow(
         &self,
         agent: &AgentName,
     ) -> Result<(), DockerError> {

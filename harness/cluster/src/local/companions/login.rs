@@ -8,9 +8,9 @@ use rehearse_nomad::poll::{Look, eventually};
 use serde_json::{Value, json};
 
 use super::LOOK_AGAIN;
-use crate::backend::{DockerCluster, FolderError};
 use crate::engine::companion::CompanionError;
 use crate::engine::{BUILT_IN, have_run};
+use crate::local::{DockerCluster, FolderError};
 use crate::progress::Progress;
 
 const JOB: &str = "rehearse-login";
@@ -41,7 +41,7 @@ impl DockerCluster {
 
     /// If a version has never run, tries whether a template can read a key and a secret. A failure is stored, so that no
     /// job is blamed for it.
-    pub(in crate::backend) async fn try_new_versions(
+    pub(in crate::local) async fn try_new_versions(
         &mut self,
         progress: &Progress,
     ) -> Result<(), FolderError> {

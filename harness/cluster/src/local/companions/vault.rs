@@ -4,10 +4,10 @@ use rehearse_nomad::companion::Product;
 use serde_json::json;
 
 use super::Member;
-use crate::backend::plan::{Common, PORT_TRIES_MAX};
-use crate::backend::{DockerCluster, UpError};
 use crate::docker::{Attachment, DockerErrorKind, PublishedPort};
 use crate::engine::companion::CompanionError;
+use crate::local::plan::{Common, PORT_TRIES_MAX};
+use crate::local::{DockerCluster, UpError};
 
 pub(super) const PORT: u16 = 8200;
 
@@ -18,7 +18,7 @@ pub(super) fn address(vault: &Member) -> String {
 
 impl DockerCluster {
     /// Starts and initialises Vault, if the cluster has it.
-    pub(in crate::backend) async fn create_vault(
+    pub(in crate::local) async fn create_vault(
         &mut self,
         common: &Common,
         network: &str,

@@ -38,7 +38,7 @@ pub enum FolderError {
 
 impl FolderError {
     /// Returns whether the disk is read-only, so that nothing can be removed either.
-    pub(in crate::backend) fn is_read_only(&self) -> bool {
+    pub(in crate::local) fn is_read_only(&self) -> bool {
         let Self::Disk { source, .. } = self else {
             return false;
         };
@@ -72,7 +72,7 @@ fn pid_text(pid: Option<u32>) -> String {
     pid.map(|pid| format!(" ({pid})")).unwrap_or_default()
 }
 
-pub(in crate::backend) fn disk<'a>(
+pub(in crate::local) fn disk<'a>(
     action: &'static str,
     path: &'a Path,
 ) -> impl FnOnce(io::Error) -> FolderError + 'a {

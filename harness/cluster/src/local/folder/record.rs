@@ -74,7 +74,7 @@ pub struct ToolImage {
 
 impl ToolImage {
     /// Returns the plan of a container that runs the built-in program for a cluster.
-    pub(in crate::backend) fn helper(
+    pub(in crate::local) fn helper(
         &self,
         name: String,
         role: &str,
@@ -154,7 +154,7 @@ impl Record {
         agents.chain(next).chain(tools).collect()
     }
 
-    pub(in crate::backend) fn agent(&self, name: &AgentName) -> Option<&AgentRecord> {
+    pub(in crate::local) fn agent(&self, name: &AgentName) -> Option<&AgentRecord> {
         self.agents.iter().find(|agent| agent.plan.name == *name)
     }
 
@@ -166,6 +166,6 @@ impl Record {
 }
 
 /// Returns whether the process that created the cluster is running; `None` if this cannot be known.
-pub(in crate::backend) fn owner_lives(record: &Record) -> Option<bool> {
+pub(in crate::local) fn owner_lives(record: &Record) -> Option<bool> {
     record.owner.parse::<Owner>().ok()?.lives()
 }

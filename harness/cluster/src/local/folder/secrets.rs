@@ -13,19 +13,19 @@ const RELAY_FILE: &str = "relay.json";
 
 /// The port of a cluster's relay on 127.0.0.1, and the secret that it asks for.
 #[derive(serde::Serialize, serde::Deserialize)]
-pub(in crate::backend) struct RelayAccess {
+pub(in crate::local) struct RelayAccess {
     pub port: u16,
     pub secret: String,
 }
 
 impl Folder {
-    pub(in crate::backend) fn write_relay(&self, access: &RelayAccess) -> Result<(), FolderError> {
+    pub(in crate::local) fn write_relay(&self, access: &RelayAccess) -> Result<(), FolderError> {
         let text = serde_json::to_string(access).expect("a number and a text are JSON");
         private_file(&self.path.join(RELAY_FILE), &text)
     }
 
     /// Returns `None` if the cluster has no relay.
-    pub(in crate::backend) fn read_relay(&self) -> Option<RelayAccess> {
+    pub(in crate::local) fn read_relay(&self) -> Option<RelayAccess> {
         serde_json::from_str(&self.read_text(&self.path.join(RELAY_FILE)).ok()?).ok()
     }
 
@@ -47,7 +47,7 @@ impl Folder {
         self.write_gossip_key(gossip_key)
     }
 
-    pub(in crate::backend) fn write_cli(
+    pub(in crate::local) fn write_cli(
         &self,
         region: &str,
         authority: &str,

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use serde::Serialize;
 
 use super::{SweepError, collect};
-use crate::backend::folder::StateRoot;
 use crate::docker::{DockerEngine, labels};
+use crate::local::folder::StateRoot;
 
 /// The state of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

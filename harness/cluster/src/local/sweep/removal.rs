@@ -8,10 +8,10 @@ use rehearse_nomad::poll;
 use serde::Serialize;
 
 use super::{RETRY_INTERVAL, ROUNDS_MAX, Run, SweepError, collect};
-use crate::backend::folder;
 use crate::docker::{
     ContainerFacts, ContainerState, DockerEngine, DockerError, DockerErrorKind, labels,
 };
+use crate::local::folder;
 
 /// How many times it is tried if only networks are left. They are either held by a container, or not at
 /// all.
@@ -21,7 +21,7 @@ const AT_ONCE: usize = 8;
 
 impl Run {
     /// Removes all its objects and its folder.
-    pub(in crate::backend) async fn remove(
+    pub(in crate::local) async fn remove(
         self,
         docker: &dyn DockerEngine,
     ) -> Result<Swept, SweepError> {
@@ -46,7 +46,7 @@ impl Run {
 }
 
 /// Removes objects until none is left. Containers are removed first, because they use the others.
-pub(in crate::backend) async fn remove_objects(
+pub(in crate::local) async fn remove_objects(
     docker: &dyn DockerEngine,
     mut left: Run,
 ) -> Result<(), SweepError> {

@@ -7,29 +7,29 @@ use std::time::Duration;
 use rehearse_nomad::owner::{Owner, now_secs};
 
 use super::Health;
-use crate::backend::folder::{self, Folder, Phase};
-use crate::backend::missing;
 use crate::docker::{
     ContainerFacts, ContainerState, DockerEngine, DockerError, Labels, NetworkFacts, VolumeFacts,
     labels,
 };
+use crate::local::folder::{self, Folder, Phase};
+use crate::local::missing;
 
 /// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
 const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// All objects of one `rehearse up`.
 #[derive(Debug, Default)]
-pub(in crate::backend) struct Run {
-    pub(in crate::backend) run: String,
+pub(in crate::local) struct Run {
+    pub(in crate::local) run: String,
     pub(super) cluster: String,
     owner: Option<Owner>,
     expires: Option<u64>,
-    pub(in crate::backend) folder: Option<PathBuf>,
+    pub(in crate::local) folder: Option<PathBuf>,
     pub(super) engine: Option<String>,
     ready: bool,
     ephemeral: bool,
-    pub(in crate::backend) containers: Vec<ContainerFacts>,
-    pub(in crate::backend) networks: Vec<NetworkFacts>,
+    pub(in crate::local) containers: Vec<ContainerFacts>,
+    pub(in crate::local) networks: Vec<NetworkFacts>,
     pub(super) volumes: Vec<VolumeFacts>,
 }
 
@@ -56,7 +56,7 @@ impl Run {
     }
 
     /// Returns the folder with its keys, if it is not this one.
-    pub(in crate::backend) fn folder_other_than(&self, this: &Path) -> Option<&Path> {
+    pub(in crate::local) fn folder_other_than(&self, this: &Path) -> Option<&Path> {
         let own = self.folder.as_deref()?;
         (own != this && !self.is_garbage()).then_some(own)
     }
@@ -75,7 +75,7 @@ impl Run {
 
     /// Removes the marker in Docker that it is ready. If the removal is then interrupted, the rest is
     /// garbage.
-    pub(in crate::backend) async fn remove_ready_marker(&self, docker: &dyn DockerEngine) {
+    pub(in crate::local) async fn remove_ready_marker(&self, docker: &dyn DockerEngine) {
         let is_marker =
             |volume: &&VolumeFacts| labels::get(&volume.labels, labels::READY).is_some();
         for volume in self.volumes.iter().filter(is_marker) {
@@ -85,7 +85,7 @@ impl Run {
     }
 
     /// Returns whether a sweep can remove it, although the user did not name it.
-    pub(in crate::backend) fn is_garbage(&self) -> bool {
+    pub(in crate::local) fn is_garbage(&self) -> bool {
         if !self.ephemeral && self.came_up() {
             return false;
         }
@@ -113,7 +113,7 @@ impl Run {
     }
 
     /// Returns the cluster's state. Only its folder shows whether containers were removed.
-    pub(in crate::backend) fn health(&self, folder: &Folder) -> Health {
+    pub(in crate::local) fn health(&self, folder: &Folder) -> Health {
         let total = self.agent_count(folder);
         let running = self
             .agents()
@@ -147,7 +147,7 @@ impl Run {
 }
 
 /// Returns all runs with objects that have these labels.
-pub(in crate::backend) async fn collect(
+pub(in crate::local) async fn collect(
     docker: &dyn DockerEngine,
     filter: &[(&str, Option<&str>)],
 ) -> Result<Vec<Run>, DockerError> {

@@ -11,8 +11,8 @@ use rehearse_nomad::setting::{Path, REDACTED, UNKNOWN};
 use rehearse_nomad::spec::Role;
 use serde_json::Value;
 
+use crate::compare::side::{Run, is_live};
 use crate::inventory::flatten::PRESENT;
-use crate::parity::side::{Run, is_live};
 use crate::report::inventory::{Details, Format};
 use crate::report::{Configuration, Report};
 

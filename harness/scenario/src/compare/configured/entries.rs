@@ -6,8 +6,8 @@ use rehearse_nomad::setting::prefixes;
 
 use super::cluster::{Cluster, Machine};
 use super::column::Difference;
+use crate::compare::outcome::{Area, Kind, Row};
 use crate::lists::first_few;
-use crate::parity::outcome::{Area, Kind, Row};
 use crate::report::ranges;
 
 /// Fewer keys are clearer on lines of their own.

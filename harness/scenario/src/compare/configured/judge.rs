@@ -9,7 +9,7 @@ use super::cluster::{Agent, Cluster, Reading, Setting, Source};
 use super::column::{Columns, Difference, is_unset};
 use super::peers::Peers;
 use super::processes;
-use crate::parity::defaults::{default_of, is_off_if_absent, may_be_defaults};
+use crate::compare::defaults::{default_of, is_off_if_absent, may_be_defaults};
 
 /// What inventories of the first format lack.
 const STORED_LATER: &[&str] = &[

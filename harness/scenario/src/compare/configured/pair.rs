@@ -8,10 +8,10 @@ use super::cluster::{Cluster, Source};
 use super::entries::Entries;
 use super::judge::{Judge, Judgement};
 use super::{EARLIER_VERSION, Keys, first_agents, peers};
+use crate::compare::outcome::{Area, Kind, Row};
+use crate::compare::tolerance::Acceptance;
+use crate::compare::windows;
 use crate::lists::{first_few, joined};
-use crate::parity::outcome::{Area, Kind, Row};
-use crate::parity::tolerance::Acceptance;
-use crate::parity::windows;
 use crate::report::{NotRead, ranges};
 
 pub(super) const NEVER_IN_REPORTS: &str = "the agents' IDs, addresses, paths and hardware";

@@ -6,7 +6,7 @@ use rehearse_nomad::spec::Role;
 
 use super::cluster::Cluster;
 use super::column::Cell;
-use crate::parity::defaults::default_of;
+use crate::compare::defaults::default_of;
 use crate::report::Report;
 
 const DRIVERS: &str = "client.options.driver.allowlist";

@@ -163,7 +163,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::adapt::queries::of_job;
+    use crate::job::adapt::queries::of_job;
 
     fn job(template: &str) -> Value {
         let task = json!({ "Name": "t", "Templates": [{ "EmbeddedTmpl": template, "DestPath": "local/a" }] });

@@ -5,6 +5,7 @@
 //! clear what a result proves.
 
 mod addresses;
+mod assumption;
 mod change;
 mod companions;
 mod constraints;
@@ -12,7 +13,6 @@ mod containers;
 mod coverage;
 mod diff;
 mod exec;
-mod fact;
 mod features;
 mod folders;
 mod items;
@@ -21,7 +21,6 @@ pub mod json;
 mod left_out;
 mod missing_parts;
 mod networks;
-mod outline;
 mod own_program;
 mod places;
 mod profile;
@@ -30,6 +29,7 @@ mod provided;
 pub(crate) mod queries;
 mod services;
 mod shape;
+mod source_map;
 mod substitute;
 mod tasks;
 mod template_change;
@@ -48,32 +48,32 @@ use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+pub use assumption::Fact;
 pub use change::{ChangeKind, Changes, JobChange, Replaced};
 pub use companions::{fill_companions, place_secrets};
 pub use containers::{Image, Login, has_containers};
 pub use coverage::Untested;
 pub use diff::{JobDiff, JobSettings};
-pub use fact::Fact;
 pub use features::{ClusterFeatures, Production};
 pub use folders::place_of_copy;
 pub use job_file::{JobFile, Prepared, prepare, written_api_job};
-pub use outline::{Outline, Spot};
 pub use profile::Profile;
 pub use provided::{
     create_given_variables, create_variables, provide_variables, remove_variables, write_policy,
 };
 pub use queries::check_services;
 pub use shape::Shape;
+pub use source_map::{Outline, Spot};
 pub use substitute::Substitute;
 pub use template_change::TemplateChange;
 pub use template_data::Variables;
 pub use together::{fit_to_each_other, fit_together};
 
+pub(crate) use assumption::{STAND_INS, TASK_WORKS};
 pub(crate) use containers::NETWORK_TASK;
 pub(crate) use coverage::{Coverage, TaskRun};
-pub(crate) use fact::{STAND_INS, TASK_WORKS};
-pub(crate) use outline::has_word;
 pub(crate) use programs::path_in_task_dir;
+pub(crate) use source_map::has_word;
 pub(crate) use substitute::{Stage, runs_in_client_network};
 pub(crate) use tasks::is_stand_in;
 pub(crate) use upstreams::PROXY_TASK;

@@ -281,7 +281,7 @@ mod tests {
             &mut changes,
         );
         let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
-        let variables = crate::adapt::provided::needed_variables(&job);
+        let variables = crate::job::adapt::provided::needed_variables(&job);
         let notes_as_text = changes
             .differences()
             .iter()

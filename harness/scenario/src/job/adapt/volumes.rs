@@ -241,7 +241,7 @@ fn docker_mount(
     new["source"] = json!(format!("{prefix}{plain}{index}"));
     changes.empty_volume(
         Spot::new(owner, "volume_mount"),
-        can_be_filled.then(|| super::fact::client_files(source)),
+        can_be_filled.then(|| super::assumption::client_files(source)),
         format!("volume `{name}`: replaced by an empty one, {sharing}"),
     );
     new

@@ -6,8 +6,8 @@ use rehearse_nomad::finding::Finding;
 
 use super::instance::{Instance, InstanceTask};
 use super::problem;
-use crate::adapt::json::{blocks, text};
-use crate::adapt::{Spot, queries};
+use crate::job::adapt::json::{blocks, text};
+use crate::job::adapt::{Spot, queries};
 
 impl Instance<'_> {
     /// Returns the line that the output of a crashed task names.

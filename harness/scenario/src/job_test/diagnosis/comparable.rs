@@ -8,8 +8,10 @@ use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
 use super::{Group, Seen, diagnose, output, untested};
-use crate::adapt::json::{count, field_texts, list, text};
-use crate::adapt::{Coverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes};
+use crate::job::adapt::json::{count, field_texts, list, text};
+use crate::job::adapt::{
+    Coverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes,
+};
 use crate::job::observed::{Observed, Symptom, signature};
 use crate::job::{OwnJob, is_poststop};
 use crate::step::Step;

@@ -7,8 +7,8 @@ use rehearse_nomad::finding::Finding;
 use super::instance::Instance;
 use super::requests::{Cause, Incident, Weight};
 use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
-use crate::adapt::{NETWORK_TASK, Spot, queries};
 use crate::failure_kind::FailureKind;
+use crate::job::adapt::{NETWORK_TASK, Spot, queries};
 use crate::job::observed::Symptom;
 use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting, is_poststop};
 use crate::report::allocations::{Allocation, Life, TaskEvent};
@@ -263,7 +263,7 @@ fn describe_restart(instance: &Instance<'_>, task: &str, request: &TaskEvent) ->
         return (problem(text).at(place).with_remedy(": ", remedy), weight);
     }
     let outline = &group.version(alloc).lines.outline;
-    let mut checks = crate::adapt::json::services(group.written(alloc))
+    let mut checks = crate::job::adapt::json::services(group.written(alloc))
         .flat_map(|(spot, _)| outline.search(&spot.with_text("check_restart")));
     let place = checks
         .next()

@@ -11,9 +11,9 @@ use serde_json::Value;
 
 use super::instance::Instance;
 use super::{Diagnosis, Group, Seen, fixable, problem};
-use crate::adapt::json::{field_texts, list, text};
-use crate::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
 use crate::job::Setting;
+use crate::job::adapt::json::{field_texts, list, text};
+use crate::job::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
 use crate::job::observed::Symptom;
 use crate::report::allocations::Allocation;
 

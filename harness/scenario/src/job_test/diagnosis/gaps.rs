@@ -7,8 +7,8 @@ use serde_json::Value;
 use super::instance::Instance;
 use super::requests::{Cause, Incident, LATE_MS, Weight};
 use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
-use crate::adapt::Spot;
-use crate::adapt::json::{field_texts, group_and_tasks, list};
+use crate::job::adapt::Spot;
+use crate::job::adapt::json::{field_texts, group_and_tasks, list};
 use crate::job::observed::Symptom;
 use crate::job::{JobKind, OwnJob, Setting};
 use crate::report::allocations::Allocation;
@@ -214,7 +214,7 @@ fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: b
     let or = if is_hit { "" } else { ", or use a `canary`" };
     let mut volumes = list(group.written(alloc), "Tasks")
         .iter()
-        .flat_map(crate::adapt::writable_volumes);
+        .flat_map(crate::job::adapt::writable_volumes);
     let remedy = if volumes.next().is_some() || lines.has(group.name, &Setting::HostVolume) {
         "it has a volume, so let its users retry".to_owned()
     } else {
@@ -233,7 +233,7 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
     let tasks = list(written, "Tasks");
     let cut_short = alloc.tasks.iter().find_map(|(task, seen)| {
         let end = seen.lives().last()?.end?;
-        (task != crate::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
+        (task != crate::job::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
     });
     let mut cause = Cause::DelayedStop;
     let finding = if let Some(task) = cut_short

@@ -10,8 +10,8 @@ use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::adapt::Spot;
-use crate::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
+use crate::job::adapt::Spot;
+use crate::job::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
 use crate::job::request::Question;
 use crate::job::{Endpoint, request_of};
 use crate::probe::http::{Port, Refusal};

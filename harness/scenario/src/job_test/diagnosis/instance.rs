@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use super::inspect::Inspection;
 use super::{Group, Seen};
-use crate::adapt::json::{tasks, text};
-use crate::adapt::{NETWORK_TASK, Outline, Spot};
+use crate::job::adapt::json::{tasks, text};
+use crate::job::adapt::{NETWORK_TASK, Outline, Spot};
 use crate::report::allocations::{Allocation, Task};
 
 /// How many lines of a task's output a message has. The page has more.

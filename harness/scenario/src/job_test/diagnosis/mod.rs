@@ -8,11 +8,11 @@ mod clues;
 mod comparable;
 mod crashes;
 mod data;
+mod failure_watcher;
 mod gaps;
 mod history;
 mod inspect;
 mod instance;
-mod lookout;
 mod observe;
 mod output;
 pub(crate) mod reporting;
@@ -24,16 +24,16 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+pub(crate) use self::failure_watcher::Lookout;
+pub use self::failure_watcher::SUSPECTED;
 use self::history::History;
-pub(crate) use self::lookout::Lookout;
-pub use self::lookout::SUSPECTED;
 pub(crate) use self::observe::{Seen, observe};
 pub(crate) use self::untested::{states, suspects, take_untested};
 use rehearse_nomad::finding::{Finding, Kind, Subject};
 
-use crate::adapt::json::{list, text};
-use crate::adapt::{NETWORK_TASK, Spot};
 use crate::failure_kind::FailureKind;
+use crate::job::adapt::json::{list, text};
+use crate::job::adapt::{NETWORK_TASK, Spot};
 use crate::job::observed::{Symptom, signature};
 use crate::job::{OwnJob, Setting, Version};
 use crate::report::allocations::Allocation;
@@ -131,7 +131,7 @@ impl Seen {
         let groups = self.jobs.iter().flat_map(|job| job.last().groups());
         number >= 20_000
             || groups
-                .flat_map(crate::adapt::json::ports)
+                .flat_map(crate::job::adapt::json::ports)
                 .any(|port| port["Value"] == number)
     }
 

@@ -256,7 +256,7 @@ impl Seen {
         for Allocation { id, tasks, .. } in &mut self.allocations {
             let id = &*id;
             for (name, task) in tasks {
-                if name != crate::adapt::NETWORK_TASK
+                if name != crate::job::adapt::NETWORK_TASK
                     && !task.lives().is_empty()
                     && task.output.as_ref().is_none_or(Vec::is_empty)
                 {

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{Finding, Kind};
 
-use crate::adapt::json::{list, text};
-use crate::adapt::{NETWORK_TASK, is_stand_in};
 use crate::job::Application;
+use crate::job::adapt::json::{list, text};
+use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 use crate::report::allocations::Allocation;
 use crate::report::{FullReport, Verdict};
 use crate::scenario::Scenario;

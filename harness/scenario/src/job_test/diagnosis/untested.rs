@@ -7,8 +7,8 @@ use rehearse_nomad::finding::{Finding, Kind, Subject};
 
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, Seen, crashes, gaps};
-use crate::adapt::{Stage, Substitute, queries, runs_in_client_network};
 use crate::job::OwnJob;
+use crate::job::adapt::{Stage, Substitute, queries, runs_in_client_network};
 use crate::report::allocations::{Allocation, TaskEvent};
 
 /// Takes the failures that a substitute can explain out of the diagnoses. Returns what to report in their place: for

@@ -17,12 +17,11 @@ use rehearse_nomad::finding::{Finding, Kind, to_notes};
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;
-use super::html::{escaped_with_code, tables};
-use super::text::total_line;
-use super::{FullReport, Verdict, assumptions, distinct};
 use crate::job::Mode;
 use crate::plural::counted;
-use crate::report::RenderedJobTable;
+use crate::report::html::{escaped_with_code, tables};
+use crate::report::text::total_line;
+use crate::report::{FullReport, RenderedJobTable, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
@@ -89,7 +88,7 @@ impl<'r> AppTable<'r> {
         })
     }
 
-    pub(super) fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         match &self.rows[..] {
             [row] => row.job.clone(),
             rows => counted(rows.len(), "job"),
@@ -97,7 +96,7 @@ impl<'r> AppTable<'r> {
     }
 
     /// Counts all three results.
-    pub(super) fn tally(&self) -> String {
+    pub(crate) fn tally(&self) -> String {
         let results = [JobResult::Passed, JobResult::Failed, JobResult::NotTested];
         let counts = results.map(|result| {
             let rows = self.rows.iter().filter(|row| row.result() == result);
@@ -132,7 +131,7 @@ impl<'r> AppTable<'r> {
     }
 
     /// Returns the colour, the result and its subject, for the top of each output. It is green only if all jobs have passed.
-    pub(super) fn headline(&self) -> (Verdict, &'static str, String) {
+    pub(crate) fn headline(&self) -> (Verdict, &'static str, String) {
         let untested = Vec::from_iter(
             self.rows
                 .iter()
@@ -229,7 +228,7 @@ impl<'r> AppTable<'r> {
         let cases = self.rows.iter().map(|row| {
             let verdict = self.outcomes.verdict_of(row);
             let cells = row.cells(true);
-            super::junit::Case {
+            crate::report::junit::Case {
                 class: self.engine_label(),
                 name: row.job.clone(),
                 took_ms: row.now.runs.iter().map(|run| run.took_ms).sum(),
@@ -238,7 +237,7 @@ impl<'r> AppTable<'r> {
                 output: row.lines_below(),
             }
         });
-        super::junit::suite(&Vec::from_iter(cases))
+        crate::report::junit::suite(&Vec::from_iter(cases))
     }
 
     /// The start runs all tasks, and the other runs send the requests.
@@ -323,7 +322,7 @@ impl<'r> AppTable<'r> {
         let mut text = format!("{}**Jobs: {}**\n\n", head.unwrap_or_default(), self.tally());
         text += &format!("| {} |\n{}|\n", HEAD.join(" | "), "|---".repeat(HEAD.len()));
         for row in &self.rows {
-            text += &super::markdown::table_row(&row.cells(true));
+            text += &crate::report::markdown::table_row(&row.cells(true));
         }
         for row in self
             .rows
@@ -355,7 +354,7 @@ impl<'r> AppTable<'r> {
     }
 
     /// `runs` has the address of the page of each run.
-    pub(super) fn html(&self, runs: &[(&FullReport, Option<String>)]) -> String {
+    pub(crate) fn html(&self, runs: &[(&FullReport, Option<String>)]) -> String {
         let link =
             |run: &FullReport| match runs.iter().find(|(other, _)| other.report == run.report) {
                 Some((_, Some(address))) => format!(

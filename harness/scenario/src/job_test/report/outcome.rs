@@ -7,8 +7,8 @@ use rehearse_nomad::finding::{Finding, Kind, Place, Subject};
 use rehearse_nomad::secrets::RunSecrets;
 
 use super::trial::{Evidence, Trial};
-use crate::adapt::{JobDiff, Untested};
 use crate::job::Mode;
+use crate::job::adapt::{JobDiff, Untested};
 use crate::report::{FullReport, Verdict};
 
 /// The worst of several results counts, in this order.

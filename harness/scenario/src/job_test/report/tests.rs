@@ -4,7 +4,7 @@ use Verdict::{Failed, Inconclusive, Passed};
 use rehearse_nomad::finding::Subject;
 
 use super::*;
-use crate::adapt::{Fact, JobDiff, JobFile, JobSettings, Outline, TaskRun};
+use crate::job::adapt::{Fact, JobDiff, JobFile, JobSettings, Outline, TaskRun};
 use crate::job::observed::{Cause, Observed, Symptom};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::{Finding, Kind};
 
-use crate::adapt::{Coverage, STAND_INS, TASK_WORKS};
+use crate::job::adapt::{Coverage, STAND_INS, TASK_WORKS};
 use crate::job::observed::{Observed, Symptom, signature};
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;

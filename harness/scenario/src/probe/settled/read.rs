@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::feasibility::has_distinct_property;
 use super::objects::{Alloc, Group, Job, Node, Presence, Registration, Scheduler, Service};
 use super::view::{Fit, View};
-use crate::adapt::json::{list, text};
+use crate::job::adapt::json::{list, text};
 use crate::job::{InNamespace, JobName};
 use crate::probe::health::{Checks, Health};
 

@@ -100,6 +100,6 @@ async fn a_diagnosis_sees_the_allocations_that_a_follower_lacks() {
     };
     scene.inputs = request.step_inputs();
     let lookout = Lookout::start(&scene, Duration::ZERO).await;
-    let seen = crate::diagnosis::observe(&scene, lookout, None).await;
+    let seen = crate::job_test::diagnosis::observe(&scene, lookout, None).await;
     assert_eq!(seen.allocations.len(), 3);
 }

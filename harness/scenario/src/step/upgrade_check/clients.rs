@@ -12,8 +12,8 @@ use serde_json::{Value, json};
 
 use super::jobs::Job;
 use super::{Forecast, Upgrade, one_line, some_of};
-use crate::adapt::has_word;
-use crate::adapt::json::{list, text, texts};
+use crate::job::adapt::has_word;
+use crate::job::adapt::json::{list, text, texts};
 use crate::step::Scene;
 
 /// The drivers that work without root.

@@ -10,8 +10,8 @@ use serde_json::Value;
 use super::clients::functions;
 use super::jobs::Job;
 use super::{Forecast, Upgrade, some_of};
-use crate::adapt::json::{list, services, text, texts};
-use crate::adapt::queries;
+use crate::job::adapt::json::{list, services, text, texts};
+use crate::job::adapt::queries;
 
 const BUILT_IN: [&str; 5] = ["docker", "exec", "java", "qemu", "raw_exec"];
 const NEWLY_DENIED: [&str; 7] = [

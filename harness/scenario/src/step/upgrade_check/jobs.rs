@@ -13,8 +13,8 @@ use serde_json::{Value, json};
 
 use super::refusal::{ask, without_values};
 use super::{AT_ONCE, Forecast, PROGRESS, Upgrade, one_line, some_of};
-use crate::adapt::json::{list, list_mut, text};
 use crate::job::JobName;
+use crate::job::adapt::json::{list, list_mut, text};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.

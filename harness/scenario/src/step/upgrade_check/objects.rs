@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::refusal::{ask, without_values};
 use super::{Forecast, Upgrade};
-use crate::adapt::json::text;
+use crate::job::adapt::json::text;
 
 /// Each kind with the path of its list, that of one object, and the field that ends this path.
 const KINDS: [[&str; 4]; 6] = [

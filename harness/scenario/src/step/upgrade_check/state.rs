@@ -9,8 +9,8 @@ use rehearse_nomad::finding::Kind;
 use serde_json::Value;
 
 use super::{AT_ONCE, Forecast, some_of};
-use crate::adapt::json::text;
 use crate::job::JobName;
+use crate::job::adapt::json::text;
 use crate::lists::joined;
 
 /// Each kind with its path in the API, and the field that names one of them.

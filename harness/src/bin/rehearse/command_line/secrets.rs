@@ -4,7 +4,7 @@ use std::path::Path;
 
 use nomad_harness::from::values::secret_variables;
 use nomad_harness::runs::Selection;
-use nomad_harness::runs::secrets::{add_from_file, add_header, is_public_header};
+use nomad_harness::secrets::{add_from_file, add_header, is_public_header};
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::secrets::{RunSecrets, is_secret_name, password_in};
 

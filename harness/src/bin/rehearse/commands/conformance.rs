@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_cluster::progress::Progress;
 use rehearse_conformance::{self, Case, Kept, Outcome, Score, Unfinished};
 use rehearse_nomad::exit::Exit;

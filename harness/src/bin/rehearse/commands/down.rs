@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::tear_down;
+use rehearse_cluster::local::tear_down;
 
 use crate::context::Context;
 use crate::options::names;

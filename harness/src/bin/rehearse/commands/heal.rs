@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::live::{self, Healed};
+use nomad_harness::live_runs::{self, Healed};
 use rehearse_live::attach::Survey;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::runner::{self, UndoScope};
@@ -42,9 +42,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
             return Ok(ExitCode::SUCCESS);
         }
         Where::Aws => {
-            live::heal_on_aws(&attach.discover_for_healing(context).await?, args.forget).await?
+            live_runs::heal_on_aws(&attach.discover_for_healing(context).await?, args.forget)
+                .await?
         }
-        Where::Nomad => live::heal_by_address(&attach.operator(context), args.forget).await?,
+        Where::Nomad => live_runs::heal_by_address(&attach.operator(context), args.forget).await?,
         Where::Docker | Where::Process => heal_local(&args, context).await?,
     };
     report(context.format, &outcome);
@@ -56,11 +57,11 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 async fn dry_run(args: &Args, context: &Context) -> Result<Listing, Failure> {
     if args.target == Where::Aws {
         let attached = args.attach.discover_for_healing(context).await?;
-        let would = live::to_undo_on_aws(&attached).await?;
+        let would = live_runs::to_undo_on_aws(&attached).await?;
         return Ok(Listing::of_machines(&attached).would(would));
     }
     let survey = Survey::of_address(&args.attach.operator(context)).await?;
-    Ok(Listing::of_address(&survey).would(live::to_undo_by_address(&survey).await?))
+    Ok(Listing::of_address(&survey).would(live_runs::to_undo_by_address(&survey).await?))
 }
 
 /// Heals a cluster on this machine.

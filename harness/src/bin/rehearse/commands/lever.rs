@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::live::Health;
+use nomad_harness::live_runs::Health;
 use rehearse_live::cluster::{LeverError, Machines};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::lists::joined;

@@ -3,11 +3,11 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::{
+use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::local::{
     ClusterSummary, Health, LifecycleError, StateRoot, Sweep, SweepError, list, recreate_hint,
     sweep,
 };
-use rehearse_cluster::docker::DockerEngine;
 
 use crate::context::Context;
 use crate::leftovers;

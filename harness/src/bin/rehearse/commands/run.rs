@@ -7,8 +7,8 @@ use clap::FromArgMatches as _;
 use nomad_harness::failure::Failure;
 use nomad_harness::fleet::Spread;
 use nomad_harness::from::values;
-use nomad_harness::jobs::Watched;
-use nomad_harness::live::Request;
+use nomad_harness::job_test::Watched;
+use nomad_harness::live_runs::Request;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
@@ -138,7 +138,7 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
         if watched.affected().is_some_and(|jobs| jobs.is_empty()) {
             return Ok(app::finish_without_run(watched, &args.report, context));
         }
-        runs = runs::plan_app(runs, watched, live);
+        runs = nomad_harness::job_test::plan_app(runs, watched, live);
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
@@ -368,7 +368,7 @@ async fn run_here(
         mode,
         ..Terminal::new(context.format, args.steps)
     };
-    let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), watched);
+    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
     let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
     let interrupt = signals::interrupt();
     let (mut clusters, agent_files) = match prepare(args, &runs, context).await {

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::{DockerCluster, LifecycleError};
+use rehearse_cluster::local::{DockerCluster, LifecycleError};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target as _};
 use rehearse_plan::lists::quoted;

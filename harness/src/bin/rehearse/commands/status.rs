@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_nomad::client::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::{Companion, Product};

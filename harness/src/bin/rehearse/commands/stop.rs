@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::FolderError;
+use rehearse_cluster::local::FolderError;
 use rehearse_plan::lists::quoted;
 
 use crate::context::Context;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::{StateRoot, sweep};
 use rehearse_cluster::docker::{DockerEngine, DockerErrorKind, labels};
+use rehearse_cluster::local::{StateRoot, sweep};
 
 use crate::context::Context;
 use crate::print::output::{self, Format};

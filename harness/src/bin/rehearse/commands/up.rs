@@ -6,11 +6,11 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
+use nomad_harness::deploy::{self, Outcome};
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::{self, Outcome};
 use nomad_harness::runs::differences;
 use nomad_harness::up;
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
+use rehearse_cluster::local::{ClusterRequest, DockerCluster};
 use rehearse_first_boot::from_terraform::Coverage;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
@@ -126,10 +126,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     report(&started, ready_after, &jobs, args.verbose, context.format);
     let mut weaknesses = Vec::from_iter(started.weakness());
     if jobs.iter().any(|job| !job.assumptions.is_empty()) {
-        weaknesses.push(jobs::ASSUMED.to_owned());
+        weaknesses.push(deploy::ASSUMED.to_owned());
     }
     Ok(strict_exit(
-        jobs::exit_code(&jobs),
+        deploy::exit_code(&jobs),
         &weaknesses,
         args.strict,
     ))
@@ -158,7 +158,7 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
     }
     let from = cluster.record().spec.adoption.as_ref().zip(coverage);
     if cluster.has_snapshot() {
-        output::line(rehearse_cluster::backend::snapshot::NOTE);
+        output::line(rehearse_cluster::local::snapshot::NOTE);
     }
     for job in jobs {
         output::lines(&job.text(verbose));

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::{ClusterRequest, DockerCluster};
 use rehearse_cluster::engine::{EngineKind, EngineRequest, parse_binary};
+use rehearse_cluster::local::{ClusterRequest, DockerCluster};
 use rehearse_cluster::process;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::builder::FalseyValueParser;
 use nomad_harness::failure::Failure;
 use rehearse_cluster::Source;
-use rehearse_cluster::backend::companions::CompanionRequest;
+use rehearse_cluster::local::companions::CompanionRequest;
 use rehearse_nomad::companion::Product;
 use semver::Version;
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::FolderError;
 use rehearse_cluster::docker::{self, DockerEngine};
+use rehearse_cluster::local::FolderError;
 use rehearse_cluster::process::{self, Processes, Runtime};
 
 use crate::context::Context;

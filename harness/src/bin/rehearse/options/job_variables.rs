@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
+use nomad_harness::deploy::launch::JobInputs;
+use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::terraform_environment;
-use nomad_harness::jobs::launch::JobInputs;
-use nomad_harness::jobs::read_values;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_scenario::adapt::Variables;
+use rehearse_scenario::job::adapt::Variables;
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]

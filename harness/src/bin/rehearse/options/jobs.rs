@@ -3,11 +3,12 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use nomad_harness::deploy::launch::JobInputs;
+use nomad_harness::deploy::{Files, Jobs};
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::launch::JobInputs;
-use nomad_harness::jobs::{ChangedOption, Files, Jobs, OldOptions, OldTree, Watched};
+use nomad_harness::job_test::{ChangedOption, OldOptions, OldTree, Watched};
 use nomad_harness::runs::Selection;
-use rehearse_scenario::own_job::{Application, Mode, UserRequest};
+use rehearse_scenario::job_test::{Application, Mode, UserRequest};
 use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! What the tasks of a cluster can reach.
 
-use rehearse_cluster::backend::JobNetwork;
 use rehearse_cluster::engine::gateway::AllowedHost;
+use rehearse_cluster::local::JobNetwork;
 
 use crate::context::Context;
 

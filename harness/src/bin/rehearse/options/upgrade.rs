@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::ClusterRequest;
-use rehearse_cluster::backend::snapshot::Snapshot;
+use rehearse_cluster::local::ClusterRequest;
+use rehearse_cluster::local::snapshot::Snapshot;
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::causes::with_causes;
 use rehearse_scenario::runner::AgentFiles;

@@ -16,9 +16,9 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{Kind, Listener};
 use rehearse_nomad::{causes, escape, finding};
+use rehearse_scenario::job_test::Mode;
+use rehearse_scenario::job_test::report::{AppTable, annotations};
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::own_job::Mode;
-use rehearse_scenario::report::app::{AppTable, annotations};
 use rehearse_scenario::report::{self, FullReport, Verdict};
 use rehearse_scenario::runner::{PROGRESS, SUSPECTED};
 

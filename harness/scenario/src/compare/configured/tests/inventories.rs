@@ -14,11 +14,11 @@ use rehearse_nomad::setting::Path;
 use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
 
+use crate::compare::outcome::{Kind, Row};
+use crate::compare::side::{Run, Side};
+use crate::compare::{Comparison, Gate, Outcome, Tolerances};
 use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
-use crate::parity::outcome::{Kind, Row};
-use crate::parity::side::{Run, Side};
-use crate::parity::{Comparison, Gate, Outcome, Tolerances};
 use crate::report::inventory::{Details, Format};
 use crate::report::{Configuration, Verdict};
 
@@ -72,7 +72,7 @@ fn inventory(kind: &str, clients: &[Value]) -> Run {
         }
     }
     let parts = ["scheduler", "autopilot", "namespace", "node_pool"];
-    let mut report = crate::parity::tests::report(WITHOUT_RUN, 2000.0);
+    let mut report = crate::compare::tests::report(WITHOUT_RUN, 2000.0);
     report.engine.kind = kind.to_owned();
     report.configuration = Some(Configuration::of(main));
     let details = Details {
@@ -775,7 +775,7 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             if gate.is_none() {
                 let released = Comparison::from(&outcome);
                 assert_eq!(
-                    (released.exit_code(), crate::parity::to_text(&released)),
+                    (released.exit_code(), crate::compare::to_text(&released)),
                     (code, outcome.to_text())
                 );
             }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::CommandFactory as _;
-use nomad_harness::jobs::{ChangedOption, OldTree};
+use nomad_harness::job_test::{ChangedOption, OldTree};
 use nomad_harness::settings::{self, Setting, key_of, variable};
 
 use super::{FILE, NAMED, Settings, file, innermost, paths};

@@ -5,16 +5,16 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_first_boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::{self, Substitution};
 use rehearse_plan::aws::{AgentFiles, AwsCluster};
 use rehearse_plan::lint;
-use rehearse_scenario::parity::config::{
+use rehearse_scenario::compare::config::{
     self, Agent, Configurations, Difference, Setting, SourcedValue,
 };
-use rehearse_scenario::parity::drifts;
+use rehearse_scenario::compare::drifts;
 use rehearse_scenario::runner;
 use rehearse_terraform::Configuration;
 

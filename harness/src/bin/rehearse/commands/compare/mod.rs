@@ -7,7 +7,7 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::parity::{Gate, Outcome, Side, SideError, Tolerances};
+use rehearse_scenario::compare::{Gate, Outcome, Side, SideError, Tolerances};
 use rehearse_scenario::runner;
 
 use crate::context::Context;

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
+use nomad_harness::deploy::{UserJob, ValuesFor, flaws};
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{terraform_environment, unreadable};
-use nomad_harness::jobs::{UserJob, ValuesFor, flaws};
 use nomad_harness::terraform;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::exit::Exit;

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::deploy::has_canaries;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::has_canaries;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::escape;
 

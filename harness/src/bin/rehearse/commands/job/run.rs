@@ -4,9 +4,9 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
+use nomad_harness::deploy::launch::{self, JobCluster};
+use nomad_harness::deploy::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::launch::{self, JobCluster};
-use nomad_harness::jobs::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::Directory;
 use rehearse_nomad::exit::Exit;
@@ -55,10 +55,12 @@ pub async fn servers(name: &str, context: &Context) -> Result<Directory, Failure
 /// Finds the job `ID` or `ID@NAMESPACE`, and returns the agents of its namespace. As in scenarios and with `nomad`, an ID
 /// alone prefers the job in `default`.
 pub async fn locate(written: &str, servers: &Directory) -> Result<(JobName, Directory), Failure> {
-    let all = jobs::all_jobs(servers).await?;
+    let all = deploy::all_jobs(servers).await?;
     let name = match all.get(&JobName::new(DEFAULT_NAMESPACE, written)) {
         Some(in_default) => in_default.clone(),
-        None => jobs::find_job(written, &all).map_err(|failure| failure.hint("rehearse status"))?,
+        None => {
+            deploy::find_job(written, &all).map_err(|failure| failure.hint("rehearse status"))?
+        }
     };
     let servers = servers.in_namespace(&name.namespace);
     Ok((name, servers))
@@ -135,7 +137,7 @@ async fn follow(
         output::text("registered: it runs on its schedule, or when it is dispatched");
         return Ok(Exit::Passed);
     }
-    let ending = jobs::follow(&site.servers, &launched, timeout, &output::line).await;
+    let ending = deploy::follow(&site.servers, &launched, timeout, &output::line).await;
     Ok(match ending {
         Ending::Succeeded => {
             if !candidate.fitted.stand_ins.is_empty() {

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
+use nomad_harness::deploy::PURGE_WITHIN;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::PURGE_WITHIN;
 use rehearse_nomad::client::types::{AllocStub, Deployment, Job};
 use rehearse_nomad::client::{Api, Query, cause};
 use rehearse_nomad::directory::Directory;
@@ -97,7 +97,7 @@ pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure
     let stop = |api: Api| async move {
         if args.purge {
             api.purge_job(id, PURGE_WITHIN).await?;
-            rehearse_scenario::adapt::remove_variables(&api, job).await
+            rehearse_scenario::job::adapt::remove_variables(&api, job).await
         } else {
             api.stop_job(id, false).await.map(drop)
         }

@@ -6,11 +6,11 @@ use std::process::ExitCode;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
 use nomad_harness::failure::Failure;
-use nomad_harness::jobs::Watched;
+use nomad_harness::job_test::Watched;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
-use rehearse_cluster::backend::ClusterRequest;
 use rehearse_cluster::engine::gateway::AllowedHost;
 use rehearse_cluster::engine::{DEFAULT_VERSION, EngineKind};
+use rehearse_cluster::local::ClusterRequest;
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Role;
@@ -110,7 +110,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         mode: watched.mode,
         ..Terminal::new(context.format, args.steps)
     };
-    let secrets = nomad_harness::jobs::add_job_secrets(context.secrets(), Some(&watched));
+    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     let mut jobs = watched.outcomes(&secrets);
     jobs.fails_on_untested = args.fail_on == FailOn::Untested;
     let nomad = expected_nomad(&request, &watched, context).await;
@@ -136,7 +136,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let runs = scenarios
         .into_iter()
         .map(|(argument, scenario)| ScenarioRun::alone(scenario, argument, seed));
-    let runs = runs::plan_app(runs.collect(), &watched, false);
+    let runs = nomad_harness::job_test::plan_app(runs.collect(), &watched, false);
     let reporter = Reporter::for_jobs(jobs, &args.report, &runs, secrets, terminal);
     let options = RunOptions {
         repeat_options: Some(&|_| repeated_arguments(context)),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rehearse_cluster::backend::DockerCluster;
+use rehearse_cluster::local::DockerCluster;
 use rehearse_nomad::client::types::{AllocStub, Deployment as Stub, NodeStub};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::directory::Directory;

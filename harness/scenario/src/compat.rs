@@ -1,0 +1,15 @@
+//! The paths and names of earlier releases, and the functions that only their users call. No other code uses them.
+//!
+//! The crate's root offers the items of this file. A module `a::b` offers those of `in_a_b`.
+
+#[doc(hidden)]
+pub use crate::job_test as own_job;
+
+#[doc(hidden)]
+pub use crate::compare as parity;
+
+#[doc(hidden)]
+pub use crate::job::adapt as stand_in;
+
+#[doc(hidden)]
+pub use crate::job::adapt;

@@ -1,0 +1,23 @@
+//! `rehearse job test`, `run app` and `run --job`: chooses the jobs, plans their runs, and compares them with their
+//! versions before a change. The module `job_test` of `rehearse_scenario` judges each run.
+
+pub(crate) mod before;
+mod jobs_under_test;
+pub(crate) mod kept_jobs;
+mod old_jobs;
+mod old_tree;
+pub(crate) mod outcomes;
+pub(crate) mod plan;
+pub(crate) mod run_queue;
+mod since;
+pub(crate) mod stragglers;
+mod unfollowed;
+mod written;
+
+pub use self::before::compare_with_before;
+pub use self::jobs_under_test::{Watched, WithJobs, add_job_secrets};
+pub use self::old_jobs::{ChangedOption, OldOptions};
+pub use self::old_tree::OldTree;
+pub use self::plan::{Part, plan_app};
+pub(crate) use self::run_queue::Schedule;
+pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};
