@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-pub use rehearse_scenario::mutex::lock;
 
 use rehearse_cluster::docker::DockerEngine;
 use rehearse_cluster::local::{ClusterRequest, StateRoot};

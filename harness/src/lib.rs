@@ -1,6 +1,7 @@
 #![doc = include_str!("front_page.md")]
 
 mod api;
+mod compat;
 mod newer_nomad;
 
 // What the command does between reading its options and printing.
@@ -37,17 +38,8 @@ pub mod settings;
 pub mod target {
     //! Running clusters, local or on AWS, and the operations that they support.
 
-    #[doc(hidden)]
-    pub use rehearse_cluster::local as docker;
-    #[doc(hidden)]
-    pub use rehearse_live::cluster as aws;
+    pub use crate::compat::in_target::*;
     pub use rehearse_nomad::target::*;
-}
-
-#[doc(hidden)]
-pub mod terraform {
-    pub use rehearse_plan::aws;
-    pub use rehearse_terraform::*;
 }
 
 pub mod prelude {
@@ -78,42 +70,18 @@ pub use self::api::{
     ClusterExt, Deployment, Finding, FindingKind, Instance, Job, Outcome, Rehearsal, Results,
     TaskOutput, Traffic, TrafficReport, compare,
 };
-#[doc(inline)]
-pub use self::{
-    cluster::StartError,
-    engine::{EngineKind, EngineRequest},
-    failure::{Failure, FailureKind},
-    from::Terraform,
-    parity::Gate,
-};
+pub use self::compat::*;
 pub use rehearse_cluster::{Agent, Cluster, ClusterBuilder, Source};
 #[cfg(feature = "testcontainers")]
 pub use rehearse_cluster::{dev_agent, testcontainers};
 pub use rehearse_nomad::client as nomad;
 pub use rehearse_nomad::{companion, measure, spec};
 pub use rehearse_scenario::{fault, report};
-
-#[doc(hidden)]
-pub use rehearse_cluster::{
-    cluster, docker, doctor, emulation, engine, owner, pki, process, progress,
-};
-#[doc(hidden)]
-pub use rehearse_conformance as conformance;
-#[doc(hidden)]
-pub use rehearse_first_boot as boot;
-#[doc(hidden)]
-pub use rehearse_live::aws;
-#[doc(hidden)]
-pub use rehearse_nomad::{
-    advisories, agent_config, causes, directory, environment, escape, files, finding, poll,
-    setting, slowness, spent, time_scale, timeline, tls,
-};
-#[doc(hidden)]
-pub use rehearse_plan::{job_check, lint};
-#[doc(hidden)]
-pub use rehearse_scenario::job::{adapt, adapt as stand_in};
-#[doc(hidden)]
-pub use rehearse_scenario::{
-    compare as parity, grammar, job_test as own_job, pick, probe, runner, scenario, shrink, soak,
-    step, workload,
+#[doc(inline)]
+pub use {
+    self::failure::Failure,
+    self::from::Terraform,
+    rehearse_cluster::StartError,
+    rehearse_cluster::engine::{EngineKind, EngineRequest},
+    rehearse_scenario::compare::Gate,
 };

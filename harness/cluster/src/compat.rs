@@ -4,3 +4,85 @@
 
 #[doc(hidden)]
 pub use crate::local as backend;
+
+#[doc(hidden)]
+pub use rehearse_nomad::{
+    agent_config, causes, environment, escape, files, owner, poll, slowness, spec, target,
+    time_scale, tls,
+};
+
+pub(crate) mod in_docker {
+    #[doc(hidden)]
+    pub use crate::docker::DockerErrorKind as Trouble;
+}
+
+pub(crate) mod in_docker_probe {
+    #[doc(hidden)]
+    pub use crate::docker::probe::TestProgram as Specimen;
+}
+
+pub(crate) mod in_emulation {
+    use rehearse_nomad::spec::Arch;
+
+    #[doc(hidden)]
+    pub use crate::emulation::EngineHost as Place;
+    use crate::emulation::{EngineHost, repair_command};
+    #[doc(hidden)]
+    pub use rehearse_nomad::emulation::{
+        End, Fault, NotWorking, Rates, Working, fault_in_log, judge,
+    };
+
+    /// The old name of [`repair_command`].
+    #[deprecated(note = "use `repair_command`")]
+    #[must_use]
+    pub fn mend(fault: &rehearse_nomad::emulation::Fault, arch: Arch, place: EngineHost) -> String {
+        repair_command(fault, arch, place)
+    }
+}
+
+pub(crate) mod in_engine_release {
+    #[doc(hidden)]
+    pub use rehearse_nomad::advisories::{cautions, is_enterprise};
+}
+
+pub(crate) mod in_local {
+    #[doc(hidden)]
+    pub use crate::local::recreate_hint as anew;
+}
+
+pub(crate) mod in_process {
+    use std::sync::Arc;
+
+    use rehearse_nomad::environment::Environment;
+
+    use crate::docker::{ConnectError, DockerEngine};
+    use crate::process::connect;
+
+    /// What is missing in a cluster of processes, in one line.
+    pub const DIFFERENCE: &str = "the agents run as processes of this machine, without containers: network, CPU, \
+    memory and disk faults need root or Docker";
+
+    /// Returns the Docker engine. If there is none and none was configured, returns an engine that runs
+    /// processes, and reports that.
+    ///
+    /// # Errors
+    /// If an engine is configured or accepts connections, but does not answer; or if this operating system cannot run
+    /// agents without Docker.
+    pub async fn docker_or_processes(
+        environment: &Environment,
+        report: &(dyn Fn(String) + Sync),
+    ) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+        connect(None, environment, None, report).await
+    }
+}
+
+pub(crate) mod in_progress {
+    use crate::progress::{Event, Progress};
+
+    impl Progress {
+        /// The old name of [`Progress::report`].
+        pub fn tell(&self, event: Event) {
+            self.report(event);
+        }
+    }
+}

@@ -34,7 +34,6 @@ pub mod doctor;
 pub mod emulation;
 #[doc(hidden)]
 pub mod engine;
-mod former_names;
 #[doc(hidden)]
 pub mod local;
 mod log_excerpt;
@@ -50,18 +49,16 @@ pub use testcontainers;
 
 pub use rehearse_nomad::client as nomad;
 pub use rehearse_nomad::companion;
-#[doc(hidden)]
-pub use rehearse_nomad::{
-    agent_config, causes, environment, escape, files, owner, poll, slowness, spec, target,
-    time_scale, tls,
-};
 
 pub use self::compat::*;
 #[doc(inline)]
 pub use self::{
     cluster::{Agent, Cluster, ClusterBuilder, StartError},
     engine::{EngineKind, companion::Source},
-    nomad::{Api, ApiError},
+};
+#[doc(inline)]
+pub use rehearse_nomad::{
+    client::{Api, ApiError},
     spec::{AgentName, Arch, Role},
     target::{AgentState, ControlError},
     time_scale::TimeScale,

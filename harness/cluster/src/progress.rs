@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use rehearse_nomad::spec::AgentName;
 
+pub use crate::compat::in_progress::*;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
     /// The agents' program was chosen.

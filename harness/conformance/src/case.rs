@@ -9,7 +9,6 @@ use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::fixture::Fixture;
-use super::former_names;
 
 /// A law is broken, or could not be checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,14 +121,6 @@ impl Case {
     pub(super) const fn needs_several(mut self, role: Role) -> Self {
         self.needs_several = Some(role);
         self
-    }
-
-    /// Returns whether the law's name, a former name of it, or its topic contains this text.
-    #[must_use]
-    pub fn is_named(&self, text: &str) -> bool {
-        self.name.contains(text)
-            || self.section.contains(text)
-            || former_names::contains(self.name, text)
     }
 
     /// Returns the reason if the law does not apply to a version.

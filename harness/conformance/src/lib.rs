@@ -14,8 +14,8 @@
 
 mod answer;
 mod case;
+mod compat;
 mod fixture;
-mod former_names;
 mod run;
 mod sample_jobs;
 mod score;

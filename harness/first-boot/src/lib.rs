@@ -11,6 +11,7 @@
 mod agent;
 pub mod as_written;
 mod attempts;
+mod compat;
 mod container;
 mod disk;
 mod files;
@@ -45,16 +46,13 @@ pub use self::agent::{
     agent_files, consul_denies, consul_joins, is_only_installed, starts_agent, starts_agent_of,
 };
 pub use self::attempts::{IMAGE_CONFIGURES, RUNS_AS, boot};
+pub use self::compat::*;
 pub use self::files::BootFile;
 pub use self::log::{Call, Kind};
 pub use self::scripts::{installs_nomad, nothing_to_run};
 pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
 pub use self::usual::{usual_configuration, usual_configuration_of_both};
-
-/// The former name of [`BootOptions`].
-#[doc(hidden)]
-pub use self::BootOptions as Terms;
 
 /// Returns the missing programs, users and files that made the user data fail.
 #[must_use]

@@ -6,4 +6,4 @@ pub mod attach;
 #[doc(hidden)]
 pub mod aws;
 pub mod cluster;
-mod former_names;
+mod compat;

@@ -14,6 +14,7 @@ pub mod cause_of_end;
 pub mod causes;
 pub mod client;
 pub mod companion;
+mod compat;
 pub mod directory;
 #[doc(hidden)]
 pub mod emulation;
@@ -27,7 +28,6 @@ pub mod exit;
 pub mod files;
 #[doc(hidden)]
 pub mod finding;
-mod former_names;
 #[doc(hidden)]
 pub mod interrupt;
 #[doc(hidden)]

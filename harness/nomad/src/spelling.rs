@@ -1,11 +1,11 @@
 //! Suggests names for unknown ones.
 
-pub use rehearse_hcl::nearest;
+pub use crate::compat::in_spelling::*;
 
 /// Returns ` (did you mean ...?)`, or ` (expected ...)` if no known name is similar.
 #[must_use]
 pub fn suggest<'k>(word: &str, known: impl IntoIterator<Item = &'k str> + Clone) -> String {
-    if let Some(near) = nearest(word, known.clone()) {
+    if let Some(near) = rehearse_hcl::nearest(word, known.clone()) {
         return format!(" (did you mean `{near}`?)");
     }
     let all: Vec<_> = known.into_iter().map(|word| format!("`{word}`")).collect();

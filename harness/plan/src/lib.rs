@@ -4,7 +4,7 @@
 #![doc(hidden)]
 
 pub mod aws;
-mod former_names;
+mod compat;
 pub mod job_check;
 pub mod lint;
 pub mod lists;

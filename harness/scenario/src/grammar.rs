@@ -10,8 +10,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
-pub use rehearse_hcl::nearest;
-pub use rehearse_nomad::spelling::suggest;
+pub use crate::compat::in_grammar::*;
 
 /// A word of the language: a probe, a workload, or a way to choose agents.
 pub struct Word<T: 'static> {
@@ -315,13 +314,13 @@ mod tests {
     #[test]
     fn nearest_finds_typos_but_not_different_words() {
         let known = ["kill", "stop", "pause", "restart"];
-        assert_eq!(nearest("kil", known), Some("kill"));
-        assert_eq!(nearest("klil", known), Some("kill"));
-        assert_eq!(nearest("Restart", known), Some("restart"));
-        assert_eq!(nearest("explode", known), None);
-        assert_eq!(nearest("bogus", ["logs", "group"]), None);
+        assert_eq!(rehearse_hcl::nearest("kil", known), Some("kill"));
+        assert_eq!(rehearse_hcl::nearest("klil", known), Some("kill"));
+        assert_eq!(rehearse_hcl::nearest("Restart", known), Some("restart"));
+        assert_eq!(rehearse_hcl::nearest("explode", known), None);
+        assert_eq!(rehearse_hcl::nearest("bogus", ["logs", "group"]), None);
         assert_eq!(
-            nearest("restrat-engnie", ["restart-engine"]),
+            rehearse_hcl::nearest("restrat-engnie", ["restart-engine"]),
             Some("restart-engine")
         );
     }
@@ -329,10 +328,13 @@ mod tests {
     #[test]
     fn without_a_similar_word_suggest_lists_all_words() {
         assert_eq!(
-            suggest("explode", ["kill", "stop"]),
+            rehearse_nomad::spelling::suggest("explode", ["kill", "stop"]),
             " (expected `kill`, `stop`)"
         );
         let none: [&str; 0] = [];
-        assert_eq!(suggest("explode", none), " (there is none)");
+        assert_eq!(
+            rehearse_nomad::spelling::suggest("explode", none),
+            " (there is none)"
+        );
     }
 }

@@ -8,8 +8,6 @@ mod compat;
 mod failure_kind;
 pub mod fault;
 mod files;
-mod former_names;
-mod former_types;
 #[doc(hidden)]
 pub mod grammar;
 #[doc(hidden)]

@@ -25,7 +25,6 @@ pub use self::progress::has_canaries;
 pub use self::start::{Jobs, Outcome, exit_code};
 pub use self::user_job::{UserJob, ValuesFor, read_values};
 use rehearse_nomad::target::{AgentInfo, Target};
-pub use rehearse_scenario::guard::JobName;
 
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;

@@ -17,7 +17,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_live::attach::{AttachError, Folder, Live, ReadableCluster};
-pub use rehearse_live::attach::{Attached, Description, MachineSearch, Operator, Survey};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::guard::{
     Census, Changes, ClusterHealth, Guard, JobName, LEASE, Lease, LeaseError, Purpose,
@@ -27,6 +26,8 @@ use rehearse_scenario::inventory::Inventory;
 pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
 pub use self::lever::Health;
 pub use self::plan::PlannedRun;
+use rehearse_live::attach::Attached;
+use rehearse_live::attach::Survey;
 use rehearse_live::cluster::{Done, Entry};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};

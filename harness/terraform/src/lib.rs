@@ -13,11 +13,11 @@ mod address;
 mod arguments;
 mod assumptions;
 mod collector;
+mod compat;
 mod data;
 pub mod definition;
 mod fetched;
 mod files;
-mod former_names;
 mod index;
 mod instance;
 mod json;
@@ -40,24 +40,14 @@ use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::{Cause, Value, Why};
 use serde::Serialize;
 
-pub use rehearse_hcl::{Field, Number, Type, eval, source, value};
-#[doc(hidden)]
-pub use rehearse_hcl::{detail, functions, provenance};
-
 #[doc(hidden)]
 pub use self::address::without_keys;
-#[expect(deprecated, reason = "the old name stays available")]
-pub use self::former_names::read_told;
+pub use self::compat::*;
 pub use self::plan_json::{PlanJsonError, STANDARD_INPUT, read_plan_json, read_stream, read_text};
 pub use self::private_files::is_private as is_private_file;
 pub use self::read::{ReadError, read};
 pub use self::resource::{Key, Resource};
 pub use self::variables::{Inputs, Variable, VariableError, VariableOption};
-pub use rehearse_hcl::eval::EvalError;
-
-/// The old name of [`PlanJsonError`].
-#[deprecated(note = "use `PlanJsonError`")]
-pub type ToldError = PlanJsonError;
 
 /// The input from which a configuration was read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

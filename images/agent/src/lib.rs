@@ -11,6 +11,7 @@ mod agent;
 pub mod client;
 pub mod client_agent;
 mod command_line;
+mod compat;
 pub mod config;
 pub mod consensus;
 pub mod deployments;
@@ -38,11 +39,7 @@ pub mod state;
 #[path = "../../tools/src/test_ports.rs"]
 mod test_ports;
 
-pub use rehearse_hcl::{nearest, text as hcl_text, without_mark, without_templates};
-pub use rehearse_jobspec::{BUILT_IN, TIME_SCALE, clock, jobspec, periodic, types, version};
-pub use rehearse_tools::{
-    cloud, docker, grants, plant, processes, selftest, stand_in, tools, workload,
-};
+pub use self::compat::*;
 
 /// Converts a count of `statvfs`, which has 32 bits on macOS.
 fn wide(count: impl Into<u64>) -> u64 {
@@ -55,24 +52,24 @@ type Part = fn(&[String]) -> std::process::ExitCode;
 /// The parts of this program by their first argument. The harness's command contains them, too.
 const PARTS: &[(&str, Part)] = &[
     ("agent", command_line::run_agent),
-    ("workload", workload::run),
-    ("stand-in", stand_in::run),
+    ("workload", rehearse_tools::workload::run),
+    ("stand-in", rehearse_tools::stand_in::run),
     ("ingress", ingress::run),
-    ("net", tools::net),
-    ("data", tools::data),
-    ("client-state", tools::client_state),
-    ("df", tools::df),
-    ("after", tools::after),
-    ("unit", tools::unit::run),
-    ("cloud", cloud::run),
-    ("docker", docker::run),
+    ("net", rehearse_tools::tools::net),
+    ("data", rehearse_tools::tools::data),
+    ("client-state", rehearse_tools::tools::client_state),
+    ("df", rehearse_tools::tools::df),
+    ("after", rehearse_tools::tools::after),
+    ("unit", rehearse_tools::tools::unit::run),
+    ("cloud", rehearse_tools::cloud::run),
+    ("docker", rehearse_tools::docker::run),
     ("artifacts", rehearse_tools::artifacts::run),
     ("relay", rehearse_tools::relay::run),
-    ("supervise", processes::supervise),
-    ("guard", processes::guard),
-    ("namespaces", processes::namespaces),
-    ("selftest", selftest::main),
-    ("grants", |_| grants::main()),
+    ("supervise", rehearse_tools::processes::supervise),
+    ("guard", rehearse_tools::processes::guard),
+    ("namespaces", rehearse_tools::processes::namespaces),
+    ("selftest", rehearse_tools::selftest::main),
+    ("grants", |_| rehearse_tools::grants::main()),
 ];
 
 /// Returns whether a first argument selects a part of this program, and not a command of the harness.
@@ -84,7 +81,7 @@ pub fn is_part(word: &str) -> bool {
 /// Runs the part of the program that `args` selects. They do not contain the program's name.
 #[must_use]
 pub fn main(args: &[String]) -> std::process::ExitCode {
-    processes::end_with_supervisor();
+    rehearse_tools::processes::end_with_supervisor();
     let (part, rest) = match args.split_first() {
         Some((part, rest)) => (part.as_str(), rest),
         None => ("", args),

@@ -5,6 +5,7 @@
 #![doc(hidden)]
 
 pub mod clock;
+mod compat;
 pub mod config;
 pub mod constraint;
 mod hcl1_tokens;
@@ -16,9 +17,7 @@ pub mod types;
 pub mod version;
 pub mod wildcard;
 
-pub use rehearse_hcl::{
-    nearest, percent_encode, text as hcl_text, without_mark, without_templates,
-};
+pub use self::compat::*;
 
 /// The path of the program in containers. Jobs use it.
 pub const BUILT_IN: &str = "/usr/local/bin/rehearse-agent";

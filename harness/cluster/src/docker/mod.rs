@@ -32,6 +32,7 @@ use tokio::io::{AsyncRead, AsyncWrite, Join};
 
 pub use self::error::{DockerError, DockerErrorKind, EngineSaid};
 
+pub use crate::compat::in_docker::*;
 pub(crate) use connect::is_absent;
 pub use connect::{ConnectError, Origin, connect, is_named};
 #[cfg(feature = "simulator")]
@@ -40,10 +41,6 @@ pub use live::Docker;
 pub use login::Login;
 pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};
 pub use subnets::{SubnetTaken, Surroundings, free_subnets};
-
-/// The former name of [`DockerErrorKind`].
-#[doc(hidden)]
-pub use self::DockerErrorKind as Trouble;
 
 /// Labels of a Docker object.
 pub type Labels = BTreeMap<String, String>;

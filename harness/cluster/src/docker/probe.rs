@@ -10,9 +10,7 @@ use futures::StreamExt as _;
 use super::live::{Docker, ask};
 use super::{ContainerPlan, DockerEngine as _, DockerError, DockerErrorKind, Labels, Output};
 
-/// The former name of [`TestProgram`].
-#[doc(hidden)]
-pub use self::TestProgram as Specimen;
+pub use crate::compat::in_docker_probe::*;
 
 /// How long one test may take. It runs a tiny program that prints one line, but the first container of a slow
 /// machine can take a minute.

@@ -10,13 +10,8 @@
 mod probe;
 mod repair;
 
-#[expect(deprecated, reason = "the old name stays available")]
-pub use crate::former_names::mend;
 pub use probe::{ProbeError, probe};
-pub use rehearse_nomad::emulation::{End, Fault, NotWorking, Rates, Working, fault_in_log, judge};
 pub(crate) use repair::qemu_name;
 pub use repair::{EngineHost, repair_command};
 
-/// The former name of [`EngineHost`].
-#[doc(hidden)]
-pub use self::EngineHost as Place;
+pub use crate::compat::in_emulation::*;

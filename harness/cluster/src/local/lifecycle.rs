@@ -141,9 +141,6 @@ impl std::fmt::Debug for LifecycleError {
     }
 }
 
-/// The old name of [`recreate_hint`].
-pub use self::recreate_hint as anew;
-
 /// Returns the command that creates a cluster again.
 #[must_use]
 pub fn recreate_hint(cluster: &str) -> String {

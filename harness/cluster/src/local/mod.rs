@@ -63,6 +63,7 @@ use addresses::Moved;
 use relay::RelayContainer;
 
 pub use self::saved_logs::{folder_for_test, store_secrets};
+pub use crate::compat::in_local::*;
 pub use bring_up::{Options, UpError, bring_up};
 pub use certificates::PaperError;
 pub use conditions::{Missing, Unready};
@@ -70,7 +71,7 @@ pub use engine_restart::RestartError;
 pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record, StateRoot};
 #[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
-pub use lifecycle::{LifecycleError, check, recreate_hint as anew, recreate_hint, tear_down};
+pub use lifecycle::{LifecycleError, check, recreate_hint, tear_down};
 pub use request::ClusterRequest;
 #[doc(hidden)]
 pub use route::ReachError;

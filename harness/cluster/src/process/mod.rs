@@ -27,14 +27,11 @@ use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKi
 
 pub(crate) use self::engine::is_taken;
 pub(crate) use self::store::{private_folder, remove as remove_folder};
+pub use crate::compat::in_process::*;
 pub use crate::docker::processes::Processes;
 
 /// The ID of this engine in a cluster's record, in place of a Docker engine's ID.
 pub const ID: &str = "processes";
-
-/// What is missing in a cluster of processes, in one line.
-pub const DIFFERENCE: &str = "the agents run as processes of this machine, without containers: network, CPU, \
-    memory and disk faults need root or Docker";
 
 /// Reported before jobs can run.
 pub const TASKS: &str = "jobs run as processes of this machine. They get their own environment, home directory and temporary \
@@ -62,19 +59,6 @@ impl Processes {
     pub fn is_supported() -> bool {
         cfg!(target_os = "linux")
     }
-}
-
-/// Returns the Docker engine. If there is none and none was configured, returns an engine that runs
-/// processes, and reports that.
-///
-/// # Errors
-/// If an engine is configured or accepts connections, but does not answer; or if this operating system cannot run
-/// agents without Docker.
-pub async fn docker_or_processes(
-    environment: &Environment,
-    report: &(dyn Fn(String) + Sync),
-) -> Result<Arc<dyn DockerEngine>, ConnectError> {
-    connect(None, environment, None, report).await
 }
 
 /// Where agents run.

@@ -7,6 +7,7 @@
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::journal::{self, Numbered, now};
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
@@ -85,8 +86,6 @@ impl Numbered for Entry {
         self.number
     }
 }
-
-pub use rehearse_nomad::journal::JournalError;
 
 /// The journal of one cluster. No other process can write it at the same time.
 #[derive(Debug)]

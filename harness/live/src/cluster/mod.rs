@@ -37,12 +37,12 @@ use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
 use crate::aws::{AwsError, Instance, InstanceState};
 
+pub use crate::compat::in_cluster::*;
 pub use attachment::{Access, AttachedAgent, Attachment, AttachmentError};
 pub use discovery::{Discovery, Refused, Row, Seen, discover, names_production};
 pub use journal::{Done, Entry, Journal};
 pub(crate) use machines::Shell;
 pub use machines::{LeverError, Machines, Waits};
-pub use rehearse_nomad::journal::JournalError;
 
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]

@@ -34,6 +34,7 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::config::keys::{self, Key};
 use semver::Version;
 
+pub use crate::compat::in_agent_config::*;
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 use adopted::Site;
 pub use adopted::substitutions;
@@ -44,8 +45,6 @@ use hcl::{Tree, expression, list, quote};
 pub use key_fault::doubt;
 pub use key_fault::{KeyFault, KeyFaultKind, fault};
 pub use reported::{ReportedConfig, parse_agent_self};
-/// The old names of [`ReportedConfig`] and [`parse_agent_self`].
-pub use reported::{ReportedConfig as Told, parse_agent_self as told};
 #[doc(hidden)]
 pub use reported::{format_duration, is_reported, remove_reported};
 

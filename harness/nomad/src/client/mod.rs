@@ -19,6 +19,7 @@ mod read_only;
 mod trust;
 pub mod types;
 
+pub use crate::compat::in_client::*;
 pub use api::{Api, ApiConfig, ApiError, Call, SharedAddress};
 #[doc(hidden)]
 pub use api::{DEFAULT_NAMESPACE, LiveAgent};
@@ -31,7 +32,3 @@ pub use query::{Query, Reply};
 #[doc(hidden)]
 pub use read_only::ReadOnlyApi;
 pub use types::Token;
-
-/// The former name of [`SharedAddress`].
-#[doc(hidden)]
-pub use self::SharedAddress as Place;

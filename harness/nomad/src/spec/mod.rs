@@ -27,18 +27,7 @@ pub use self::pull::{Pull, PullError};
 pub use self::subnet::parse_network;
 pub use self::subnet::{Subnet, SubnetError};
 pub use self::validation::{SpecError, SpecProblem};
-
-/// The former name of [`PLACEHOLDER`].
-#[doc(hidden)]
-pub use self::PLACEHOLDER as STAND_IN;
-
-/// The former name of [`PLACEHOLDER_ADDRESS`].
-#[doc(hidden)]
-pub use self::PLACEHOLDER_ADDRESS as STAND_IN_ADDRESS;
-
-/// The former name of [`PLACEHOLDER_INSTANCE`].
-#[doc(hidden)]
-pub use self::PLACEHOLDER_INSTANCE as STAND_IN_INSTANCE;
+pub use crate::compat::in_spec::*;
 
 /// Port of the HTTP API (`nomad/config.go`: 4646).
 pub const HTTP_PORT: u16 = 4646;

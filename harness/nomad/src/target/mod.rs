@@ -25,8 +25,7 @@ pub use self::capability::Capability;
 pub use self::client_task::ClientTask;
 pub use self::engine::EngineInfo;
 pub use self::network::{Line, Traffic, Way};
-/// The old names of [`CertificateKind`] and [`ExecOutput`].
-pub use self::{CertificateKind as Paper, ExecOutput as Said};
+pub use crate::compat::in_target::*;
 
 /// An agent of a running cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -77,10 +77,7 @@ pub use self::user_data::unit::Unit;
 pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
 pub(crate) use self::user_data::{jinja, services};
-
-/// The former name of [`MachineComparison`].
-#[doc(hidden)]
-pub use self::MachineComparison as Witness;
+pub use crate::compat::in_aws::*;
 
 /// The cluster of a configuration.
 #[derive(Clone, Debug, Serialize)]

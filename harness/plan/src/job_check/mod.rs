@@ -42,14 +42,8 @@ pub use self::json::api_job_as_hcl;
 pub use self::recognise::is_job_file;
 pub use self::sources::{JobText, SourceError};
 
-/// The former name of [`CheckOptions`].
-#[doc(hidden)]
-pub use self::CheckOptions as Ground;
-
-/// The former name of [`Position`].
-#[doc(hidden)]
-pub use self::Position as Place;
 pub use self::job_files::{JobFile, JobFileError};
+pub use crate::compat::in_job_check::*;
 
 /// The oldest version that is supported.
 pub const OLDEST: Version = Version::new(1, 1, 0);

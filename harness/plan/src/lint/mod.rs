@@ -44,7 +44,7 @@ pub use self::format::{sarif, text};
 #[doc(hidden)]
 pub use self::obstacles::{Obstacle, ObstacleKind, obstacles};
 pub use self::unknown::OUTDATED;
-pub use crate::job_check::{JobFile, JobFileError};
+pub use crate::compat::in_lint::*;
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -189,7 +189,7 @@ pub fn nomad_version(
 pub fn check(
     configuration: &Configuration,
     cluster: &AwsCluster,
-    jobs: &[JobFile],
+    jobs: &[crate::job_check::JobFile],
 ) -> Vec<Finding> {
     let whole = Subject::new(configuration, cluster, jobs);
     let separate = cluster.separate_clusters();

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
+pub use crate::compat::in_compare_config::*;
 use rehearse_nomad::setting::Path;
 use rehearse_nomad::spec::Role;
 
@@ -69,10 +70,6 @@ pub struct SourcedValue {
     /// The file and line.
     pub place: Option<String>,
 }
-
-/// The old name of [`SourcedValue`].
-#[deprecated(note = "use `SourcedValue`")]
-pub type Said = SourcedValue;
 
 /// The result of a comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

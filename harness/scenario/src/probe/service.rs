@@ -18,9 +18,7 @@ use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 use crate::probe::look::answer;
 
-/// The former name of [`AllocAddress`].
-#[doc(hidden)]
-pub use self::AllocAddress as Place;
+pub use crate::compat::in_probe_service::*;
 
 /// The syntax in scripts.
 pub const WORD: Word<Condition> = Word {

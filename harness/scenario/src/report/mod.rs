@@ -8,11 +8,10 @@ mod full;
 pub(crate) mod html;
 pub(crate) mod inventory;
 mod json;
-mod junit;
+pub(crate) mod junit;
 pub(crate) mod markdown;
 pub(crate) mod notes;
 mod outages;
-mod released;
 pub(crate) mod scheduler;
 #[cfg(test)]
 pub(crate) mod schema;
@@ -31,9 +30,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::scenario::{Incident, Scenario};
 
+pub use crate::compat::in_report::*;
 pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
 pub use json::to_json;
-pub use released::{summary, to_html, to_index, to_junit, to_markdown};
 pub use text::live_line;
 #[doc(hidden)]
 pub use {

@@ -51,8 +51,8 @@ use crate::step::journal::Journal;
 use crate::step::{Ledger, Scene, Step, heal_all, last_check};
 use crate::workload::StopReason;
 
+pub use crate::compat::in_runner::*;
 pub use crate::files::{FolderError, PAGE, write_whole};
-pub use crate::former_types::{Undone, undo_remaining_changes};
 #[doc(hidden)]
 pub use crate::job_test::diagnosis::SUSPECTED;
 #[doc(hidden)]
@@ -68,7 +68,6 @@ pub use inject::inject_and_keep;
 pub use machine::{BusyWatch, MachineLoad};
 #[doc(hidden)]
 pub use recording::RunRecording;
-pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 #[doc(hidden)]
 pub use request::{RunRequest, TestInputs};
 pub use undo::UndoScope;
@@ -90,7 +89,7 @@ pub struct Options {
     /// Whether to keep the jobs if the run does not pass.
     pub keep_failed: bool,
     /// Ends the run early. All faults are healed then, too.
-    pub interrupt: Interrupt,
+    pub interrupt: rehearse_nomad::interrupt::Interrupt,
     /// Is called for every event when it happens.
     pub listener: Option<Listener>,
     /// When this time is over and no fault is active, all steps from the next fault up to the last `stop` are
@@ -108,7 +107,7 @@ impl Options {
             seed,
             folder: None,
             keep_failed: false,
-            interrupt: Interrupt::never(),
+            interrupt: rehearse_nomad::interrupt::Interrupt::never(),
             listener: None,
             until: None,
             notes: Vec::new(),

@@ -15,7 +15,7 @@ use super::{ActiveFault, Left, RunJob};
 use crate::fault::{AnyFault, Fault};
 use crate::mutex::lock;
 
-pub use crate::former_types::{Entry, changes_of_dead_runs};
+pub use crate::compat::in_step_journal::*;
 
 /// A change that a run made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,7 +67,7 @@ pub enum RunChange {
     Other(Change),
 }
 
-/// A line of the journal, like [`Entry`].
+/// A line of the journal.
 #[doc(hidden)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RunEntry {

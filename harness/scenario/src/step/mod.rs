@@ -91,7 +91,7 @@ use crate::pick::Pick;
 use crate::probe::{AnyProbe, Condition, Probe};
 use crate::workload::{Load, Workload};
 
-pub use crate::former_types::Injection;
+pub use crate::compat::in_step::*;
 pub(crate) use active_faults::ActiveFault;
 pub use active_faults::Ledger;
 pub use call::{Call, Certificate, TokenSent};
@@ -780,10 +780,6 @@ steps! {
     does: configure::run(scene, change).await,
     says: write!(f, "{change}");
 }
-
-/// The former name of [`StepPosition`].
-#[doc(hidden)]
-pub use self::StepPosition as Place;
 
 /// Writes a description of the steps inside a step.
 fn write_steps(f: &mut fmt::Formatter<'_>, head: &str, steps: &[Step]) -> fmt::Result {

@@ -36,6 +36,7 @@ use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
+pub use crate::compat::in_client::*;
 pub use allocs::AllocRequestError;
 pub use checks::CheckResult;
 pub use runner::View;
@@ -46,7 +47,6 @@ use crate::drivers::docker::Docker;
 use allocs::Allocs;
 use identity::Identity;
 use registration::Registration;
-pub use rehearse_jobspec::template;
 use store::Store;
 
 /// The client's configuration. The agent fills it from its configuration files.
@@ -138,7 +138,7 @@ pub trait Servers: Send + Sync + 'static {
         node_id: &str,
         secret_id: &str,
         namespace: &str,
-        question: &template::Question,
+        question: &rehearse_jobspec::template::Question,
     ) -> Result<Option<serde_json::Value>, ServersError>;
 }
 

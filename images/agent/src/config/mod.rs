@@ -15,12 +15,13 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+pub use crate::compat::in_config::*;
 pub(crate) use address::resolve;
-use hcl::{Block, Value};
+
 use reader::ConfigRemarks;
 use rehearse_jobspec::config::values;
-pub use rehearse_jobspec::config::{Part, hcl};
 
+use rehearse_jobspec::config::hcl::{Block, Value};
 use rehearse_tools::connection::TlsSettings;
 
 /// The addresses of an agent's services.
@@ -217,11 +218,11 @@ fn read(file: &Path, problems: &mut Vec<String>) -> Option<Block> {
 
 fn parse(text: &str) -> Result<Block, String> {
     if !text.trim_start().starts_with('{') {
-        return hcl::parse(text)
+        return rehearse_jobspec::config::hcl::parse(text)
             .map_err(|e| format!("{}:{}: {}", e.at.line, e.at.column, e.problem));
     }
     let json = serde_json::from_str(text).map_err(|e| format!(" {e}"))?;
-    match hcl::from_json(&json) {
+    match rehearse_jobspec::config::hcl::from_json(&json) {
         Value::Block(block) => Ok(block),
         _ => Err(" expected an object".to_owned()),
     }

@@ -13,14 +13,13 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, killpg};
 use nix::sys::stat::Mode;
 use nix::unistd::{Pid, mkfifo};
-pub use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED as NOT_SIMULATED;
-pub use rehearse_tools::proc::ProcessHandle;
 use rehearse_tools::proc::ProcessStat;
 use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 
 use super::logs::RotatedFile;
 pub use super::logs::Rotation;
+pub use crate::compat::in_drivers_raw_exec::*;
 use rehearse_jobspec::clock;
 use rehearse_tools::task;
 
@@ -116,7 +115,7 @@ impl Exit {
 pub struct Process {
     /// The child process; `None` if the agent started it before a restart.
     child: Option<Child>,
-    handle: ProcessHandle,
+    handle: rehearse_tools::proc::ProcessHandle,
     logs: Vec<tokio::task::JoinHandle<()>>,
 }
 
@@ -157,7 +156,7 @@ impl Process {
         let pid = i32::try_from(id).expect("process IDs are positive i32");
         logs.push(task::spawn(out.file.copy(out.stream)));
         logs.push(task::spawn(err.file.copy(err.stream)));
-        let handle = ProcessHandle {
+        let handle = rehearse_tools::proc::ProcessHandle {
             pid,
             // If it is not visible, it has already ended.
             started: ProcessStat::of(pid).map_or(0, |stat| stat.started),
@@ -172,7 +171,10 @@ impl Process {
     /// Takes over a process that the agent started before a restart, and its output; `None` if it has
     /// ended. Its exit code will be unknown, because only its parent gets that.
     #[must_use]
-    pub fn attach(config: &TaskConfig, handle: ProcessHandle) -> Option<Self> {
+    pub fn attach(
+        config: &TaskConfig,
+        handle: rehearse_tools::proc::ProcessHandle,
+    ) -> Option<Self> {
         if !handle.is_alive() {
             return None;
         }
@@ -189,7 +191,7 @@ impl Process {
 
     /// Returns the data to find it again.
     #[must_use]
-    pub fn handle(&self) -> ProcessHandle {
+    pub fn handle(&self) -> rehearse_tools::proc::ProcessHandle {
         self.handle
     }
 
@@ -328,7 +330,9 @@ pub fn config_problem(
 ) -> Option<String> {
     let keys = || config.into_iter().flat_map(serde_json::Map::keys);
     let given = config.and_then(|c| c.get("command"));
-    let problem = if let Some(key) = keys().find(|k| NOT_SIMULATED.contains(&k.as_str())) {
+    let problem = if let Some(key) =
+        keys().find(|k| rehearse_jobspec::RAW_EXEC_NOT_SIMULATED.contains(&k.as_str()))
+    {
         format!("Not simulated: The argument {key:?} of driver raw_exec.")
     } else if let Some(key) = keys().find(|k| !["command", "args"].contains(&k.as_str())) {
         format!("Invalid label: No argument or block type is named {key:?}.")

@@ -14,12 +14,10 @@ mod servers;
 #[path = "../../../tools/src/connection/trial.rs"]
 pub(crate) mod trial;
 
+pub use crate::compat::in_rpc::*;
 pub(crate) use message::Message;
 pub(crate) use pool::in_gos_words;
 pub use pool::{Pool, RpcError};
-pub use rehearse_tools::connection::{
-    Caller, Kind, Listener, ListenerError, Tls, TlsError, TlsSettings,
-};
 pub use reverse::{Callee, PATH as REVERSE_PATH, Reverse, ReverseError};
 pub use servers::ServerClient;
 

@@ -32,10 +32,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::state::{Plan, State};
 
+pub use crate::compat::in_scheduler::*;
 pub(crate) use diff::combined_meta;
 pub(crate) use ids::EvalRng;
 use rehearse_jobspec::constraint::operand;
-pub use rehearse_jobspec::constraint::{matches_datacenter, meets_constraint, pattern_error};
 pub(crate) use reschedule::has_attempts_left;
 
 /// The scheduler's decisions.

@@ -14,13 +14,13 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::in_state::*;
 pub(crate) use archive::is_of_nomad;
 pub use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
 pub use command::{Applied, Command, DrainChange, Plan};
 pub use evals::Evals;
 
 use rehearse_hcl::duration::Nanos;
-pub use rehearse_jobspec::multierror;
 use rehearse_jobspec::types::{
     AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
     JobSubmission, Namespace, Node, RootKey, ScalingEvent, ServiceInstance, Variable,

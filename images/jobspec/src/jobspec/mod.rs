@@ -36,6 +36,7 @@ pub mod warnings;
 
 use std::collections::BTreeMap;
 
+pub use crate::compat::in_jobspec::*;
 pub use complete::complete;
 pub use defaults::canonicalize;
 pub use encoding::decode;
@@ -43,7 +44,6 @@ pub use hcl1::from_hcl1;
 pub use left_out::{add_missing, fill as add_missing_values};
 #[doc(hidden)]
 pub use line_index::LineIndex;
-pub use rehearse_hcl::duration;
 pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;

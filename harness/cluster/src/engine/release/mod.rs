@@ -34,7 +34,6 @@ pub use download::DownloadError;
 pub(crate) use download::Fetcher;
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
-pub use rehearse_nomad::advisories::{cautions, is_enterprise};
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
 
@@ -43,6 +42,7 @@ use rehearse_nomad::spec::Arch;
 
 use crate::engine::DEFAULT_VERSION;
 
+pub use crate::compat::in_engine_release::*;
 pub use download::shown as printable;
 
 /// Where HashiCorp publishes releases.

@@ -19,7 +19,7 @@ pub(super) fn of_object(object: &Value) -> Items {
     object.as_object().cloned().unwrap_or_default()
 }
 
-pub(super) fn of_texts(texts: &BTreeMap<String, String>) -> Items {
+pub(crate) fn of_texts(texts: &BTreeMap<String, String>) -> Items {
     of_object(&serde_json::json!(texts))
 }
 
@@ -130,7 +130,7 @@ fn is_marked(value: &Value) -> bool {
 }
 
 /// Adds the keys that are missing, so that they can be recognised later.
-pub(super) fn add_made_up(items: &mut Items, made_up: Items) {
+pub(crate) fn add_made_up(items: &mut Items, made_up: Items) {
     for (key, value) in made_up {
         items.entry(key).or_insert(value);
     }
@@ -154,7 +154,7 @@ fn real_keys(items: &Items, own: &Items) -> BTreeSet<String> {
 }
 
 /// Returns whether a variable or a secret has only items that were made up.
-pub(super) fn is_made_up(items: &Items, own: &Items) -> bool {
+pub(crate) fn is_made_up(items: &Items, own: &Items) -> bool {
     real_keys(items, own).is_empty()
 }
 

@@ -2,7 +2,6 @@
 
 use super::Spot;
 
-pub(crate) use rehearse_jobspec::drop_nulls;
 use serde_json::Value;
 
 /// Returns the items of a list; an empty slice if there is no list.

@@ -15,7 +15,7 @@ mod diff;
 mod exec;
 mod features;
 mod folders;
-mod items;
+pub(crate) mod items;
 mod job_file;
 pub mod json;
 mod left_out;
@@ -25,7 +25,7 @@ mod own_program;
 mod places;
 mod profile;
 mod programs;
-mod provided;
+pub(crate) mod provided;
 pub(crate) mod queries;
 mod services;
 mod shape;
@@ -58,17 +58,16 @@ pub use features::{ClusterFeatures, Production};
 pub use folders::place_of_copy;
 pub use job_file::{JobFile, Prepared, prepare, written_api_job};
 pub use profile::Profile;
-pub use provided::{
-    create_given_variables, create_variables, provide_variables, remove_variables, write_policy,
-};
+pub use provided::{create_given_variables, provide_variables, remove_variables, write_policy};
 pub use queries::check_services;
 pub use shape::Shape;
 pub use source_map::{Outline, Spot};
 pub use substitute::Substitute;
 pub use template_change::TemplateChange;
 pub use template_data::Variables;
-pub use together::{fit_to_each_other, fit_together};
+pub use together::fit_to_each_other;
 
+pub use crate::compat::in_job_adapt::*;
 pub(crate) use assumption::{STAND_INS, TASK_WORKS};
 pub(crate) use containers::NETWORK_TASK;
 pub(crate) use coverage::{Coverage, TaskRun};
@@ -100,7 +99,7 @@ impl fmt::Display for Difference {
     }
 }
 
-/// A job that the cluster can run, with the type of each change. Unlike [`AdaptedJob`], it may get more fields.
+/// A job that the cluster can run, with the type of each change.
 #[derive(Clone, Debug, Default)]
 pub struct FittedJob {
     /// The job in the API's format.
@@ -160,19 +159,6 @@ impl FittedJob {
     }
 }
 
-/// A job that the cluster can run.
-#[derive(Clone, Debug, PartialEq)]
-pub struct AdaptedJob {
-    /// The job in the API's format.
-    pub job: Value,
-    /// The differences from its file.
-    pub differences: Vec<Difference>,
-    /// Tasks that are replaced by the built-in workload, e.g. `web.server`.
-    pub stand_ins: Vec<String>,
-    /// Nomad variables that its templates need, with values for those that do not exist.
-    pub variables: Variables,
-}
-
 /// A parsed job that is not adapted to a cluster yet.
 #[derive(Clone, Debug)]
 pub struct ParsedJob {
@@ -184,7 +170,7 @@ pub struct ParsedJob {
 }
 
 /// Parses a job's file for simulated agents. Parts that they ignore are removed, and reported by
-/// [`ParsedJob::fit`].
+/// [`ParsedJob::fitted`].
 ///
 /// # Errors
 /// All errors for which Nomad itself would refuse the file.
@@ -203,12 +189,6 @@ impl ParsedJob {
             content: None,
             changes: Changes::default(),
         }
-    }
-
-    /// Has no effect: [`Outline`] has the lines of a file.
-    #[must_use]
-    pub fn of_file(self, _source: &str, _values: &Values) -> Self {
-        self
     }
 
     /// Returns the job for Nomad's validation: as written, but without what only production has.
@@ -244,19 +224,7 @@ impl ParsedJob {
         containers::images(&self.job)
     }
 
-    /// Adapts it to a cluster.
-    #[must_use]
-    pub fn fit(self, features: &ClusterFeatures) -> AdaptedJob {
-        let fitted = self.fitted(features);
-        AdaptedJob {
-            variables: provided::needed_variables(&fitted.job),
-            differences: fitted.changes.differences(),
-            job: fitted.job,
-            stand_ins: fitted.stand_ins,
-        }
-    }
-
-    /// Like [`Self::fit`], with the type of each change.
+    /// Adapts the job to a cluster.
     #[must_use]
     pub fn fitted(self, features: &ClusterFeatures) -> FittedJob {
         let mut adapted = fit(self.job, self.changes, features);

@@ -10,7 +10,7 @@ use super::items::{self, Items};
 use super::json::text;
 use super::queries::{self, namespace};
 use super::template_data::Variables;
-use super::{AdaptedJob, ClusterFeatures, Fact, FittedJob};
+use super::{ClusterFeatures, Fact, FittedJob};
 
 /// The key in a job's metadata that lists the variables that were created for it.
 const CREATED_VARIABLES: &str = "rehearse_variables";
@@ -24,7 +24,7 @@ fn variable_queries(job: &Value) -> Vec<queries::Query<'_>> {
 }
 
 /// Returns the variables that the templates of a job read, with made-up values.
-pub(super) fn needed_variables(job: &Value) -> Variables {
+pub(crate) fn needed_variables(job: &Value) -> Variables {
     let mut variables = Variables::new();
     for query in variable_queries(job) {
         variables
@@ -110,7 +110,7 @@ async fn needs_policy(api: &Api, job: &Value) -> Result<bool, ApiError> {
 }
 
 /// Lets a job read these paths, and lists in its metadata what must be removed with it.
-async fn record_and_grant(
+pub(crate) async fn record_and_grant(
     api: &Api,
     job: &mut Value,
     created: BTreeSet<String>,
@@ -129,34 +129,6 @@ async fn record_and_grant(
         job["Meta"][CREATED_VARIABLES] = json!(Vec::from_iter(created).join(","));
     }
     Ok(())
-}
-
-/// Creates the variables that are missing, and lets the job read them. Values in `given` are always set. Unlike
-/// [`provide_variables`], it does not say what it assumes.
-///
-/// # Errors
-/// [`ApiError`].
-pub async fn create_variables(
-    api: &Api,
-    adapted: &mut AdaptedJob,
-    given: &Variables,
-) -> Result<(), ApiError> {
-    let mut created = BTreeSet::new();
-    for (path, read) in &adapted.variables {
-        let (before, read) = (read_variable(api, path).await?, items::of_texts(read));
-        if items::is_made_up(&before, &read) {
-            let mut items = before.clone();
-            items::add_made_up(&mut items, read);
-            if items != before {
-                write_variable(api, path, &items).await?;
-            }
-            created.insert(path.clone());
-        }
-    }
-    let mut needed = given.clone();
-    needed.retain(|path, _| adapted.variables.contains_key(path));
-    create_given_variables(api, &needed).await?;
-    record_and_grant(api, &mut adapted.job, created.clone(), &created).await
 }
 
 /// Creates variables from the user that no template needs, because programs may read them.
@@ -207,7 +179,7 @@ fn ignore_not_found<T>(answer: Result<T, ApiError>) -> Result<(), ApiError> {
 }
 
 /// A variable that does not exist has no items.
-async fn read_variable(api: &Api, path: &str) -> Result<Items, ApiError> {
+pub(crate) async fn read_variable(api: &Api, path: &str) -> Result<Items, ApiError> {
     match get(api, &format!("var/{path}")).await {
         Ok(variable) => Ok(items::of_object(&variable["Items"])),
         Err(error) if error.status() == Some(404) => Ok(Items::new()),
@@ -215,7 +187,7 @@ async fn read_variable(api: &Api, path: &str) -> Result<Items, ApiError> {
     }
 }
 
-async fn write_variable(api: &Api, path: &str, items: &Items) -> Result<(), ApiError> {
+pub(crate) async fn write_variable(api: &Api, path: &str, items: &Items) -> Result<(), ApiError> {
     let body = json!({ "Path": path, "Items": items });
     let written = api
         .put::<Value>(&format!("var/{path}"), &Query::default(), &body)

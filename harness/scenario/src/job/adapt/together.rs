@@ -11,30 +11,10 @@ use super::json::{list, list_mut, remove_fields, text};
 use super::places::candidates;
 use super::queries::namespace;
 use super::tasks::DOCKER;
-use super::{AdaptedJob, ChangeKind, Changes, ClusterFeatures, Fact, FittedJob, Spot};
+use super::{ChangeKind, Changes, ClusterFeatures, Fact, FittedJob, Spot};
 
 /// With Consul, each client has a name server here.
 const DNS_PORT: u64 = 53;
-
-/// Like [`fit_to_each_other`], without the types of the changes.
-pub fn fit_together(jobs: &mut [(String, &mut AdaptedJob)], features: &ClusterFeatures) {
-    let mut fitted: Vec<_> = jobs
-        .iter()
-        .map(|(_, adapted)| FittedJob {
-            job: adapted.job.clone(),
-            stand_ins: adapted.stand_ins.clone(),
-            ..FittedJob::default()
-        })
-        .collect();
-    fit_to_each_other(
-        &mut Vec::from_iter(jobs.iter().map(|(file, _)| file.as_str()).zip(&mut fitted)),
-        features,
-    );
-    for ((_, adapted), fitted) in jobs.iter_mut().zip(fitted) {
-        adapted.job = fitted.job;
-        adapted.differences.extend(fitted.changes.differences());
-    }
-}
 
 /// Adapts jobs to each other that run on one cluster. Each has the name of its file.
 pub fn fit_to_each_other(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFeatures) {
@@ -369,6 +349,7 @@ mod tests {
     use rehearse_jobspec::types::Node;
 
     use super::*;
+    use crate::job::adapt::{AdaptedJob, fit_together};
 
     fn features() -> ClusterFeatures {
         let node = |id: &str| Node {

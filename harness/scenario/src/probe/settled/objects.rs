@@ -7,7 +7,6 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::job::JobName;
-pub(super) use rehearse_nomad::client::cause::Eval;
 use rehearse_nomad::client::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
 
 use crate::probe::health::{self, Checks, Health};

@@ -19,7 +19,6 @@ use super::allocations::Allocation;
 
 pub use index::{RenderedJobTable, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
-pub(crate) use rehearse_nomad::escape::html as escaped;
 
 /// Returns the page of one run.
 #[must_use]

@@ -1,6 +1,6 @@
 //! The common frame of all pages.
 
-pub(crate) use rehearse_nomad::escape::html as escaped;
+use rehearse_nomad::escape::html as escaped;
 
 /// Returns a complete page. Its content security policy forbids scripts and external files, so a script that
 /// somehow got into the page, e.g. in a name, would not run.

@@ -10,8 +10,9 @@ use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::listing::{self, Reason};
+use rehearse_plan::job_check::JobFile;
 use rehearse_plan::job_check::is_job_file;
-use rehearse_plan::lint::{self, Finding, JobFile, Severity};
+use rehearse_plan::lint::{self, Finding, Severity};
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;

@@ -1,4 +1,8 @@
-//! Former names of laws, from version 0.1.0. `rehearse conformance --filter` still accepts them.
+//! The paths and names of earlier releases, and the functions that only their users call. No other code uses them.
+//!
+//! The crate's root offers the items of this file. A module `a::b` offers those of `in_a_b`.
+//!
+//! `rehearse conformance --filter` still accepts the names that checks had before.
 
 /// Returns each former name with the current one.
 fn names() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -7,8 +11,16 @@ fn names() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// Returns whether a former name of this law contains the text.
-pub(super) fn contains(law: &str, text: &str) -> bool {
+fn contains(law: &str, text: &str) -> bool {
     names().any(|(former, current)| current == law && former.contains(text))
+}
+
+impl crate::Case {
+    /// Returns whether the law's name, a former name of it, or its topic contains this text.
+    #[must_use]
+    pub fn is_named(&self, text: &str) -> bool {
+        self.name.contains(text) || self.section.contains(text) || contains(self.name, text)
+    }
 }
 
 #[cfg(test)]
