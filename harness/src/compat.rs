@@ -31,6 +31,16 @@ pub mod terraform {
     pub use rehearse_terraform::*;
 }
 
+pub(crate) mod in_matrix {
+    #[doc(hidden)]
+    pub use crate::matrix::{CellTrigger as Occasion, MatrixCell as Cell};
+}
+
+pub(crate) mod in_settings {
+    #[doc(hidden)]
+    pub use crate::settings::ProjectSetting as Setting;
+}
+
 pub(crate) mod in_target {
     #[doc(hidden)]
     pub use rehearse_cluster::local as docker;

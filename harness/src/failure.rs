@@ -10,19 +10,19 @@ use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_cluster::local::as_written::FilesError;
 use rehearse_cluster::local::snapshot::SnapshotError;
 use rehearse_cluster::local::{
-    FolderError, LifecycleError, OpenError, ReachError, SweepError, UpError,
+    ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError, UpError,
 };
 use rehearse_first_boot::BootError;
 use rehearse_first_boot::from_terraform::FromError;
 use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_live::attach::AttachError;
 use rehearse_live::aws::AwsError;
-use rehearse_live::cluster::{AccessError, AttachmentError, LeverError};
+use rehearse_live::cluster::{AccessError, AttachmentError, MachineError};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::{causes, escape};
-use rehearse_scenario::scenario::Problem;
+use rehearse_scenario::scenario::ScenarioProblem;
 
 use crate::excerpt::Excerpts;
 
@@ -116,7 +116,7 @@ impl Failure {
 
     /// Like [`Self::in_files`]. `text_of` returns the text of a file that was already read.
     pub fn of_problems<'t>(
-        problems: &[Problem],
+        problems: &[ScenarioProblem],
         text_of: impl Fn(&str) -> Option<&'t str>,
     ) -> Self {
         let mut excerpts = Excerpts::default();
@@ -176,7 +176,7 @@ impl Failure {
             _ => self.error.downcast_ref()?,
         };
         match folder {
-            FolderError::Absent { name } => Some(name),
+            ClusterFolderError::Absent { name } => Some(name),
             _ => None,
         }
     }
@@ -283,9 +283,9 @@ fn engine_code(error: &EngineError) -> Exit {
     }
 }
 
-fn folder_code(error: &FolderError) -> Exit {
+fn folder_code(error: &ClusterFolderError) -> Exit {
     match error {
-        FolderError::Absent { .. } | FolderError::Busy { .. } => Exit::WrongInput,
+        ClusterFolderError::Absent { .. } | ClusterFolderError::Busy { .. } => Exit::WrongInput,
         _ => Exit::MachineProblem,
     }
 }
@@ -330,8 +330,8 @@ impl From<OpenError> for Failure {
     }
 }
 
-impl From<ReachError> for Failure {
-    fn from(error: ReachError) -> Self {
+impl From<ClusterUnreachable> for Failure {
+    fn from(error: ClusterUnreachable) -> Self {
         Self::new(Exit::MachineProblem, Some(error.hint()), error)
     }
 }
@@ -352,8 +352,8 @@ impl From<LifecycleError> for Failure {
     }
 }
 
-impl From<FolderError> for Failure {
-    fn from(error: FolderError) -> Self {
+impl From<ClusterFolderError> for Failure {
+    fn from(error: ClusterFolderError) -> Self {
         Self::new(folder_code(&error), error.hint(), error)
     }
 }
@@ -444,11 +444,11 @@ impl From<AccessError> for Failure {
     }
 }
 
-impl From<LeverError> for Failure {
-    fn from(error: LeverError) -> Self {
+impl From<MachineError> for Failure {
+    fn from(error: MachineError) -> Self {
         let code = match error {
-            LeverError::Refused(_) | LeverError::NoAgent { .. } => Exit::WrongInput,
-            LeverError::Journal(error) => return error.into(),
+            MachineError::Refused(_) | MachineError::NoAgent { .. } => Exit::WrongInput,
+            MachineError::Journal(error) => return error.into(),
             _ => Exit::MachineProblem,
         };
         Self::new(code, error.hint(), error)

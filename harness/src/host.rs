@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::local::{ClusterRequest, StateRoot};
 use rehearse_cluster::process;
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::Listener;
+use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::runner::{MachineLoad, TestInputs};
 
 use crate::failure::Failure;
@@ -26,14 +25,14 @@ pub trait Printer: Send + Sync {
         false
     }
     /// Shows how a cluster is created or removed, until the result is dropped.
-    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync>;
+    fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync>;
     /// Returns what shows the events of a run, if they are shown.
-    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener>;
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<TimelineListener>;
 }
 
 /// What the library needs of the program that calls it.
 #[derive(Clone, Copy)]
-pub struct Host<'h> {
+pub struct CallingProgram<'h> {
     pub environment: &'h Environment,
     pub printer: &'h dyn Printer,
     /// Returns a future that ends when the user interrupts the program.
@@ -41,7 +40,7 @@ pub struct Host<'h> {
     pub test: &'h TestInputs,
 }
 
-impl Host<'_> {
+impl CallingProgram<'_> {
     pub(crate) fn root(&self) -> StateRoot {
         StateRoot::new(&self.environment.state_root)
     }
@@ -50,7 +49,7 @@ impl Host<'_> {
     pub async fn connect(
         &self,
         request: &ClusterRequest,
-    ) -> Result<Arc<dyn DockerEngine>, Failure> {
+    ) -> Result<Arc<dyn AgentRuntime>, Failure> {
         let print = |note: String| self.printer.message(&format!("note: {note}"));
         Ok(process::connect(
             request.runtime,

@@ -3,22 +3,22 @@
 
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
 use rehearse_nomad::agent_config::fault;
-use rehearse_plan::job_check::{self, CheckOptions, Finding, Severity};
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_plan::job_check::{self, CheckOptions, JobFinding, JobFindingSeverity};
+use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 use semver::Version;
 
 /// `check` returns the findings of `job check` for a version. A mistake that the newest version rejects, too, is no reason.
-pub fn for_job(check: impl Fn(&Version) -> Vec<Finding>) -> Option<String> {
+pub fn for_job(check: impl Fn(&Version) -> Vec<JobFinding>) -> Option<String> {
     let mut errors = check(&DEFAULT_VERSION);
-    errors.retain(|finding| finding.severity == Severity::Error);
+    errors.retain(|finding| finding.severity == JobFindingSeverity::Error);
     if errors.is_empty() {
         return None;
     }
 
     for remaining in check(&release::newest()) {
-        if remaining.severity == Severity::Error {
+        if remaining.severity == JobFindingSeverity::Error {
             errors.retain(|error| error.place != remaining.place);
         }
     }
@@ -56,8 +56,8 @@ fn for_step(step: &Step) -> Option<String> {
 }
 
 /// Looks at the files that the user data of `--from` has written.
-pub fn for_agents(agents: &[AgentFiles]) -> Option<String> {
-    let mut keys = agents.iter().flat_map(AgentFiles::keys);
+pub fn for_agents(agents: &[UserAgentConfig]) -> Option<String> {
+    let mut keys = agents.iter().flat_map(UserAgentConfig::keys);
     keys.find_map(|key| for_setting(&key))
 }
 
@@ -92,7 +92,7 @@ mod tests {
             ("acl { enabeld = true }", false),
             ("server { retry_join = [] }", false),
         ] {
-            let agent = AgentFiles {
+            let agent = UserAgentConfig {
                 name: "a".to_owned(),
                 files: vec![("/etc/nomad.d/a.hcl".to_owned(), text.to_owned())],
             };

@@ -12,9 +12,11 @@ use hcl_edit::expr::Expression;
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use rehearse_hcl::text;
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::scenario::Problem;
+use rehearse_scenario::scenario::ScenarioProblem;
 
 use crate::runs::CONFIRMATIONS;
+
+pub use crate::compat::in_settings::*;
 
 /// Prefix of all environment variables that set an option.
 pub const PREFIX: &str = "REHEARSE_";
@@ -78,7 +80,7 @@ pub fn key(long: &str) -> String {
 
 /// An option that the file sets.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Setting {
+pub struct ProjectSetting {
     /// The command whose block contains it, e.g. `["job", "run"]`. Empty if it applies to all commands.
     pub path: Vec<String>,
     /// The option's name, as written in the file.
@@ -111,8 +113,8 @@ pub fn read(
     file: &str,
     text: &str,
     command: &Command,
-    refused: &dyn Fn(&Setting) -> Option<String>,
-) -> Result<Vec<Setting>, SettingsError> {
+    refused: &dyn Fn(&ProjectSetting) -> Option<String>,
+) -> Result<Vec<ProjectSetting>, SettingsError> {
     read_with_positions(file, text, command, refused)
         .map_err(|problems| SettingsError(problems.iter().map(ToString::to_string).collect()))
 }
@@ -123,9 +125,10 @@ pub fn read_with_positions(
     file: &str,
     text: &str,
     command: &Command,
-    refused: &dyn Fn(&Setting) -> Option<String>,
-) -> Result<Vec<Setting>, Vec<Problem>> {
-    let body = text::parse_body(text).map_err(|error| vec![Problem::syntax(file, error)])?;
+    refused: &dyn Fn(&ProjectSetting) -> Option<String>,
+) -> Result<Vec<ProjectSetting>, Vec<ScenarioProblem>> {
+    let body =
+        text::parse_body(text).map_err(|error| vec![ScenarioProblem::syntax(file, error)])?;
     let mut reader = Reader {
         file,
         text,
@@ -146,14 +149,14 @@ struct Reader<'a> {
     file: &'a str,
     text: &'a str,
     root: &'a Command,
-    refused: &'a dyn Fn(&Setting) -> Option<String>,
-    settings: Vec<Setting>,
-    problems: Vec<Problem>,
+    refused: &'a dyn Fn(&ProjectSetting) -> Option<String>,
+    settings: Vec<ProjectSetting>,
+    problems: Vec<ScenarioProblem>,
 }
 
 impl Reader<'_> {
-    fn at(&self, part: &impl Span, message: impl Into<String>) -> Problem {
-        Problem::at(self.file, self.text, part.span(), message)
+    fn at(&self, part: &impl Span, message: impl Into<String>) -> ScenarioProblem {
+        ScenarioProblem::at(self.file, self.text, part.span(), message)
     }
 
     fn body(&mut self, body: &Body, command: &Command, path: &[String]) {
@@ -166,7 +169,12 @@ impl Reader<'_> {
         }
     }
 
-    fn block(&mut self, block: &Block, command: &Command, path: &[String]) -> Result<(), Problem> {
+    fn block(
+        &mut self,
+        block: &Block,
+        command: &Command,
+        path: &[String],
+    ) -> Result<(), ScenarioProblem> {
         let name = block.ident.as_str();
         if let Some(label) = block.labels.first() {
             return Err(self.at(label, format!("`{name}` takes no label")));
@@ -185,7 +193,7 @@ impl Reader<'_> {
         attribute: &Attribute,
         command: &Command,
         path: &[String],
-    ) -> Result<(), Problem> {
+    ) -> Result<(), ScenarioProblem> {
         let name = key(attribute.key.as_str());
         let own_key = key_in(command, &name);
         let mut users = options_below(command, path);
@@ -213,8 +221,8 @@ impl Reader<'_> {
             self.check_value(command, (&name, arg), &attribute.value, &values)
                 .map_err(|message| self.at(&attribute.value, message))?;
         }
-        let Problem { line, column, .. } = self.at(&attribute.key, "");
-        let setting = Setting {
+        let ScenarioProblem { line, column, .. } = self.at(&attribute.key, "");
+        let setting = ProjectSetting {
             path: path.to_vec(),
             key: own_key,
             values,

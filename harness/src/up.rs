@@ -1,23 +1,23 @@
 //! Starts one cluster, for `rehearse up` and for tests.
 
-use rehearse_cluster::local::{ClusterRequest, DockerCluster};
-use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_cluster::local::{ClusterRequest, LocalCluster};
+use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::target::Target as _;
 
-use crate::deploy::Files;
+use crate::deploy::UserJobFiles;
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform, brief};
-use crate::host::Host;
+use crate::host::CallingProgram;
 use crate::runs::ignored_settings;
 
 /// A cluster that is ready.
-pub struct Started {
-    pub cluster: DockerCluster,
+pub struct ReadyCluster {
+    pub cluster: LocalCluster,
     /// What the boot of its Terraform configuration has tested.
-    pub coverage: Option<Coverage>,
+    pub coverage: Option<ConfigurationCoverage>,
 }
 
-impl Started {
+impl ReadyCluster {
     /// Returns why it does not show that the same cluster comes up with real Nomad on AWS.
     pub fn weakness(&self) -> Option<String> {
         let simulated = self
@@ -27,7 +27,7 @@ impl Started {
             .then_some("the agents are simulated");
         self.coverage
             .as_ref()
-            .and_then(Coverage::weakness)
+            .and_then(ConfigurationCoverage::weakness)
             .or(simulated)
             .map(str::to_owned)
     }
@@ -37,9 +37,9 @@ impl Started {
 pub async fn start(
     mut request: ClusterRequest,
     from: Option<&Terraform>,
-    jobs: Option<&Files>,
-    host: &Host<'_>,
-) -> Result<Started, Failure> {
+    jobs: Option<&UserJobFiles>,
+    host: &CallingProgram<'_>,
+) -> Result<ReadyCluster, Failure> {
     let mut source = None;
     if let Some(terraform) = from {
         source = Some(ExecutedConfiguration::read(terraform, &mut request, host).await?);
@@ -80,5 +80,5 @@ pub async fn start(
     for warning in ignored_settings::warnings(&cluster).await {
         host.printer.message(&format!("warning: {warning}"));
     }
-    Ok(Started { cluster, coverage })
+    Ok(ReadyCluster { cluster, coverage })
 }

@@ -14,11 +14,31 @@ pub use rehearse_nomad::{
 pub(crate) mod in_docker {
     #[doc(hidden)]
     pub use crate::docker::DockerErrorKind as Trouble;
+    #[doc(hidden)]
+    pub use crate::docker::{
+        AgentRuntime as DockerEngine, ContainerExit as Death, ContainerLimits as Limits,
+        ExecChunk as Output, NetworkAttachment as Attachment, RegistryLogin as Login,
+        RunningExec as Running, UsedAddresses as Surroundings,
+    };
+}
+
+pub(crate) mod in_docker_archive {
+    #[doc(hidden)]
+    pub use crate::docker::archive::{ArchiveContent as Content, ArchiveMember as Member};
 }
 
 pub(crate) mod in_docker_probe {
     #[doc(hidden)]
     pub use crate::docker::probe::TestProgram as Specimen;
+    #[doc(hidden)]
+    pub use crate::docker::probe::{
+        TestContainerPrivilege as Privilege, TestContainerResult as Trial,
+    };
+}
+
+pub(crate) mod in_doctor {
+    #[doc(hidden)]
+    pub use crate::doctor::{DoctorFinding as Finding, DoctorSeverity as Level};
 }
 
 pub(crate) mod in_emulation {
@@ -29,18 +49,30 @@ pub(crate) mod in_emulation {
     use crate::emulation::{EngineHost, repair_command};
     #[doc(hidden)]
     pub use rehearse_nomad::emulation::{
-        End, Fault, NotWorking, Rates, Working, fault_in_log, judge,
+        BrokenEmulation as NotWorking, EmulationFailure as Fault, EmulationProbeEnd as End,
+        EmulationSpeed as Rates, WorkingEmulation as Working, fault_in_log, judge,
     };
 
     /// The old name of [`repair_command`].
     #[deprecated(note = "use `repair_command`")]
     #[must_use]
-    pub fn mend(fault: &rehearse_nomad::emulation::Fault, arch: Arch, place: EngineHost) -> String {
+    pub fn mend(
+        fault: &rehearse_nomad::emulation::EmulationFailure,
+        arch: Arch,
+        place: EngineHost,
+    ) -> String {
         repair_command(fault, arch, place)
     }
 }
 
+pub(crate) mod in_engine {
+    #[doc(hidden)]
+    pub use crate::engine::{AgentProgram as Program, UpgradeProgram as Next};
+}
+
 pub(crate) mod in_engine_release {
+    #[doc(hidden)]
+    pub use crate::engine::release::{DownloadProgress as Progress, DownloadStage as Stage};
     #[doc(hidden)]
     pub use rehearse_nomad::advisories::{cautions, is_enterprise};
 }
@@ -48,6 +80,18 @@ pub(crate) mod in_engine_release {
 pub(crate) mod in_local {
     #[doc(hidden)]
     pub use crate::local::recreate_hint as anew;
+    #[doc(hidden)]
+    pub use crate::local::{
+        BringUpOptions as Options, ClusterFolder as Folder, ClusterFolderError as FolderError,
+        ClusterLock as Lock, ClusterRecord as Record, LocalCluster as DockerCluster,
+        LocalClusterState as Health, NotReadyError as Unready, RemovedObjects as Swept,
+        StartPhase as Phase, SweepResult as Sweep,
+    };
+}
+
+pub(crate) mod in_pki {
+    #[doc(hidden)]
+    pub use crate::pki::{PkiFinding as Finding, PkiReport as Report};
 }
 
 pub(crate) mod in_process {
@@ -55,7 +99,9 @@ pub(crate) mod in_process {
 
     use rehearse_nomad::environment::Environment;
 
-    use crate::docker::{ConnectError, DockerEngine};
+    use crate::docker::{AgentRuntime, ConnectError};
+    #[doc(hidden)]
+    pub use crate::process::ProcessRuntime as Processes;
     use crate::process::connect;
 
     /// What is missing in a cluster of processes, in one line.
@@ -71,17 +117,19 @@ pub(crate) mod in_process {
     pub async fn docker_or_processes(
         environment: &Environment,
         report: &(dyn Fn(String) + Sync),
-    ) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+    ) -> Result<Arc<dyn AgentRuntime>, ConnectError> {
         connect(None, environment, None, report).await
     }
 }
 
 pub(crate) mod in_progress {
-    use crate::progress::{Event, Progress};
+    use crate::progress::{ProgressEvent, ProgressReporter};
+    #[doc(hidden)]
+    pub use crate::progress::{ProgressEvent as Event, ProgressReporter as Progress};
 
-    impl Progress {
-        /// The old name of [`Progress::report`].
-        pub fn tell(&self, event: Event) {
+    impl ProgressReporter {
+        /// The old name of [`ProgressReporter::report`].
+        pub fn tell(&self, event: ProgressEvent) {
             self.report(event);
         }
     }

@@ -20,7 +20,7 @@ use std::time::Duration;
 use rehearse_nomad::agent_config::{CONFIG_DIR, DATA_DIR, DENIED_FINGERPRINTS, alloc_mounts_line};
 use rehearse_nomad::client::{Api, ApiConfig, ApiError};
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::spec::{Arch, HTTP_PORT};
 use rehearse_nomad::target::EngineInfo;
 use semver::Version;
@@ -29,8 +29,8 @@ use testcontainers::core::{ContainerPort, CopyToContainer, WaitFor};
 use testcontainers::{ContainerAsync, ContainerRequest, Image, ImageExt as _, TestcontainersError};
 
 use crate::docker::{self, ConnectError, labels};
-use crate::engine::{self, AGENT_USER, EngineError, EngineRequest, Program};
-use crate::progress::Progress;
+use crate::engine::{self, AGENT_USER, AgentProgram, EngineError, EngineRequest};
+use crate::progress::ProgressReporter;
 
 /// How long a development agent may take until it has elected itself and its node is ready. Nomad's
 /// election takes 1 to 2 s, and a client's first heartbeat comes 0 to 10 s later.
@@ -64,7 +64,7 @@ pub enum DevAgentError {
 /// 127.0.0.1 only. Without it, `testcontainers` publishes the API on all addresses.
 #[derive(Clone, Debug)]
 pub struct DevAgent {
-    program: Program,
+    program: AgentProgram,
     name: String,
     tag: String,
     /// The reaper and `rehearse sweep` find its containers by this.
@@ -106,7 +106,7 @@ impl DevAgent {
     ) -> Result<Self, DevAgentError> {
         let arch = Arch::host().ok_or(DevAgentError::Arch)?;
         let docker = docker::connect(environment).await?;
-        let silent = Progress::silent();
+        let silent = ProgressReporter::silent();
         let program = engine::provide(request, arch, environment, &docker, &silent).await?;
         let (name, tag) = program
             .image
@@ -175,13 +175,15 @@ impl DevAgent {
             "the agent's node is ready",
             || async {
                 match api.nodes().await {
-                    Ok(nodes) if nodes.iter().any(|node| node.status == "ready") => Look::Done(()),
-                    Ok(nodes) => Look::NotYet(match nodes.first() {
+                    Ok(nodes) if nodes.iter().any(|node| node.status == "ready") => {
+                        PollOutcome::Done(())
+                    }
+                    Ok(nodes) => PollOutcome::NotYet(match nodes.first() {
                         Some(node) => format!("its node is {}", node.status),
                         None => "no node has registered".to_owned(),
                     }),
                     // Until the agent listens, the port refuses connections.
-                    Err(error) => Look::NotYet(error.to_string()),
+                    Err(error) => PollOutcome::NotYet(error.to_string()),
                 }
             },
         )

@@ -8,7 +8,7 @@ use rehearse_nomad::spec::AgentName;
 pub use crate::compat::in_progress::*;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Event {
+pub enum ProgressEvent {
     /// The agents' program was chosen.
     Engine {
         /// The program's name, as every output shows it.
@@ -55,18 +55,18 @@ pub enum Event {
 
 /// Passes events to a listener.
 #[derive(Clone)]
-pub struct Progress(Arc<dyn Fn(Event) + Send + Sync>);
+pub struct ProgressReporter(Arc<dyn Fn(ProgressEvent) + Send + Sync>);
 
-impl std::fmt::Debug for Progress {
+impl std::fmt::Debug for ProgressReporter {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Progress(..)")
     }
 }
 
-impl Progress {
+impl ProgressReporter {
     /// Calls `listener` for each event.
     #[must_use]
-    pub fn new(listener: impl Fn(Event) + Send + Sync + 'static) -> Self {
+    pub fn new(listener: impl Fn(ProgressEvent) + Send + Sync + 'static) -> Self {
         Self(Arc::new(listener))
     }
 
@@ -77,11 +77,11 @@ impl Progress {
     }
 
     /// Reports an event to the listener.
-    pub fn report(&self, event: Event) {
+    pub fn report(&self, event: ProgressEvent) {
         (self.0)(event);
     }
 
     pub(crate) fn note(&self, text: impl ToString) {
-        self.report(Event::Note(text.to_string()));
+        self.report(ProgressEvent::Note(text.to_string()));
     }
 }

@@ -7,10 +7,10 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use rehearse_cluster::dev_agent::DevAgent;
-use rehearse_cluster::docker::{self, DockerEngine as _};
+use rehearse_cluster::docker::{self, AgentRuntime as _};
 use rehearse_cluster::engine::{EngineKind, EngineRequest};
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use testcontainers::runners::AsyncRunner as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::Command;
@@ -56,8 +56,8 @@ async fn a_development_agent_is_removed_when_its_test_is_killed() {
     owner.kill().await.unwrap();
     let look = || async {
         match exists().await {
-            true => Look::NotYet(format!("{id} exists")),
-            false => Look::Done(()),
+            true => PollOutcome::NotYet(format!("{id} exists")),
+            false => PollOutcome::Done(()),
         }
     };
     let (within, interval) = (Duration::from_secs(30), Duration::from_millis(100));

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, Exchange, Token};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
@@ -18,7 +18,7 @@ pub(super) const WRITER: &str = "namespace \"default\" { policy = \"write\" }";
 pub(super) const NODE_READER: &str = "node { policy = \"read\" }";
 pub(super) const AGENT_READER: &str = "agent { policy = \"read\" }";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(bootstrapping_works_once),
     law!(the_management_token_sees_itself),
     law!(anonymous_requests_cannot_list_jobs_nodes_or_tokens),
@@ -58,7 +58,7 @@ pub(super) fn get(path: &str) -> Exchange {
 }
 
 /// Returns an API client of the first server with the token from a reply.
-pub(super) fn with_token_of(fixture: &Fixture, token: &Value) -> Result<Api, Broken> {
+pub(super) fn with_token_of(fixture: &Fixture, token: &Value) -> Result<Api, ConformanceFailure> {
     let secret = token["SecretID"].as_str().unwrap_or_default();
     Ok(fixture.api()?.with_token(Token::new(secret)))
 }
@@ -69,26 +69,26 @@ fn path_of(token: &Value) -> String {
 }
 
 /// Like [`Fixture::read`], with another token or at another agent.
-pub(super) async fn read_with(api: &Api, path: &str) -> Result<Value, Broken> {
+pub(super) async fn read_with(api: &Api, path: &str) -> Result<Value, ConformanceFailure> {
     api.exchange(&get(path)).await?.value()
 }
 
-pub(super) async fn may_read(api: &Api, path: &str) -> Law {
+pub(super) async fn may_read(api: &Api, path: &str) -> ConformanceResult {
     api.exchange(&get(path)).await?.success()
 }
 
-pub(super) async fn denied(api: &Api, request: Exchange) -> Law {
+pub(super) async fn denied(api: &Api, request: Exchange) -> ConformanceResult {
     api.exchange(&request)
         .await?
         .refused(403, "Permission denied")
 }
 
-async fn bootstrapping_works_once(fixture: &Fixture) -> Law {
+async fn bootstrapping_works_once(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.put("acl/bootstrap", &json!({})).await?;
     answer.refused(400, "ACL bootstrap already done (reset index: ")
 }
 
-async fn the_management_token_sees_itself(fixture: &Fixture) -> Law {
+async fn the_management_token_sees_itself(fixture: &Fixture) -> ConformanceResult {
     let token = fixture.read("acl/token/self").await?;
     token["Type"].must_be("management")?;
     token["Global"].must_be(true)?;
@@ -96,7 +96,9 @@ async fn the_management_token_sees_itself(fixture: &Fixture) -> Law {
     token.must_have_keys_as("it", &keys)
 }
 
-async fn anonymous_requests_cannot_list_jobs_nodes_or_tokens(fixture: &Fixture) -> Law {
+async fn anonymous_requests_cannot_list_jobs_nodes_or_tokens(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let anonymous = fixture.api()?.without_token();
     for path in [
         "jobs",
@@ -110,7 +112,7 @@ async fn anonymous_requests_cannot_list_jobs_nodes_or_tokens(fixture: &Fixture) 
     Ok(())
 }
 
-async fn an_unknown_token_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_token_is_refused(fixture: &Fixture) -> ConformanceResult {
     let unknown = uuid::Uuid::new_v4().to_string();
     let api = fixture.api()?.with_token(Token::new(unknown));
     let words = if fixture.at_least(1, 5, 0) {
@@ -121,31 +123,31 @@ async fn an_unknown_token_is_refused(fixture: &Fixture) -> Law {
     api.exchange(&get("jobs")).await?.refused(403, words)
 }
 
-async fn a_client_token_needs_a_policy(fixture: &Fixture) -> Law {
+async fn a_client_token_needs_a_policy(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Name": "none", "Type": "client" });
     let answer = fixture.put("acl/token", &body).await?;
     answer.refused(400, "client token missing policies")
 }
 
-async fn a_token_may_name_a_policy_that_does_not_exist(fixture: &Fixture) -> Law {
+async fn a_token_may_name_a_policy_that_does_not_exist(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Type": "client", "Policies": [fixture.named("none")] });
     let token = fixture.token(&body).await?;
     denied(&with_token_of(fixture, &token)?, get("jobs")).await
 }
 
-async fn a_management_token_has_no_policy(fixture: &Fixture) -> Law {
+async fn a_management_token_has_no_policy(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Type": "management", "Policies": ["any"] });
     let answer = fixture.put("acl/token", &body).await?;
     answer.refused(400, "management token cannot be associated with policies")
 }
 
-async fn a_token_is_client_or_management(fixture: &Fixture) -> Law {
+async fn a_token_is_client_or_management(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Type": "owner" });
     let answer = fixture.put("acl/token", &body).await?;
     answer.refused(400, "token type must be client or management")
 }
 
-async fn a_new_token_has_an_accessor_and_a_secret(fixture: &Fixture) -> Law {
+async fn a_new_token_has_an_accessor_and_a_secret(fixture: &Fixture) -> ConformanceResult {
     let name = fixture.named("owner");
     let body = json!({ "Name": name, "Type": "management" });
     let token = fixture.token(&body).await?;
@@ -157,7 +159,7 @@ async fn a_new_token_has_an_accessor_and_a_secret(fixture: &Fixture) -> Law {
     may_read(&with_token_of(fixture, &token)?, "nodes").await
 }
 
-async fn a_list_of_tokens_hides_the_secrets(fixture: &Fixture) -> Law {
+async fn a_list_of_tokens_hides_the_secrets(fixture: &Fixture) -> ConformanceResult {
     let tokens = fixture.read("acl/tokens").await?;
     let some = items(&tokens);
     ensure!(!some.is_empty(), "no tokens")?;
@@ -168,19 +170,19 @@ async fn a_list_of_tokens_hides_the_secrets(fixture: &Fixture) -> Law {
     some[0].must_have_keys_as("a token", &keys)
 }
 
-async fn an_unknown_accessor_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_accessor_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("acl/token/{}", uuid::Uuid::new_v4());
     let answer = fixture.get(&path).await?;
     answer.refused(404, "ACL token not found")
 }
 
-async fn deleting_an_unknown_token_is_refused(fixture: &Fixture) -> Law {
+async fn deleting_an_unknown_token_is_refused(fixture: &Fixture) -> ConformanceResult {
     let path = format!("acl/token/{}", uuid::Uuid::new_v4());
     let answer = fixture.delete(&path).await?;
     answer.refused(400, "Cannot delete nonexistent tokens")
 }
 
-async fn a_deleted_token_is_refused(fixture: &Fixture) -> Law {
+async fn a_deleted_token_is_refused(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Name": fixture.named("gone"), "Type": "management" });
     let token = fixture.write("acl/token", &body).await?;
     let api = with_token_of(fixture, &token)?;
@@ -189,7 +191,7 @@ async fn a_deleted_token_is_refused(fixture: &Fixture) -> Law {
     api.exchange(&get("nodes")).await?.status(403).map(drop)
 }
 
-async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> Law {
+async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Name": fixture.named("old"), "Type": "management" });
     let mut token = fixture.token(&body).await?;
     let path = path_of(&token);
@@ -200,7 +202,7 @@ async fn a_tokens_name_can_be_changed(fixture: &Fixture) -> Law {
     ensure!(same, "the secret changed as well")
 }
 
-async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> Law {
+async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> ConformanceResult {
     let name = fixture.named("reader");
     let path = format!("acl/policy/{name}");
     fixture.at_end(Exchange::new("DELETE", &path));
@@ -211,7 +213,7 @@ async fn writing_a_policy_returns_an_empty_body(fixture: &Fixture) -> Law {
     policy.must_have("Description", "reads")
 }
 
-async fn a_policy_with_invalid_rules_is_refused(fixture: &Fixture) -> Law {
+async fn a_policy_with_invalid_rules_is_refused(fixture: &Fixture) -> ConformanceResult {
     let name = fixture.named("wrong");
     let status = if fixture.at_least(1, 3, 0) { 400 } else { 404 };
     for rules in [
@@ -225,7 +227,7 @@ async fn a_policy_with_invalid_rules_is_refused(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_policys_name_must_match_the_path(fixture: &Fixture) -> Law {
+async fn a_policys_name_must_match_the_path(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Name": "other", "Rules": READER });
     fixture
         .put(&format!("acl/policy/{}", fixture.named("one")), &body)
@@ -233,21 +235,21 @@ async fn a_policys_name_must_match_the_path(fixture: &Fixture) -> Law {
         .refused(400, "ACL policy name does not match request path")
 }
 
-async fn a_policys_name_cannot_contain_spaces(fixture: &Fixture) -> Law {
+async fn a_policys_name_cannot_contain_spaces(fixture: &Fixture) -> ConformanceResult {
     let status = if fixture.at_least(1, 3, 0) { 400 } else { 404 };
     let body = json!({ "Name": "two words", "Rules": READER });
     let answer = fixture.put("acl/policy/two%20words", &body).await?;
     answer.refused(status, "invalid name")
 }
 
-async fn an_unknown_policy_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_policy_is_404(fixture: &Fixture) -> ConformanceResult {
     fixture
         .get(&format!("acl/policy/{}", fixture.named("none")))
         .await?
         .refused(404, "ACL policy not found")
 }
 
-async fn a_deleted_policy_is_gone(fixture: &Fixture) -> Law {
+async fn a_deleted_policy_is_gone(fixture: &Fixture) -> ConformanceResult {
     let name = fixture.named("gone");
     let path = format!("acl/policy/{name}");
     let body = json!({ "Name": name, "Rules": READER });
@@ -256,7 +258,7 @@ async fn a_deleted_policy_is_gone(fixture: &Fixture) -> Law {
     fixture.get(&path).await?.status(404).map(drop)
 }
 
-async fn a_token_sees_only_its_own_policies(fixture: &Fixture) -> Law {
+async fn a_token_sees_only_its_own_policies(fixture: &Fixture) -> ConformanceResult {
     let token = fixture.with_rules("one", READER).await?;
     fixture.with_rules("other", READER).await?;
     let seen = read_with(&token, "acl/policies").await?;
@@ -266,7 +268,7 @@ async fn a_token_sees_only_its_own_policies(fixture: &Fixture) -> Law {
     denied(&token, get(&other)).await
 }
 
-async fn a_reader_can_read_jobs_but_not_submit_them(fixture: &Fixture) -> Law {
+async fn a_reader_can_read_jobs_but_not_submit_them(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture.with_rules("reader", READER).await?;
     for path in ["jobs", "allocations", "evaluations", "deployments"] {
         may_read(&reader, path).await?;
@@ -279,13 +281,13 @@ async fn a_reader_can_read_jobs_but_not_submit_them(fixture: &Fixture) -> Law {
     denied(&reader, Exchange::new("DELETE", &path)).await
 }
 
-async fn a_reader_of_one_namespace_sees_no_nodes(fixture: &Fixture) -> Law {
+async fn a_reader_of_one_namespace_sees_no_nodes(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture.with_rules("reader", READER).await?;
     denied(&reader, get("nodes")).await?;
     denied(&reader, get("agent/members")).await
 }
 
-async fn single_capabilities_are_granted(fixture: &Fixture) -> Law {
+async fn single_capabilities_are_granted(fixture: &Fixture) -> ConformanceResult {
     let rules = "namespace \"default\" { capabilities = [\"list-jobs\"] }";
     let lister = fixture.with_rules("lister", rules).await?;
     let job = fixture.register_waiting().await?;
@@ -295,7 +297,7 @@ async fn single_capabilities_are_granted(fixture: &Fixture) -> Law {
     denied(&lister, get(&format!("job/{}", sample_jobs::id(&job)))).await
 }
 
-async fn node_rights_are_separate_from_namespace_rights(fixture: &Fixture) -> Law {
+async fn node_rights_are_separate_from_namespace_rights(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture.with_rules("nodes", NODE_READER).await?;
     may_read(&reader, "nodes").await?;
     let node = fixture.first_node().await?;
@@ -306,7 +308,7 @@ async fn node_rights_are_separate_from_namespace_rights(fixture: &Fixture) -> La
     denied(&reader, Exchange::new("PUT", &path).json(&body)).await
 }
 
-async fn deny_wins_over_all_other_rules_for_a_namespace(fixture: &Fixture) -> Law {
+async fn deny_wins_over_all_other_rules_for_a_namespace(fixture: &Fixture) -> ConformanceResult {
     let rules = "namespace \"default\" { policy = \"deny\" }";
     let name = fixture.policy("no", rules).await?;
     fixture.with_rules("yes", READER).await?;
@@ -315,7 +317,9 @@ async fn deny_wins_over_all_other_rules_for_a_namespace(fixture: &Fixture) -> La
     denied(&with_token_of(fixture, &token)?, get("jobs")).await
 }
 
-async fn only_management_tokens_can_manage_tokens_and_policies(fixture: &Fixture) -> Law {
+async fn only_management_tokens_can_manage_tokens_and_policies(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let reader = fixture.with_rules("reader", READER).await?;
     denied(&reader, get("acl/tokens")).await?;
     let body = json!({ "Type": "management" });
@@ -326,7 +330,7 @@ async fn only_management_tokens_can_manage_tokens_and_policies(fixture: &Fixture
     denied(&reader, request).await
 }
 
-async fn a_token_can_read_itself_by_its_accessor(fixture: &Fixture) -> Law {
+async fn a_token_can_read_itself_by_its_accessor(fixture: &Fixture) -> ConformanceResult {
     fixture.with_rules("reader", READER).await?;
     let body = json!({ "Type": "client", "Policies": [fixture.named("reader")] });
     let token = fixture.token(&body).await?;
@@ -339,7 +343,7 @@ async fn a_token_can_read_itself_by_its_accessor(fixture: &Fixture) -> Law {
     denied(&own, get(&path)).await
 }
 
-async fn a_token_expires(fixture: &Fixture) -> Law {
+async fn a_token_expires(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Type": "management", "ExpirationTTL": "1h" });
     let token = fixture.token(&body).await?;
     let time = token["ExpirationTime"].as_str().unwrap_or_default();
@@ -348,7 +352,7 @@ async fn a_token_expires(fixture: &Fixture) -> Law {
     fixture.put("acl/token", &body).await?.status(400).map(drop)
 }
 
-async fn an_expired_token_is_refused(fixture: &Fixture) -> Law {
+async fn an_expired_token_is_refused(fixture: &Fixture) -> ConformanceResult {
     // The shortest life that Nomad allows.
     let body = json!({ "Type": "management", "ExpirationTTL": "1m" });
     let token = fixture.token(&body).await?;
@@ -357,9 +361,9 @@ async fn an_expired_token_is_refused(fixture: &Fixture) -> Law {
     holder.exchange(&request).await?.success()?;
     let look = || async {
         match holder.exchange(&request).await {
-            Ok(answer) if answer.status == 403 => Look::Done(Ok(())),
-            Ok(answer) => Look::NotYet(format!("HTTP {}", answer.status)),
-            Err(error) => Look::Done(Err(error.into())),
+            Ok(answer) if answer.status == 403 => PollOutcome::Done(Ok(())),
+            Ok(answer) => PollOutcome::NotYet(format!("HTTP {}", answer.status)),
+            Err(error) => PollOutcome::Done(Err(error.into())),
         }
     };
     let (life, tick) = (Duration::from_secs(70), Duration::from_millis(200));

@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 
 use super::acl::{AGENT_READER, denied, get, may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items, missing_keys, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 
 const SECTION: &str = "Agent";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(all_servers_are_members_and_alive),
     law!(a_members_tags_are_strings_with_its_role_and_location),
     law!(a_client_gets_the_members_from_a_server),
@@ -31,7 +31,7 @@ pub(super) const CASES: &[Case] = &[
     law!(the_schedulers_are_listed).since(1, 2, 4),
 ];
 
-async fn all_servers_are_members_and_alive(fixture: &Fixture) -> Law {
+async fn all_servers_are_members_and_alive(fixture: &Fixture) -> ConformanceResult {
     let members = fixture.read("agent/members").await?;
     let names = texts(&members["Members"], "Name");
     let servers = fixture.directory.servers();
@@ -47,7 +47,9 @@ async fn all_servers_are_members_and_alive(fixture: &Fixture) -> Law {
     members.must_have("ServerRegion", &fixture.region)
 }
 
-async fn a_members_tags_are_strings_with_its_role_and_location(fixture: &Fixture) -> Law {
+async fn a_members_tags_are_strings_with_its_role_and_location(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let members = fixture.read("agent/members").await?;
     ensure!(!items(&members["Members"]).is_empty(), "got {members}")?;
     for member in items(&members["Members"]) {
@@ -75,7 +77,7 @@ async fn a_members_tags_are_strings_with_its_role_and_location(fixture: &Fixture
     Ok(())
 }
 
-async fn a_client_gets_the_members_from_a_server(fixture: &Fixture) -> Law {
+async fn a_client_gets_the_members_from_a_server(fixture: &Fixture) -> ConformanceResult {
     let client = fixture.first(Role::Client)?;
     let seen = read_with(&client.api, "agent/members").await?;
     let count = items(&seen["Members"]).len();
@@ -84,11 +86,11 @@ async fn a_client_gets_the_members_from_a_server(fixture: &Fixture) -> Law {
     ensure!(seen["ServerName"] != own, "a client responded by itself")
 }
 
-async fn of_role(fixture: &Fixture, role: Role) -> Result<Value, Broken> {
+async fn of_role(fixture: &Fixture, role: Role) -> Result<Value, ConformanceFailure> {
     read_with(&fixture.first(role)?.api, "agent/self").await
 }
 
-async fn an_agent_reports_its_version(fixture: &Fixture) -> Law {
+async fn an_agent_reports_its_version(fixture: &Fixture) -> ConformanceResult {
     for role in [Role::Server, Role::Client] {
         let own = of_role(fixture, role).await?;
         let version = &own["config"]["Version"]["Version"];
@@ -112,7 +114,9 @@ async fn an_agent_reports_its_version(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_agent_shows_its_configuration_without_the_gossip_key(fixture: &Fixture) -> Law {
+async fn an_agent_shows_its_configuration_without_the_gossip_key(
+    fixture: &Fixture,
+) -> ConformanceResult {
     for role in [Role::Server, Role::Client] {
         let own = of_role(fixture, role).await?;
         let config = &own["config"];
@@ -164,7 +168,7 @@ async fn an_agent_shows_its_configuration_without_the_gossip_key(fixture: &Fixtu
     ensure!(is, "whether gossip is encrypted is {encrypted:?}")
 }
 
-async fn an_agents_statistics_are_strings(fixture: &Fixture) -> Law {
+async fn an_agents_statistics_are_strings(fixture: &Fixture) -> ConformanceResult {
     let own = of_role(fixture, Role::Server).await?;
     let stats = &own["stats"];
     for (part, keys) in [
@@ -185,7 +189,7 @@ async fn an_agents_statistics_are_strings(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn exactly_one_server_reports_that_it_is_the_leader(fixture: &Fixture) -> Law {
+async fn exactly_one_server_reports_that_it_is_the_leader(fixture: &Fixture) -> ConformanceResult {
     let (mut leading, mut states) = (0, Vec::new());
     for server in fixture.directory.servers() {
         let own = read_with(&server.api, "agent/self").await?;
@@ -200,7 +204,7 @@ async fn exactly_one_server_reports_that_it_is_the_leader(fixture: &Fixture) -> 
     ensure!(followers + 1 == states.len(), "got {states:?}")
 }
 
-async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> Law {
+async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> ConformanceResult {
     let own = of_role(fixture, Role::Client).await?;
     let client = &own["stats"]["client"];
     let keys = [
@@ -218,14 +222,14 @@ async fn a_client_reports_its_node_and_its_servers(fixture: &Fixture) -> Law {
     ensure!(client["node_id"] == node, "expected {node}, got {client}")
 }
 
-async fn reading_an_agent_needs_the_right_to_read_agents(fixture: &Fixture) -> Law {
+async fn reading_an_agent_needs_the_right_to_read_agents(fixture: &Fixture) -> ConformanceResult {
     let anonymous = fixture.api()?.without_token();
     denied(&anonymous, get("agent/self")).await?;
     let reader = fixture.with_rules("reader", AGENT_READER).await?;
     may_read(&reader, "agent/self").await
 }
 
-async fn only_clients_list_their_servers(fixture: &Fixture) -> Law {
+async fn only_clients_list_their_servers(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("agent/servers").await?;
     answer.refused(501, "Invalid method")?;
     let client = fixture.first(Role::Client)?;
@@ -240,26 +244,26 @@ async fn only_clients_list_their_servers(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn joining_needs_an_address(fixture: &Fixture) -> Law {
+async fn joining_needs_an_address(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.put("agent/join", &json!({})).await?;
     answer.refused(400, "missing address to join")
 }
 
-async fn joining_a_member_again_joins_one(fixture: &Fixture) -> Law {
+async fn joining_a_member_again_joins_one(fixture: &Fixture) -> ConformanceResult {
     let other = fixture.directory.servers().nth(1);
-    let other = other.ok_or_else(|| Broken::new("there is no second server"))?;
+    let other = other.ok_or_else(|| ConformanceFailure::new("there is no second server"))?;
     let path = format!("agent/join?address={}", other.info.address);
     let joined = fixture.write(&path, &json!({})).await?;
     joined.must_have("num_joined", 1)?;
     joined.must_have("error", "")
 }
 
-async fn forcing_a_member_to_leave_needs_its_name(fixture: &Fixture) -> Law {
+async fn forcing_a_member_to_leave_needs_its_name(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.put("agent/force-leave", &json!({})).await?;
     answer.refused(400, "missing node to force leave")
 }
 
-async fn metrics_are_gauges_counters_and_samples(fixture: &Fixture) -> Law {
+async fn metrics_are_gauges_counters_and_samples(fixture: &Fixture) -> ConformanceResult {
     // They are those of the last interval, which may be empty just after the start.
     let has_gauges = |metrics: &Value| !items(&metrics["Gauges"]).is_empty();
     let metrics = fixture.wait_for("gauges", "metrics", has_gauges).await?;
@@ -274,24 +278,24 @@ async fn metrics_are_gauges_counters_and_samples(fixture: &Fixture) -> Law {
     ensure!(named, "not every gauge is `nomad.…` with a number")
 }
 
-async fn prometheus_metrics_are_refused_unless_configured(fixture: &Fixture) -> Law {
+async fn prometheus_metrics_are_refused_unless_configured(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("metrics?format=prometheus").await?;
     answer.refused(415, "Prometheus is not enabled")
 }
 
-async fn the_monitor_refuses_an_unknown_level(fixture: &Fixture) -> Law {
+async fn the_monitor_refuses_an_unknown_level(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("agent/monitor?log_level=loud").await?;
     answer.refused(400, "Unknown log level: loud")
 }
 
-async fn reading_a_host_needs_the_right_to_read_agents(fixture: &Fixture) -> Law {
+async fn reading_a_host_needs_the_right_to_read_agents(fixture: &Fixture) -> ConformanceResult {
     let anonymous = fixture.api()?.without_token();
     denied(&anonymous, get("agent/host")).await?;
     let host = fixture.read("agent/host").await?;
     host.must_have_keys_as("it", &["OS", "Network", "Environment", "Disk"])
 }
 
-async fn the_schedulers_are_listed(fixture: &Fixture) -> Law {
+async fn the_schedulers_are_listed(fixture: &Fixture) -> ConformanceResult {
     let own = fixture.read("agent/schedulers").await?;
     let workers = items(&own["schedulers"]);
     ensure!(!workers.is_empty(), "no worker: {own}")?;

@@ -4,13 +4,13 @@ use serde_json::{Value, json};
 
 use super::acl::{READER, denied};
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Allocations";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_listed_allocation_has_its_main_fields),
     law!(a_running_tasks_events_come_in_order),
     law!(a_running_task_has_no_finish_time),
@@ -34,14 +34,14 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Starts a web server. Returns the job and the ID of its allocation.
-async fn one(fixture: &Fixture) -> Result<(Value, String), Broken> {
+async fn one(fixture: &Fixture) -> Result<(Value, String), ConformanceFailure> {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
     let id = allocs[0]["ID"].as_str().unwrap_or_default();
     Ok((job, id.to_owned()))
 }
 
-async fn a_listed_allocation_has_its_main_fields(fixture: &Fixture) -> Law {
+async fn a_listed_allocation_has_its_main_fields(fixture: &Fixture) -> ConformanceResult {
     let (job, _) = one(fixture).await?;
     let list = fixture.read_of(&job, "allocations").await?;
     let stub = &list[0];
@@ -78,7 +78,7 @@ async fn a_listed_allocation_has_its_main_fields(fixture: &Fixture) -> Law {
     stub["ClientDescription"].must_be("Tasks are running")
 }
 
-async fn a_running_tasks_events_come_in_order(fixture: &Fixture) -> Law {
+async fn a_running_tasks_events_come_in_order(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let state = &alloc["TaskStates"]["main"];
@@ -102,7 +102,7 @@ async fn a_running_tasks_events_come_in_order(fixture: &Fixture) -> Law {
     ensure!(times.is_sorted(), "got {times:?}")
 }
 
-async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> Law {
+async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let state = &alloc["TaskStates"]["main"];
@@ -115,12 +115,12 @@ async fn a_running_task_has_no_finish_time(fixture: &Fixture) -> Law {
     event.must_have_keys(&keys)
 }
 
-async fn an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_allocation_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("allocation/{}", uuid::Uuid::new_v4());
     fixture.get(&path).await?.refused(404, "alloc not found")
 }
 
-async fn allocations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
+async fn allocations_are_listed_by_id_prefix(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let list = fixture
         .read(&format!("allocations?prefix={}", &id[..8]))
@@ -130,7 +130,7 @@ async fn allocations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     fixture.get(&odd).await?.status(500).map(drop)
 }
 
-async fn an_allocation_shows_its_resources(fixture: &Fixture) -> Law {
+async fn an_allocation_shows_its_resources(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
     let given = &alloc["AllocatedResources"];
@@ -140,7 +140,7 @@ async fn an_allocation_shows_its_resources(fixture: &Fixture) -> Law {
     ensure!(given["Shared"]["DiskMB"] == 300, "got {given}")
 }
 
-async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
+async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> ConformanceResult {
     let (mut job, id) = one(fixture).await?;
     fixture.wait_deployed(&job, "successful").await?;
     job = sample_jobs::changed(&job, "new");
@@ -152,7 +152,7 @@ async fn an_allocation_carries_its_job_as_it_was(fixture: &Fixture) -> Law {
     ensure!(*version == 0, "it carries version {version}")
 }
 
-async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
+async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> ConformanceResult {
     let (job, id) = one(fixture).await?;
     fixture.wait_deployed(&job, "successful").await?;
     let alloc = fixture.read(&format!("allocation/{id}")).await?;
@@ -164,7 +164,7 @@ async fn a_healthy_allocation_is_marked_as_healthy(fixture: &Fixture) -> Law {
     ensure!(has, "it names no deployment")
 }
 
-async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
+async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> ConformanceResult {
     let (job, id) = one(fixture).await?;
     let path = format!("allocation/{id}/stop");
     let reply = fixture.write(&path, &json!({})).await?;
@@ -177,20 +177,20 @@ async fn a_stopped_allocation_is_replaced(fixture: &Fixture) -> Law {
     old["DesiredDescription"].must_be("alloc is being migrated")
 }
 
-async fn stopping_an_unknown_allocation_is_404(fixture: &Fixture) -> Law {
+async fn stopping_an_unknown_allocation_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("allocation/{}/stop", uuid::Uuid::new_v4());
     let answer = fixture.put(&path, &json!({})).await?;
     answer.refused(404, "allocation not found")
 }
 
-async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> Law {
+async fn stopping_an_allocation_needs_the_right(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let reader = fixture.with_rules("reader", READER).await?;
     let request = rehearse_nomad::client::Exchange::new("PUT", &format!("allocation/{id}/stop"));
     denied(&reader, request).await
 }
 
-async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) -> Law {
+async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) -> ConformanceResult {
     let (job, id) = one(fixture).await?;
     // The web server handles signals before it prints its first line.
     fixture.wait_output(&id).await?;
@@ -220,7 +220,7 @@ async fn a_stopped_task_gets_an_interrupt_and_exits_with_0(fixture: &Fixture) ->
     ensure!(words == Some(&expected), "got {words:?}")
 }
 
-async fn a_task_can_be_restarted(fixture: &Fixture) -> Law {
+async fn a_task_can_be_restarted(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/restart");
     let answer = fixture.put(&path, &json!({ "TaskName": "main" })).await?;
@@ -236,14 +236,14 @@ async fn a_task_can_be_restarted(fixture: &Fixture) -> Law {
     alloc["TaskStates"]["main"]["Events"].must_list("Type", "Restart Signaled")
 }
 
-async fn restarting_an_unknown_task_is_refused(fixture: &Fixture) -> Law {
+async fn restarting_an_unknown_task_is_refused(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/restart");
     let answer = fixture.put(&path, &json!({ "TaskName": "nobody" })).await?;
     answer.refused(500, "Could not find task")
 }
 
-async fn a_task_can_be_sent_a_signal(fixture: &Fixture) -> Law {
+async fn a_task_can_be_sent_a_signal(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/signal");
     let body = json!({ "Task": "main", "Signal": "SIGCONT" });
@@ -259,14 +259,14 @@ async fn a_task_can_be_sent_a_signal(fixture: &Fixture) -> Law {
         .map(drop)
 }
 
-async fn a_running_allocation_has_resource_statistics(fixture: &Fixture) -> Law {
+async fn a_running_allocation_has_resource_statistics(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let path = format!("client/allocation/{id}/stats");
     let stats = fixture.read(&path).await?;
     stats.must_have_keys(&["ResourceUsage", "Tasks", "Timestamp"])
 }
 
-async fn a_client_has_resource_statistics(fixture: &Fixture) -> Law {
+async fn a_client_has_resource_statistics(fixture: &Fixture) -> ConformanceResult {
     let node = fixture.first_node().await?;
     let stats = fixture
         .read(&format!("client/stats?node_id={node}"))
@@ -275,7 +275,7 @@ async fn a_client_has_resource_statistics(fixture: &Fixture) -> Law {
     fixture.get("client/stats").await?.status(400).map(drop)
 }
 
-async fn a_stub_has_resources_only_on_request(fixture: &Fixture) -> Law {
+async fn a_stub_has_resources_only_on_request(fixture: &Fixture) -> ConformanceResult {
     let (_, id) = one(fixture).await?;
     let path = format!("allocations?prefix={id}");
     let plain = fixture.read(&path).await?;
@@ -288,12 +288,12 @@ async fn a_stub_has_resources_only_on_request(fixture: &Fixture) -> Law {
     ensure!(without[0]["TaskStates"].is_null(), "got {without}")
 }
 
-async fn an_unknown_path_of_an_allocation_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_path_of_an_allocation_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("allocation/{}/nothing", uuid::Uuid::new_v4());
     fixture.get(&path).await?.refused(404, "resource not found")
 }
 
-async fn a_replacement_names_its_predecessor(fixture: &Fixture) -> Law {
+async fn a_replacement_names_its_predecessor(fixture: &Fixture) -> ConformanceResult {
     let (job, id) = one(fixture).await?;
     fixture
         .write(&format!("allocation/{id}/stop"), &json!({}))

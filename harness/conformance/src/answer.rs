@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::case::{Broken, Law, ensure};
+use super::case::{ConformanceFailure, ConformanceResult, ensure};
 
 /// How many characters of a body a message contains at most.
 const BODY_MAX: usize = 300;
@@ -14,23 +14,23 @@ const BODY_MAX: usize = 300;
 /// Checks of an answer. Each returns an error if the answer is different.
 pub(super) trait Expect: Sized {
     /// The answer must have this status.
-    fn status(self, expected: u16) -> Result<Self, Broken>;
+    fn status(self, expected: u16) -> Result<Self, ConformanceFailure>;
     /// The answer must have this status, and a body that contains this text.
-    fn refused(self, expected: u16, text: &str) -> Law;
+    fn refused(self, expected: u16, text: &str) -> ConformanceResult;
     /// The answer must be a success with JSON, which is returned.
-    fn value(self) -> Result<Value, Broken>;
+    fn value(self) -> Result<Value, ConformanceFailure>;
     /// The answer must be a success with an empty body.
-    fn empty(self) -> Law;
+    fn empty(self) -> ConformanceResult;
     /// The answer must be a success.
-    fn success(self) -> Law;
+    fn success(self) -> ConformanceResult;
 }
 
 impl Expect for Answer {
-    fn status(self, expected: u16) -> Result<Self, Broken> {
+    fn status(self, expected: u16) -> Result<Self, ConformanceFailure> {
         if self.status == expected {
             return Ok(self);
         }
-        Err(Broken {
+        Err(ConformanceFailure {
             not_simulated: self.status == 501,
             seen: format!(
                 "{}: expected HTTP {expected}, got {}: {}",
@@ -41,7 +41,7 @@ impl Expect for Answer {
         })
     }
 
-    fn refused(self, expected: u16, text: &str) -> Law {
+    fn refused(self, expected: u16, text: &str) -> ConformanceResult {
         let answer = self.status(expected)?;
         let body = answer.text();
         ensure!(
@@ -52,15 +52,15 @@ impl Expect for Answer {
         )
     }
 
-    fn value(self) -> Result<Value, Broken> {
+    fn value(self) -> Result<Value, ConformanceFailure> {
         let answer = self.status(200)?;
         serde_json::from_slice(&answer.body).map_err(|error| {
             let (call, body) = (&answer.call, truncated(&answer.text()));
-            Broken::new(format!("{call}: expected JSON ({error}), got `{body}`"))
+            ConformanceFailure::new(format!("{call}: expected JSON ({error}), got `{body}`"))
         })
     }
 
-    fn empty(self) -> Law {
+    fn empty(self) -> ConformanceResult {
         let answer = self.status(200)?;
         let (call, body) = (&answer.call, truncated(&answer.text()));
         ensure!(
@@ -69,7 +69,7 @@ impl Expect for Answer {
         )
     }
 
-    fn success(self) -> Law {
+    fn success(self) -> ConformanceResult {
         self.status(200).map(drop)
     }
 }
@@ -77,55 +77,55 @@ impl Expect for Answer {
 /// Checks of JSON. Each returns an error with what was seen if the JSON is different.
 pub(super) trait ExpectJson {
     /// It must be this value.
-    fn must_be(&self, expected: impl Serialize) -> Law;
+    fn must_be(&self, expected: impl Serialize) -> ConformanceResult;
     /// The same, but the error says that `name` is something else.
-    fn must_be_as(&self, name: &str, expected: impl Serialize) -> Law;
+    fn must_be_as(&self, name: &str, expected: impl Serialize) -> ConformanceResult;
     /// It must be an object with this value under this key.
-    fn must_have(&self, key: &str, expected: impl Serialize) -> Law;
+    fn must_have(&self, key: &str, expected: impl Serialize) -> ConformanceResult;
     /// It must be an object with all these keys.
-    fn must_have_keys(&self, keys: &[&str]) -> Law;
+    fn must_have_keys(&self, keys: &[&str]) -> ConformanceResult;
     /// The same for an object that is large or has secrets: the error calls it `name`, and does not show it.
-    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law;
+    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> ConformanceResult;
     /// The same for a part of `whole`, which the error shows.
-    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> Law;
+    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> ConformanceResult;
     /// It must have this many [`items`].
-    fn must_have_items(&self, count: usize) -> Law;
+    fn must_have_items(&self, count: usize) -> ConformanceResult;
     /// It must be an array in which some element has this text under this key.
-    fn must_list(&self, key: &str, text: &str) -> Law;
+    fn must_list(&self, key: &str, text: &str) -> ConformanceResult;
 }
 
 impl ExpectJson for Value {
-    fn must_be(&self, expected: impl Serialize) -> Law {
+    fn must_be(&self, expected: impl Serialize) -> ConformanceResult {
         ensure!(*self == json!(expected), "got {self}")
     }
 
-    fn must_be_as(&self, name: &str, expected: impl Serialize) -> Law {
+    fn must_be_as(&self, name: &str, expected: impl Serialize) -> ConformanceResult {
         ensure!(*self == json!(expected), "{name} is {self}")
     }
 
-    fn must_have(&self, key: &str, expected: impl Serialize) -> Law {
+    fn must_have(&self, key: &str, expected: impl Serialize) -> ConformanceResult {
         ensure!(self[key] == json!(expected), "got {self}")
     }
 
-    fn must_have_keys(&self, keys: &[&str]) -> Law {
+    fn must_have_keys(&self, keys: &[&str]) -> ConformanceResult {
         self.must_have_keys_in(self, "it", keys)
     }
 
-    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> Law {
+    fn must_have_keys_in(&self, whole: &Value, name: &str, keys: &[&str]) -> ConformanceResult {
         let checked = self.must_have_keys_as(name, keys);
-        checked.map_err(|broken| Broken::new(format!("{}: {whole}", broken.seen)))
+        checked.map_err(|broken| ConformanceFailure::new(format!("{}: {whole}", broken.seen)))
     }
 
-    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> Law {
+    fn must_have_keys_as(&self, name: &str, keys: &[&str]) -> ConformanceResult {
         let lacking = missing_keys(self, keys);
         ensure!(lacking.is_empty(), "{name} does not have {lacking:?}")
     }
 
-    fn must_have_items(&self, count: usize) -> Law {
+    fn must_have_items(&self, count: usize) -> ConformanceResult {
         ensure!(items(self).len() == count, "got {self}")
     }
 
-    fn must_list(&self, key: &str, text: &str) -> Law {
+    fn must_list(&self, key: &str, text: &str) -> ConformanceResult {
         let listed = texts(self, key);
         ensure!(listed.contains(&text), "got {listed:?}")
     }
@@ -159,9 +159,9 @@ pub(super) fn missing_keys<'k>(object: &Value, keys: &[&'k str]) -> Vec<&'k str>
 }
 
 /// Parses a time in RFC 3339.
-pub(super) fn moment(text: &Value) -> Result<OffsetDateTime, Broken> {
+pub(super) fn moment(text: &Value) -> Result<OffsetDateTime, ConformanceFailure> {
     let read = OffsetDateTime::parse(text.as_str().unwrap_or_default(), &Rfc3339);
-    read.map_err(|_| Broken::new(format!("expected a time, got {text}")))
+    read.map_err(|_| ConformanceFailure::new(format!("expected a time, got {text}")))
 }
 
 #[cfg(test)]
@@ -201,7 +201,7 @@ mod tests {
             ),
         ] {
             assert_eq!(kept, Ok(()));
-            assert_eq!(broken, Err(Broken::new(seen)));
+            assert_eq!(broken, Err(ConformanceFailure::new(seen)));
         }
     }
 }

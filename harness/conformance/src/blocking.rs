@@ -7,13 +7,13 @@ use rehearse_nomad::poll::rest;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Blocking queries";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(index_0_is_answered_at_once),
     law!(an_old_index_is_answered_at_once),
     law!(without_a_change_the_answer_comes_after_the_wait),
@@ -41,7 +41,7 @@ fn index(answer: &Answer) -> u64 {
 }
 
 /// Registers a job that does not change any more, and returns the index for a blocking query.
-async fn settled(fixture: &Fixture, job: &Value) -> Result<u64, Broken> {
+async fn settled(fixture: &Fixture, job: &Value) -> Result<u64, ConformanceFailure> {
     fixture.evaluate(job).await?;
     let path = format!("job/{}", sample_jobs::id(job));
     // The job waits with a deployment. From 2.0.1 on, its status is then `running`.
@@ -60,9 +60,9 @@ async fn settled(fixture: &Fixture, job: &Value) -> Result<u64, Broken> {
 async fn wakes<T>(
     fixture: &Fixture,
     path: &str,
-    change: impl Future<Output = Result<T, Broken>>,
+    change: impl Future<Output = Result<T, ConformanceFailure>>,
     shows_change: impl Fn(u16, &Value) -> bool,
-) -> Law {
+) -> ConformanceResult {
     let shows = |answer: &Answer| {
         let body = serde_json::from_slice(&answer.body).unwrap_or_default();
         shows_change(answer.status, &body)
@@ -100,22 +100,22 @@ async fn wakes<T>(
     tokio::try_join!(following, changing).map(drop)
 }
 
-async fn answers_at_once(fixture: &Fixture, path: &str) -> Law {
+async fn answers_at_once(fixture: &Fixture, path: &str) -> ConformanceResult {
     let start = Instant::now();
     fixture.get(path).await?.success()?;
     let took = start.elapsed();
     ensure!(took < SLACK, "it took {took:?}")
 }
 
-async fn index_0_is_answered_at_once(fixture: &Fixture) -> Law {
+async fn index_0_is_answered_at_once(fixture: &Fixture) -> ConformanceResult {
     answers_at_once(fixture, "nodes?index=0&wait=30s").await
 }
 
-async fn an_old_index_is_answered_at_once(fixture: &Fixture) -> Law {
+async fn an_old_index_is_answered_at_once(fixture: &Fixture) -> ConformanceResult {
     answers_at_once(fixture, "nodes?index=1&wait=30s").await
 }
 
-async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> Law {
+async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let index = settled(fixture, &job).await?;
     let start = Instant::now();
@@ -128,7 +128,7 @@ async fn without_a_change_the_answer_comes_after_the_wait(fixture: &Fixture) -> 
     ensure!(self::index(&answer) == index, "the index rose")
 }
 
-async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> Law {
+async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     settled(fixture, &job).await?;
     let path = format!("job/{}?", sample_jobs::id(&job));
@@ -137,7 +137,9 @@ async fn a_change_ends_the_wait_of_its_object(fixture: &Fixture) -> Law {
     wakes(fixture, &path, fixture.register(&job), changed).await
 }
 
-async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -> Law {
+async fn a_change_of_another_job_does_not_change_the_answer(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "a");
     let other = sample_jobs::waiting(fixture, "b");
     let index = settled(fixture, &job).await?;
@@ -148,14 +150,14 @@ async fn a_change_of_another_job_does_not_change_the_answer(fixture: &Fixture) -
     ensure!(self::index(&seen) == index, "the index rose")
 }
 
-async fn registering_the_job_ends_the_wait(fixture: &Fixture) -> Law {
+async fn registering_the_job_ends_the_wait(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let path = format!("job/{}?", sample_jobs::id(&job));
     let exists = |status, _: &Value| status == 200;
     wakes(fixture, &path, fixture.register(&job), exists).await
 }
 
-async fn purging_the_job_ends_the_wait(fixture: &Fixture) -> Law {
+async fn purging_the_job_ends_the_wait(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     settled(fixture, &job).await?;
     let id = sample_jobs::id(&job);
@@ -163,14 +165,14 @@ async fn purging_the_job_ends_the_wait(fixture: &Fixture) -> Law {
     wakes(fixture, &path, fixture.purge("default", id), is_gone).await
 }
 
-async fn a_new_allocation_ends_the_wait_of_its_jobs_list(fixture: &Fixture) -> Law {
+async fn a_new_allocation_ends_the_wait_of_its_jobs_list(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     let path = format!("job/{}/allocations?", sample_jobs::id(&job));
     let placed = |_, allocs: &Value| !items(allocs).is_empty();
     wakes(fixture, &path, fixture.register(&job), placed).await
 }
 
-async fn an_evaluations_end_ends_its_wait(fixture: &Fixture) -> Law {
+async fn an_evaluations_end_ends_its_wait(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let eval = fixture.evaluate(&job).await?;
     let blocked = eval["BlockedEval"].as_str().unwrap_or_default();
@@ -180,14 +182,14 @@ async fn an_evaluations_end_ends_its_wait(fixture: &Fixture) -> Law {
     wakes(fixture, &path, fixture.register(&job), ended).await
 }
 
-async fn a_list_of_jobs_waits_too(fixture: &Fixture) -> Law {
+async fn a_list_of_jobs_waits_too(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let path = format!("jobs?prefix={}&", fixture.named(""));
     let listed = |_, jobs: &Value| items(jobs).len() == 1;
     wakes(fixture, &path, fixture.register(&job), listed).await
 }
 
-async fn an_index_must_be_a_number(fixture: &Fixture) -> Law {
+async fn an_index_must_be_a_number(fixture: &Fixture) -> ConformanceResult {
     for text in ["soon", "-1", "1.5"] {
         let path = format!("nodes?index={text}");
         fixture.get(&path).await?.refused(400, "Invalid index")?;
@@ -195,7 +197,7 @@ async fn an_index_must_be_a_number(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_wait_must_be_a_duration(fixture: &Fixture) -> Law {
+async fn a_wait_must_be_a_duration(fixture: &Fixture) -> ConformanceResult {
     for text in ["soon", "10"] {
         let path = format!("nodes?index=1&wait={text}");
         let answer = fixture.get(&path).await?;
@@ -204,7 +206,7 @@ async fn a_wait_must_be_a_duration(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn stale_queries_wait_too(fixture: &Fixture) -> Law {
+async fn stale_queries_wait_too(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let index = settled(fixture, &job).await?;
     let start = Instant::now();

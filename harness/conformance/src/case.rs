@@ -12,14 +12,14 @@ use super::fixture::Fixture;
 
 /// A law is broken, or could not be checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Broken {
+pub struct ConformanceFailure {
     /// What was expected, and what was seen.
     pub seen: String,
     /// Whether the reason is that the simulated agent does not support this (HTTP 501).
     pub not_simulated: bool,
 }
 
-impl Broken {
+impl ConformanceFailure {
     /// Creates an error from a text about what was expected and what was seen.
     pub(super) fn new(seen: impl Into<String>) -> Self {
         Self {
@@ -29,7 +29,7 @@ impl Broken {
     }
 }
 
-impl From<ApiError> for Broken {
+impl From<ApiError> for ConformanceFailure {
     fn from(error: ApiError) -> Self {
         Self {
             not_simulated: error.status() == Some(501),
@@ -38,21 +38,21 @@ impl From<ApiError> for Broken {
     }
 }
 
-impl From<PollError> for Broken {
+impl From<PollError> for ConformanceFailure {
     fn from(error: PollError) -> Self {
         Self::new(error.to_string())
     }
 }
 
 /// The result of a check.
-pub type Law = Result<(), Broken>;
+pub type ConformanceResult = Result<(), ConformanceFailure>;
 
 /// The function that checks a law.
-type Check = for<'a> fn(&'a Fixture) -> BoxFuture<'a, Law>;
+type Check = for<'a> fn(&'a Fixture) -> BoxFuture<'a, ConformanceResult>;
 
 /// One law, and how it is checked.
 #[derive(Clone, Copy)]
-pub struct Case {
+pub struct ConformanceCase {
     /// The law, e.g. `a_stopped_job_is_dead`.
     pub name: &'static str,
     /// Its heading in `docs/nomad-facts.md`.
@@ -72,7 +72,7 @@ pub struct Case {
     pub(super) check: Check,
 }
 
-impl Case {
+impl ConformanceCase {
     pub(super) const fn new(section: &'static str, name: &'static str, check: Check) -> Self {
         Self {
             name,
@@ -135,16 +135,16 @@ impl Case {
     }
 }
 
-impl fmt::Debug for Case {
+impl fmt::Debug for ConformanceCase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Case({})", self.name)
     }
 }
 
-/// Creates a [`Case`] from a function. The law has the name of the function.
+/// Creates a [`ConformanceCase`] from a function. The law has the name of the function.
 macro_rules! law {
     ($name:ident) => {
-        $crate::case::Case::new(SECTION, stringify!($name), |fixture| {
+        $crate::case::ConformanceCase::new(SECTION, stringify!($name), |fixture| {
             Box::pin($name(fixture))
         })
     };
@@ -157,7 +157,7 @@ macro_rules! ensure {
         if $condition {
             Ok(())
         } else {
-            Err($crate::case::Broken::new(format!($($seen)+)))
+            Err($crate::case::ConformanceFailure::new(format!($($seen)+)))
         }
     };
 }

@@ -4,13 +4,13 @@ use rehearse_nomad::client::{Answer, segment};
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Parameterized and periodic jobs";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_parameterized_job_runs_and_has_no_evaluation),
     law!(a_dispatch_creates_a_child_job),
     law!(a_dispatched_job_is_evaluated_from_the_start).since(1, 10, 5),
@@ -40,7 +40,7 @@ fn parameterized(fixture: &Fixture, payload: &str) -> Value {
     job
 }
 
-async fn register_parent(fixture: &Fixture, payload: &str) -> Result<Value, Broken> {
+async fn register_parent(fixture: &Fixture, payload: &str) -> Result<Value, ConformanceFailure> {
     let job = parameterized(fixture, payload);
     fixture.register(&job).await?;
     Ok(job)
@@ -55,12 +55,16 @@ fn periodic(fixture: &Fixture) -> Value {
     job
 }
 
-async fn dispatch(fixture: &Fixture, job: &Value, body: Value) -> Result<Answer, Broken> {
+async fn dispatch(
+    fixture: &Fixture,
+    job: &Value,
+    body: Value,
+) -> Result<Answer, ConformanceFailure> {
     fixture.put_to(job, "dispatch", &body).await
 }
 
 /// Dispatches a job. The child job is purged when the case ends.
-async fn child(fixture: &Fixture, job: &Value, body: Value) -> Result<Value, Broken> {
+async fn child(fixture: &Fixture, job: &Value, body: Value) -> Result<Value, ConformanceFailure> {
     let reply = dispatch(fixture, job, body).await?.value()?;
     let child = reply["DispatchedJobID"].as_str().unwrap_or_default();
     fixture.purge_at_end(child);
@@ -68,7 +72,11 @@ async fn child(fixture: &Fixture, job: &Value, body: Value) -> Result<Value, Bro
 }
 
 /// Checks that a job that only creates others is running at once, and has its mark in the list of jobs.
-async fn runs_without_evaluation(fixture: &Fixture, job: &Value, marked: &str) -> Law {
+async fn runs_without_evaluation(
+    fixture: &Fixture,
+    job: &Value,
+    marked: &str,
+) -> ConformanceResult {
     let reply = fixture.register(job).await?;
     reply.must_have("EvalID", "")?;
     let seen = fixture.read_job(job).await?;
@@ -77,12 +85,12 @@ async fn runs_without_evaluation(fixture: &Fixture, job: &Value, marked: &str) -
     ensure!(list[0][marked] == true, "got {list}")
 }
 
-async fn a_parameterized_job_runs_and_has_no_evaluation(fixture: &Fixture) -> Law {
+async fn a_parameterized_job_runs_and_has_no_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = parameterized(fixture, "optional");
     runs_without_evaluation(fixture, &job, "ParameterizedJob").await
 }
 
-async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> Law {
+async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     let reply = child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let id = reply["DispatchedJobID"].as_str().unwrap_or_default();
@@ -98,7 +106,7 @@ async fn a_dispatch_creates_a_child_job(fixture: &Fixture) -> Law {
     seen["Dispatched"].must_be(true)
 }
 
-async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> Law {
+async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     let reply = child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let (job, eval) = (&reply["JobCreateIndex"], &reply["EvalCreateIndex"]);
@@ -108,7 +116,7 @@ async fn a_dispatched_job_is_evaluated_from_the_start(fixture: &Fixture) -> Law 
     )
 }
 
-async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> Law {
+async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     let body = json!({ "Meta": { "must": "1", "may": "2" }, "Payload": "aGVsbG8=" });
     let reply = child(fixture, &job, body).await?;
@@ -122,7 +130,7 @@ async fn a_dispatched_job_gets_the_meta_and_payload(fixture: &Fixture) -> Law {
     ensure!(!payload.is_empty(), "no payload")
 }
 
-async fn a_dispatch_without_required_data_is_refused(fixture: &Fixture) -> Law {
+async fn a_dispatch_without_required_data_is_refused(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "required").await?;
     let words = "Payload is not provided but required by parameterized job";
     let answer = dispatch(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
@@ -132,21 +140,21 @@ async fn a_dispatch_without_required_data_is_refused(fixture: &Fixture) -> Law {
     answer.refused(500, words)
 }
 
-async fn a_dispatch_with_unknown_meta_is_refused(fixture: &Fixture) -> Law {
+async fn a_dispatch_with_unknown_meta_is_refused(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     let words = "Dispatch request included unpermitted metadata keys: [other]";
     let body = json!({ "Meta": { "must": "1", "other": "2" } });
     dispatch(fixture, &job, body).await?.refused(500, words)
 }
 
-async fn a_payload_may_be_forbidden(fixture: &Fixture) -> Law {
+async fn a_payload_may_be_forbidden(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "forbidden").await?;
     let body = json!({ "Meta": { "must": "1" }, "Payload": "aGVsbG8=" });
     let words = "Payload provided but forbidden by parameterized job";
     dispatch(fixture, &job, body).await?.refused(500, words)
 }
 
-async fn dispatching_an_ordinary_job_is_refused(fixture: &Fixture) -> Law {
+async fn dispatching_an_ordinary_job_is_refused(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let words = format!(
         "Specified job \"{}\" is not a parameterized job",
@@ -156,7 +164,7 @@ async fn dispatching_an_ordinary_job_is_refused(fixture: &Fixture) -> Law {
     answer.refused(500, &words)
 }
 
-async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> Law {
+async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     fixture
         .put_to(&job, "evaluate", &json!({ "JobID": sample_jobs::id(&job) }))
@@ -164,7 +172,7 @@ async fn a_parameterized_job_is_not_evaluated(fixture: &Fixture) -> Law {
         .refused(500, "can't evaluate parameterized job")
 }
 
-async fn a_parents_summary_counts_its_children(fixture: &Fixture) -> Law {
+async fn a_parents_summary_counts_its_children(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     child(fixture, &job, json!({ "Meta": { "must": "1" } })).await?;
     let path = format!("job/{}/summary", sample_jobs::id(&job));
@@ -175,7 +183,7 @@ async fn a_parents_summary_counts_its_children(fixture: &Fixture) -> Law {
         .map(drop)
 }
 
-async fn the_same_idempotency_token_creates_one_child_job(fixture: &Fixture) -> Law {
+async fn the_same_idempotency_token_creates_one_child_job(fixture: &Fixture) -> ConformanceResult {
     let job = register_parent(fixture, "optional").await?;
     let path = format!(
         "job/{}/dispatch?idempotency_token=once",
@@ -189,12 +197,12 @@ async fn the_same_idempotency_token_creates_one_child_job(fixture: &Fixture) -> 
     ensure!(second["DispatchedJobID"] == id, "got {first}, {second}")
 }
 
-async fn a_periodic_job_runs_and_has_no_evaluation(fixture: &Fixture) -> Law {
+async fn a_periodic_job_runs_and_has_no_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = periodic(fixture);
     runs_without_evaluation(fixture, &job, "Periodic").await
 }
 
-async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
+async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> ConformanceResult {
     let job = periodic(fixture);
     fixture.register(&job).await?;
     let path = format!("job/{}/periodic/force", sample_jobs::id(&job));
@@ -211,27 +219,27 @@ async fn a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
     ensure!(items(&seen["TaskGroups"]).len() == 1, "got {seen}")
 }
 
-async fn only_a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> Law {
+async fn only_a_periodic_job_can_be_forced_to_run(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let answer = fixture.put_to(&job, "periodic/force", &json!({})).await?;
     answer.refused(500, "can't force launch non-periodic job")
 }
 
-async fn a_periodic_job_must_be_a_batch_job(fixture: &Fixture) -> Law {
+async fn a_periodic_job_must_be_a_batch_job(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["Periodic"] = periodic(fixture)["Periodic"].clone();
     let answer = fixture.submit(&job).await?;
     answer.refused(500, "Periodic can only be used with \"batch\"")
 }
 
-async fn an_invalid_cron_expression_is_refused(fixture: &Fixture) -> Law {
+async fn an_invalid_cron_expression_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = periodic(fixture);
     job["Periodic"]["Spec"] = json!("now and then");
     let answer = fixture.submit(&job).await?;
     answer.refused(500, "Invalid cron spec")
 }
 
-async fn a_plan_shows_the_next_launch(fixture: &Fixture) -> Law {
+async fn a_plan_shows_the_next_launch(fixture: &Fixture) -> ConformanceResult {
     let job = periodic(fixture);
     let path = format!("job/{}/plan", sample_jobs::id(&job));
     let plan = fixture.write(&path, &json!({ "Job": job })).await?;
@@ -242,7 +250,7 @@ async fn a_plan_shows_the_next_launch(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
+async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> ConformanceResult {
     let mut job = periodic(fixture);
     for zone in ["Europe/Berlin", "America/Chicago"] {
         job["Periodic"]["TimeZone"] = json!(zone);
@@ -255,7 +263,7 @@ async fn a_periodic_job_has_a_time_zone(fixture: &Fixture) -> Law {
 }
 
 /// The first two filters are those of `nomad job dispatch` and `nomad job periodic force`.
-async fn a_filter_finds_the_jobs_that_create_others(fixture: &Fixture) -> Law {
+async fn a_filter_finds_the_jobs_that_create_others(fixture: &Fixture) -> ConformanceResult {
     let (parent, clock) = (parameterized(fixture, "optional"), periodic(fixture));
     let plain = sample_jobs::waiting(fixture, "web");
     for job in [&parent, &clock, &plain] {

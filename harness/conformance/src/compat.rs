@@ -15,7 +15,7 @@ fn contains(law: &str, text: &str) -> bool {
     names().any(|(former, current)| current == law && former.contains(text))
 }
 
-impl crate::Case {
+impl crate::ConformanceCase {
     /// Returns whether the law's name, a former name of it, or its topic contains this text.
     #[must_use]
     pub fn is_named(&self, text: &str) -> bool {
@@ -36,3 +36,10 @@ mod tests {
         }
     }
 }
+
+#[doc(hidden)]
+pub use crate::{
+    CaseOutcome as Outcome, CaseVerdict as Kept, ConformanceAborted as Unfinished,
+    ConformanceCase as Case, ConformanceFailure as Broken, ConformanceOptions as Options,
+    ConformanceResult as Law, ConformanceScore as Score,
+};

@@ -1,20 +1,20 @@
 //! Which servers answer, and how old an answer may be.
 
 use rehearse_nomad::client::Exchange;
-use rehearse_nomad::directory::Entry;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::acl::read_with;
 use super::answer::Expect as _;
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Leader and followers";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(reads_return_an_index_and_whether_there_is_a_leader),
     law!(a_404_also_has_an_index),
     law!(a_write_returns_its_index),
@@ -26,15 +26,17 @@ pub(super) const CASES: &[Case] = &[
     law!(an_objects_index_is_that_of_its_write),
 ];
 
-async fn leader(fixture: &Fixture) -> Result<Entry, Broken> {
+async fn leader(fixture: &Fixture) -> Result<AgentWithApi, ConformanceFailure> {
     let address = fixture.read("status/leader").await?;
     let found = fixture.directory.at(address.as_str().unwrap_or_default());
     found
         .cloned()
-        .ok_or_else(|| Broken::new(format!("{address} is not one of the servers")))
+        .ok_or_else(|| ConformanceFailure::new(format!("{address} is not one of the servers")))
 }
 
-async fn reads_return_an_index_and_whether_there_is_a_leader(fixture: &Fixture) -> Law {
+async fn reads_return_an_index_and_whether_there_is_a_leader(
+    fixture: &Fixture,
+) -> ConformanceResult {
     // The index can be 0 if nothing was ever written, so write something first.
     fixture
         .evaluate(&sample_jobs::batch(fixture, "once", 0))
@@ -52,7 +54,7 @@ async fn reads_return_an_index_and_whether_there_is_a_leader(fixture: &Fixture) 
     Ok(())
 }
 
-async fn a_404_also_has_an_index(fixture: &Fixture) -> Law {
+async fn a_404_also_has_an_index(fixture: &Fixture) -> ConformanceResult {
     let id = uuid::Uuid::new_v4();
     for path in ["job", "node", "evaluation", "allocation", "deployment"] {
         let answer = fixture.get(&format!("{path}/{id}")).await?.status(404)?;
@@ -64,7 +66,7 @@ async fn a_404_also_has_an_index(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_write_returns_its_index(fixture: &Fixture) -> Law {
+async fn a_write_returns_its_index(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.purge_at_end(sample_jobs::id(&job));
     let answer = fixture.submit(&job).await?;
@@ -74,7 +76,7 @@ async fn a_write_returns_its_index(fixture: &Fixture) -> Law {
     ensure!(header.is_some() && header == index, "{header:?}, {reply}")
 }
 
-async fn every_agent_accepts_writes(fixture: &Fixture) -> Law {
+async fn every_agent_accepts_writes(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let path = format!("job/{}", sample_jobs::id(&job));
     fixture.purge_at_end(sample_jobs::id(&job));
@@ -89,7 +91,7 @@ async fn every_agent_accepts_writes(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_write_is_seen_by_a_read_of_any_server(fixture: &Fixture) -> Law {
+async fn a_write_is_seen_by_a_read_of_any_server(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let path = format!("job/{}", sample_jobs::id(&job));
     fixture.register(&job).await?;
@@ -107,19 +109,19 @@ async fn a_write_is_seen_by_a_read_of_any_server(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> Law {
+async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> ConformanceResult {
     let leader = leader(fixture).await?;
     let mut others = fixture.directory.servers();
     let follower = others.find(|server| server.info.name != leader.info.name);
-    let follower = follower.ok_or_else(|| Broken::new("there is no follower"))?;
+    let follower = follower.ok_or_else(|| ConformanceFailure::new("there is no follower"))?;
     let request = Exchange::new("GET", "nodes?stale");
     // An answer of the leader is always 0 ms old. That of a follower only sometimes.
     let look = || async {
         match follower.api.exchange(&request).await {
             Ok(answer) if answer.header("x-nomad-lastcontact") == Some("0") => {
-                Look::NotYet("it is 0 ms old".to_owned())
+                PollOutcome::NotYet("it is 0 ms old".to_owned())
             }
-            answer => Look::Done(answer.map_err(Broken::from)),
+            answer => PollOutcome::Done(answer.map_err(ConformanceFailure::from)),
         }
     };
     let answer = fixture
@@ -133,7 +135,7 @@ async fn a_follower_answers_stale_reads_itself(fixture: &Fixture) -> Law {
     ensure!(known == Some("true"), "known leader {known:?}")
 }
 
-async fn the_leaders_answer_is_not_stale(fixture: &Fixture) -> Law {
+async fn the_leaders_answer_is_not_stale(fixture: &Fixture) -> ConformanceResult {
     let leader = leader(fixture).await?;
     let request = Exchange::new("GET", "nodes?stale");
     let answer = leader.api.exchange(&request).await?.status(200)?;
@@ -141,7 +143,7 @@ async fn the_leaders_answer_is_not_stale(fixture: &Fixture) -> Law {
     ensure!(contact == Some("0"), "it is {contact:?} ms old")
 }
 
-async fn indexes_never_go_down(fixture: &Fixture) -> Law {
+async fn indexes_never_go_down(fixture: &Fixture) -> ConformanceResult {
     let mut last = 0;
     for turn in 0..4 {
         let mut job = sample_jobs::waiting(fixture, "web");
@@ -154,7 +156,7 @@ async fn indexes_never_go_down(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_objects_index_is_that_of_its_write(fixture: &Fixture) -> Law {
+async fn an_objects_index_is_that_of_its_write(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let seen: Value = fixture.read_job(&job).await?;

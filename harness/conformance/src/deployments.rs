@@ -9,13 +9,13 @@ use semver::Version;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, moment};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs::{self, id};
 
 const SECTION: &str = "Deployments";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_first_version_is_deployed),
     law!(a_deployments_success_makes_its_version_stable),
     law!(a_deployment_has_its_main_fields),
@@ -61,7 +61,10 @@ fn update(job: &mut Value, changes: &[(&str, Value)]) {
 }
 
 /// Deploys a job with two instances.
-async fn deployed(fixture: &Fixture, changes: &[(&str, Value)]) -> Result<Value, Broken> {
+async fn deployed(
+    fixture: &Fixture,
+    changes: &[(&str, Value)],
+) -> Result<Value, ConformanceFailure> {
     let mut job = sample_jobs::services(fixture, "web", 2);
     update(&mut job, changes);
     fixture.deploy(&job, "successful").await?;
@@ -92,7 +95,7 @@ fn without_progress(job: &Value) -> Value {
     next
 }
 
-async fn becomes_stable(fixture: &Fixture, job: &Value) -> Law {
+async fn becomes_stable(fixture: &Fixture, job: &Value) -> ConformanceResult {
     let path = format!("job/{}", id(job));
     let stable = |job: &Value| job["Stable"] == true;
     fixture.wait_for("a stable job", &path, stable).await?;
@@ -104,7 +107,7 @@ async fn newest(
     job: &Value,
     version: u64,
     status: &str,
-) -> Result<Value, Broken> {
+) -> Result<Value, ConformanceFailure> {
     let path = format!("job/{}/deployment", id(job));
     let what = format!("a deployment of version {version} that is {status}");
     let matches =
@@ -117,20 +120,20 @@ async fn change(
     verb: &str,
     id: &str,
     mut body: Value,
-) -> Result<Answer, Broken> {
+) -> Result<Answer, ConformanceFailure> {
     body["DeploymentID"] = json!(id);
     fixture.put(&format!("deployment/{verb}/{id}"), &body).await
 }
 
-async fn fail(fixture: &Fixture, deployment: &Value) -> Result<Answer, Broken> {
+async fn fail(fixture: &Fixture, deployment: &Value) -> Result<Answer, ConformanceFailure> {
     change(fixture, "fail", id(deployment), json!({})).await
 }
 
-async fn promote(fixture: &Fixture, deployment: &Value) -> Result<Answer, Broken> {
+async fn promote(fixture: &Fixture, deployment: &Value) -> Result<Answer, ConformanceFailure> {
     change(fixture, "promote", id(deployment), json!({ "All": true })).await
 }
 
-async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
+async fn a_first_version_is_deployed(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     let done = fixture.deploy(&job, "successful").await?;
     done["StatusDescription"].must_be("Deployment completed successfully")?;
@@ -147,12 +150,12 @@ async fn a_first_version_is_deployed(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_deployments_success_makes_its_version_stable(fixture: &Fixture) -> Law {
+async fn a_deployments_success_makes_its_version_stable(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     becomes_stable(fixture, &job).await
 }
 
-async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
+async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     let list = fixture.read_of(&job, "deployments").await?;
     let deployment = fixture
@@ -187,7 +190,7 @@ async fn a_deployment_has_its_main_fields(fixture: &Fixture) -> Law {
     ensure!(group["PlacedCanaries"].is_null(), "got {group}")
 }
 
-async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
+async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
     let path = format!("deployment/allocations/{}", id(&deployment));
@@ -201,7 +204,7 @@ async fn a_deployments_allocations_are_listed(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
+async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
     let id = id(&deployment);
@@ -211,7 +214,9 @@ async fn deployments_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     list.must_list("ID", id)
 }
 
-async fn an_unknown_deployment_is_404_to_read_and_500_to_change(fixture: &Fixture) -> Law {
+async fn an_unknown_deployment_is_404_to_read_and_500_to_change(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let id = uuid::Uuid::new_v4().to_string();
     fixture
         .get(&format!("deployment/{id}"))
@@ -228,7 +233,7 @@ async fn an_unknown_deployment_is_404_to_read_and_500_to_change(fixture: &Fixtur
     Ok(())
 }
 
-async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
+async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     newest(fixture, &job, 1, "successful").await?;
@@ -251,7 +256,7 @@ async fn a_changed_task_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
     ensure!(made.len() == 2, "both were placed by one plan")
 }
 
-async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
+async fn another_count_is_deployed_in_place(fixture: &Fixture) -> ConformanceResult {
     let mut job = deployed(fixture, &[]).await?;
     let before = fixture.wait_running(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(3);
@@ -262,14 +267,14 @@ async fn another_count_is_deployed_in_place(fixture: &Fixture) -> Law {
     ensure!(before.iter().all(kept), "some were replaced")
 }
 
-async fn a_batch_job_has_no_deployment(fixture: &Fixture) -> Law {
+async fn a_batch_job_has_no_deployment(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let all = fixture.read_of(&job, "deployments").await?;
     all.must_have_items(0)
 }
 
-async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> Law {
+async fn without_parallelism_there_is_no_deployment(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
     update(&mut job, &[("MaxParallel", json!(0))]);
     fixture.start(&job, 2).await?;
@@ -295,14 +300,19 @@ fn slow_update(fixture: &Fixture) -> [(&'static str, Value); 3] {
 }
 
 /// Registers a job with a slow deployment. Returns both.
-async fn slow_deployment(fixture: &Fixture) -> Result<(Value, Value), Broken> {
+async fn slow_deployment(fixture: &Fixture) -> Result<(Value, Value), ConformanceFailure> {
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &slow_update(fixture));
     let deployment = fixture.deploy(&job, "running").await?;
     Ok((job, deployment))
 }
 
-async fn ends(fixture: &Fixture, deployment: &Value, status: &str, words: &str) -> Law {
+async fn ends(
+    fixture: &Fixture,
+    deployment: &Value,
+    status: &str,
+    words: &str,
+) -> ConformanceResult {
     let path = format!("deployment/{}", id(deployment));
     let over = |deployment: &Value| deployment["Status"] == status;
     let deployment = fixture.wait_for(status, &path, over).await?;
@@ -313,21 +323,21 @@ async fn ends(fixture: &Fixture, deployment: &Value, status: &str, words: &str) 
     )
 }
 
-async fn a_newer_version_cancels_the_deployment(fixture: &Fixture) -> Law {
+async fn a_newer_version_cancels_the_deployment(fixture: &Fixture) -> ConformanceResult {
     let (job, deployment) = slow_deployment(fixture).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     let words = "Cancelled due to newer version of job";
     ends(fixture, &deployment, "cancelled", words).await
 }
 
-async fn stopping_the_job_cancels_the_deployment(fixture: &Fixture) -> Law {
+async fn stopping_the_job_cancels_the_deployment(fixture: &Fixture) -> ConformanceResult {
     let (job, deployment) = slow_deployment(fixture).await?;
     fixture.stop(&job).await?.success()?;
     let words = "Cancelled because job is stopped";
     ends(fixture, &deployment, "cancelled", words).await
 }
 
-async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
+async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[("MinHealthyTime", json!(2_000_000_000_u64))]).await?;
     let allocs = fixture.read_of(&job, "allocations").await?;
     allocs.must_have_items(2)?;
@@ -341,7 +351,7 @@ async fn no_allocation_is_healthy_before_its_time(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_deployment_can_be_failed(fixture: &Fixture) -> Law {
+async fn a_deployment_can_be_failed(fixture: &Fixture) -> ConformanceResult {
     let (_, deployment) = slow_deployment(fixture).await?;
     let reply = fail(fixture, &deployment).await?.value()?;
     let keys = [
@@ -356,7 +366,7 @@ async fn a_deployment_can_be_failed(fixture: &Fixture) -> Law {
     ends(fixture, &deployment, "failed", words).await
 }
 
-async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> Law {
+async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> ConformanceResult {
     let (_, deployment) = slow_deployment(fixture).await?;
     let id = id(&deployment);
     fail(fixture, &deployment).await?.success()?;
@@ -388,13 +398,15 @@ async fn a_terminal_deployment_is_not_changed(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn pause(fixture: &Fixture, deployment: &Value, paused: bool) -> Law {
+async fn pause(fixture: &Fixture, deployment: &Value, paused: bool) -> ConformanceResult {
     let body = json!({ "Pause": paused });
     let answer = change(fixture, "pause", id(deployment), body).await?;
     answer.success()
 }
 
-async fn a_paused_deployment_places_nothing_until_it_resumes(fixture: &Fixture) -> Law {
+async fn a_paused_deployment_places_nothing_until_it_resumes(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     // With manual health, the deployment cannot continue before it is paused.
     let mut next = sample_jobs::changed(&job, "new");
@@ -423,7 +435,7 @@ async fn a_paused_deployment_places_nothing_until_it_resumes(fixture: &Fixture) 
 const PAUSED_DEADLINE: u64 = 12;
 
 /// Returns a paused deployment that cannot make progress.
-async fn paused_without_progress(fixture: &Fixture) -> Result<Value, Broken> {
+async fn paused_without_progress(fixture: &Fixture) -> Result<Value, ConformanceFailure> {
     let mut job = sample_jobs::service(fixture, "web");
     let changes = [
         ("HealthCheck", json!("manual")),
@@ -440,13 +452,15 @@ async fn paused_without_progress(fixture: &Fixture) -> Result<Value, Broken> {
     Ok(running)
 }
 
-async fn a_paused_deployment_misses_its_progress_deadline(fixture: &Fixture) -> Law {
+async fn a_paused_deployment_misses_its_progress_deadline(fixture: &Fixture) -> ConformanceResult {
     let paused = paused_without_progress(fixture).await?;
     let words = "Failed due to progress deadline";
     ends(fixture, &paused, "failed", words).await
 }
 
-async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -> Law {
+async fn a_paused_deployment_outlasts_its_progress_deadline(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let paused = paused_without_progress(fixture).await?;
     let path = format!("deployment/{}", id(&paused));
     let is_paused = || async {
@@ -461,7 +475,7 @@ async fn a_paused_deployment_outlasts_its_progress_deadline(fixture: &Fixture) -
 }
 
 /// Deploys a job with two instances, and then a new version with a canary. Returns when the canary is healthy.
-async fn with_canary(fixture: &Fixture) -> Result<(Value, Value), Broken> {
+async fn with_canary(fixture: &Fixture) -> Result<(Value, Value), ConformanceFailure> {
     let job = deployed(fixture, &[("Canary", json!(1))]).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
     let path = format!("job/{}/deployment", id(&job));
@@ -473,7 +487,7 @@ async fn with_canary(fixture: &Fixture) -> Result<(Value, Value), Broken> {
     Ok((job, deployment))
 }
 
-async fn canaries_wait_for_promotion(fixture: &Fixture) -> Law {
+async fn canaries_wait_for_promotion(fixture: &Fixture) -> ConformanceResult {
     let (job, deployment) = with_canary(fixture).await?;
     let words = &deployment["StatusDescription"];
     let expected = "Deployment is running but requires manual promotion";
@@ -489,7 +503,7 @@ async fn canaries_wait_for_promotion(fixture: &Fixture) -> Law {
     ensure!(marked == Some(&json!(true)), "got {canary:?}")
 }
 
-async fn promotion_replaces_the_rest(fixture: &Fixture) -> Law {
+async fn promotion_replaces_the_rest(fixture: &Fixture) -> ConformanceResult {
     let (job, deployment) = with_canary(fixture).await?;
     promote(fixture, &deployment).await?.success()?;
     let done = newest(fixture, &job, 1, "successful").await?;
@@ -499,7 +513,7 @@ async fn promotion_replaces_the_rest(fixture: &Fixture) -> Law {
     ensure!(new, "not all are of the new version")
 }
 
-async fn healthy_canaries_are_promoted_with_auto_promote(fixture: &Fixture) -> Law {
+async fn healthy_canaries_are_promoted_with_auto_promote(fixture: &Fixture) -> ConformanceResult {
     let changes = [("Canary", json!(1)), ("AutoPromote", json!(true))];
     let job = deployed(fixture, &changes).await?;
     fixture.register(&sample_jobs::changed(&job, "new")).await?;
@@ -507,7 +521,9 @@ async fn healthy_canaries_are_promoted_with_auto_promote(fixture: &Fixture) -> L
     ensure!(done["TaskGroups"]["web"]["Promoted"] == true, "got {done}")
 }
 
-async fn promoting_a_deployment_without_canaries_changes_nothing(fixture: &Fixture) -> Law {
+async fn promoting_a_deployment_without_canaries_changes_nothing(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let (job, deployment) = slow_deployment(fixture).await?;
     let id = id(&deployment);
     promote(fixture, &deployment).await?.success()?;
@@ -515,7 +531,7 @@ async fn promoting_a_deployment_without_canaries_changes_nothing(fixture: &Fixtu
     ensure!(now["ID"] == id, "another deployment runs: {now}")
 }
 
-async fn unhealthy_canaries_are_not_promoted(fixture: &Fixture) -> Law {
+async fn unhealthy_canaries_are_not_promoted(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[("Canary", json!(1))]).await?;
     let mut next = sample_jobs::changed(&job, "new");
     update(&mut next, &slow_update(fixture));
@@ -525,7 +541,7 @@ async fn unhealthy_canaries_are_not_promoted(fixture: &Fixture) -> Law {
     promote(fixture, &running).await?.refused(500, words)
 }
 
-async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> Law {
+async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> ConformanceResult {
     let (job, deployment) = with_canary(fixture).await?;
     fail(fixture, &deployment).await?.success()?;
     let allocs = fixture.wait_running(&job, 2).await?;
@@ -533,14 +549,16 @@ async fn failing_a_deployment_stops_only_its_canaries(fixture: &Fixture) -> Law 
     ensure!(old, "the canary was not the one that stopped")
 }
 
-async fn without_progress_a_deployment_fails(fixture: &Fixture) -> Law {
+async fn without_progress_a_deployment_fails(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     fixture.register(&without_progress(&job)).await?;
     let failed = newest(fixture, &job, 1, "failed").await?;
     failed["StatusDescription"].must_be("Failed due to progress deadline")
 }
 
-async fn a_failed_deployment_goes_back_to_the_stable_version(fixture: &Fixture) -> Law {
+async fn a_failed_deployment_goes_back_to_the_stable_version(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = deployed(fixture, &[("AutoRevert", json!(true))]).await?;
     fixture.register(&without_progress(&job)).await?;
     newest(fixture, &job, 2, "successful").await?;
@@ -559,7 +577,7 @@ async fn a_failed_deployment_goes_back_to_the_stable_version(fixture: &Fixture) 
     )
 }
 
-async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> Law {
+async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &slow_update(fixture));
     update(&mut job, &[("AutoRevert", json!(true))]);
@@ -569,7 +587,7 @@ async fn a_failed_first_version_has_nothing_to_go_back_to(fixture: &Fixture) -> 
     ends(fixture, &deployment, "failed", words).await
 }
 
-async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) -> Law {
+async fn with_manual_health_checks_the_api_sets_the_health(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     update(&mut job, &[("HealthCheck", json!("manual"))]);
     let allocs = fixture.start(&job, 1).await?;
@@ -592,7 +610,7 @@ const REFUSE_NO_DEADLINE: [Version; 2] = [Version::new(1, 3, 14), Version::new(1
 
 async fn a_deployment_with_unhealthy_allocations_fails_at_once_without_a_deadline(
     fixture: &Fixture,
-) -> Law {
+) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     let mut next = broken(&job);
     update(&mut next, &[("ProgressDeadline", json!(0))]);
@@ -605,7 +623,7 @@ async fn a_deployment_with_unhealthy_allocations_fails_at_once_without_a_deadlin
     failed["StatusDescription"].must_be("Failed due to unhealthy allocations")
 }
 
-async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> Law {
+async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> ConformanceResult {
     let id = uuid::Uuid::new_v4();
     for verb in ["promote", "pause", "allocation-health"] {
         let path = format!("deployment/{verb}/{id}");
@@ -619,7 +637,7 @@ async fn changing_a_deployment_needs_its_id(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> Law {
+async fn a_deployment_has_its_creation_time(fixture: &Fixture) -> ConformanceResult {
     let job = deployed(fixture, &[]).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
     let time = |key: &str| deployment[key].as_u64().unwrap_or(0);
@@ -641,7 +659,7 @@ fn everywhere(fixture: &Fixture) -> Value {
     job
 }
 
-async fn a_system_job_has_no_deployment(fixture: &Fixture) -> Law {
+async fn a_system_job_has_no_deployment(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::system(fixture, "everywhere");
     let nodes = fixture.nodes().await?.len();
     fixture.start(&job, nodes).await?;
@@ -649,7 +667,7 @@ async fn a_system_job_has_no_deployment(fixture: &Fixture) -> Law {
     all.must_have_items(0)
 }
 
-async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> Law {
+async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> ConformanceResult {
     let job = everywhere(fixture);
     let nodes = fixture.nodes().await?.len();
     fixture.start(&job, nodes).await?;
@@ -661,7 +679,7 @@ async fn a_system_job_is_deployed_to_every_node(fixture: &Fixture) -> Law {
     becomes_stable(fixture, &job).await
 }
 
-async fn a_changed_system_job_is_rolled_out_one_by_one(fixture: &Fixture) -> Law {
+async fn a_changed_system_job_is_rolled_out_one_by_one(fixture: &Fixture) -> ConformanceResult {
     let job = everywhere(fixture);
     let nodes = fixture.nodes().await?.len();
     fixture.deploy(&job, "successful").await?;

@@ -5,13 +5,13 @@ use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Drains";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(draining_an_unknown_node_is_refused),
     law!(a_drained_node_is_empty_and_stays_ineligible)
         .needs_several(Role::Client)
@@ -44,7 +44,7 @@ async fn drain(
     node: &str,
     deadline: i64,
     system: bool,
-) -> Result<Value, Broken> {
+) -> Result<Value, ConformanceFailure> {
     let path = format!("node/{node}/drain");
     let end = json!({ "DrainSpec": null, "MarkEligible": true });
     fixture.at_end(Exchange::new("PUT", &path).json(&end));
@@ -53,7 +53,11 @@ async fn drain(
 }
 
 /// Starts a service on one node, from which it can move to others. Returns the node.
-async fn on_a_node(fixture: &Fixture, job: &mut Value, count: usize) -> Result<String, Broken> {
+async fn on_a_node(
+    fixture: &Fixture,
+    job: &mut Value,
+    count: usize,
+) -> Result<String, ConformanceFailure> {
     let node = fixture.first_node().await?;
     job["Affinities"] = json!([{
         "LTarget": "${node.unique.id}", "Operand": "=", "RTarget": node, "Weight": 100,
@@ -62,20 +66,20 @@ async fn on_a_node(fixture: &Fixture, job: &mut Value, count: usize) -> Result<S
     Ok(node)
 }
 
-async fn drained(fixture: &Fixture, node: &str) -> Result<Value, Broken> {
+async fn drained(fixture: &Fixture, node: &str) -> Result<Value, ConformanceFailure> {
     let path = format!("node/{node}");
     let over = |node: &Value| node["DrainStrategy"].is_null() && node["Drain"] != true;
     fixture.wait_for("an end of the drain", &path, over).await
 }
 
-async fn draining_an_unknown_node_is_refused(fixture: &Fixture) -> Law {
+async fn draining_an_unknown_node_is_refused(fixture: &Fixture) -> ConformanceResult {
     let path = format!("node/{}/drain", uuid::Uuid::new_v4());
     let body = json!({ "DrainSpec": { "Deadline": SECOND } });
     let answer = fixture.put(&path, &body).await?;
     answer.refused(500, "node not found")
 }
 
-async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law {
+async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     let node = on_a_node(fixture, &mut job, 1).await?;
     let reply = drain(fixture, &node, 60 * SECOND, true).await?;
@@ -87,7 +91,7 @@ async fn a_drained_node_is_empty_and_stays_ineligible(fixture: &Fixture) -> Law 
     ensure!(allocs[0]["NodeID"] != node, "it is still there")
 }
 
-async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> Law {
+async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 6);
     job["Spreads"] = json!([{ "Attribute": "${node.unique.id}", "Weight": 100 }]);
     let before = fixture.start(&job, 6).await?;
@@ -113,14 +117,14 @@ async fn a_drain_moves_services_one_by_one(fixture: &Fixture) -> Law {
 }
 
 /// Starts a long batch job. Returns the job and its node.
-async fn busy(fixture: &Fixture) -> Result<(Value, String), Broken> {
+async fn busy(fixture: &Fixture) -> Result<(Value, String), ConformanceFailure> {
     let mut job = sample_jobs::batch(fixture, "long", 0);
     job = sample_jobs::with_arguments(job, &["workload", "-start-delay", "10m"]);
     let node = on_a_node(fixture, &mut job, 1).await?;
     Ok((job, node))
 }
 
-async fn a_running_drain_is_shown(fixture: &Fixture) -> Law {
+async fn a_running_drain_is_shown(fixture: &Fixture) -> ConformanceResult {
     let (_, node) = busy(fixture).await?;
     drain(fixture, &node, 600 * SECOND, true).await?;
     let seen = fixture.read(&format!("node/{node}")).await?;
@@ -138,7 +142,7 @@ async fn a_running_drain_is_shown(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_draining_node_cannot_be_made_eligible(fixture: &Fixture) -> Law {
+async fn a_draining_node_cannot_be_made_eligible(fixture: &Fixture) -> ConformanceResult {
     let (_, node) = busy(fixture).await?;
     drain(fixture, &node, 600 * SECOND, true).await?;
     let words = "can not set node's scheduling eligibility to eligible while it is draining";
@@ -147,7 +151,7 @@ async fn a_draining_node_cannot_be_made_eligible(fixture: &Fixture) -> Law {
     fixture.put(&path, &body).await?.refused(500, words)
 }
 
-async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> Law {
+async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> ConformanceResult {
     let (job, node) = busy(fixture).await?;
     drain(fixture, &node, 600 * SECOND, true).await?;
     let path = format!("node/{node}/drain");
@@ -165,7 +169,11 @@ async fn a_cancelled_drain_leaves_the_node_as_requested(fixture: &Fixture) -> La
 }
 
 /// Waits until an allocation is replaced by another one that is running.
-async fn replaced(fixture: &Fixture, job: &Value, old: &Value) -> Result<Value, Broken> {
+async fn replaced(
+    fixture: &Fixture,
+    job: &Value,
+    old: &Value,
+) -> Result<Value, ConformanceFailure> {
     let new = |alloc: &&Value| {
         alloc["DesiredStatus"] == "run"
             && alloc["ClientStatus"] == "running"
@@ -179,10 +187,10 @@ async fn replaced(fixture: &Fixture, job: &Value, old: &Value) -> Result<Value, 
     };
     let allocs = fixture.wait_allocs(job, "a replacement", replaced).await?;
     let found = items(&allocs).iter().find(new).cloned();
-    found.ok_or_else(|| Broken::new("it was there a moment ago"))
+    found.ok_or_else(|| ConformanceFailure::new("it was there a moment ago"))
 }
 
-async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> Law {
+async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> ConformanceResult {
     let (job, node) = busy(fixture).await?;
     let before = fixture.wait_running(&job, 1).await?;
     let start = std::time::Instant::now();
@@ -193,7 +201,7 @@ async fn a_drain_waits_for_batch_work_until_its_deadline(fixture: &Fixture) -> L
     stopped(fixture, &before[0]).await
 }
 
-async fn a_forced_drain_waits_for_nothing(fixture: &Fixture) -> Law {
+async fn a_forced_drain_waits_for_nothing(fixture: &Fixture) -> ConformanceResult {
     let (job, node) = busy(fixture).await?;
     let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
@@ -203,7 +211,7 @@ async fn a_forced_drain_waits_for_nothing(fixture: &Fixture) -> Law {
 
 /// Waits until an allocation has ended. A drain is complete a moment before that, because the scheduler stops the
 /// allocation afterwards.
-async fn stopped(fixture: &Fixture, alloc: &Value) -> Law {
+async fn stopped(fixture: &Fixture, alloc: &Value) -> ConformanceResult {
     let path = format!("allocation/{}", alloc["ID"].as_str().unwrap_or_default());
     let over =
         |alloc: &Value| alloc["DesiredStatus"] == "stop" && alloc["ClientStatus"] != "running";
@@ -213,7 +221,7 @@ async fn stopped(fixture: &Fixture, alloc: &Value) -> Law {
     found.map(drop)
 }
 
-async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> Law {
+async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> ConformanceResult {
     let (job, node) = busy(fixture).await?;
     let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
@@ -222,7 +230,7 @@ async fn drained_batch_work_is_placed_again(fixture: &Fixture) -> Law {
     ensure!(after["NodeID"] != node, "it is still there")
 }
 
-async fn drained_batch_work_ends(fixture: &Fixture) -> Law {
+async fn drained_batch_work_ends(fixture: &Fixture) -> ConformanceResult {
     let (job, node) = busy(fixture).await?;
     let before = fixture.wait_running(&job, 1).await?;
     drain(fixture, &node, -1, true).await?;
@@ -233,7 +241,7 @@ async fn drained_batch_work_ends(fixture: &Fixture) -> Law {
     ensure!(items(&allocs).len() == 1, "it was placed again: {allocs}")
 }
 
-async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> Law {
+async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> ConformanceResult {
     let nodes = fixture.nodes().await?.len();
     let job = sample_jobs::system(fixture, "everywhere");
     fixture.start(&job, nodes).await?;
@@ -248,7 +256,7 @@ async fn system_jobs_are_drained_last_or_left(fixture: &Fixture) -> Law {
     ensure!(away, "it is still there")
 }
 
-async fn a_drain_is_recorded_in_the_nodes_events(fixture: &Fixture) -> Law {
+async fn a_drain_is_recorded_in_the_nodes_events(fixture: &Fixture) -> ConformanceResult {
     let node = fixture.first_node().await?;
     drain(fixture, &node, 30 * SECOND, true).await?;
     let seen = drained(fixture, &node).await?;

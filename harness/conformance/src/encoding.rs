@@ -4,13 +4,13 @@ use rehearse_nomad::client::Exchange;
 use serde_json::json;
 
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Requests and answers";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(answers_are_json),
     law!(answers_are_indented_on_request),
     law!(answers_are_not_indented_by_default),
@@ -30,7 +30,7 @@ pub(super) const CASES: &[Case] = &[
     law!(lists_are_filtered_by_an_expression).since(1, 3, 0),
 ];
 
-async fn answers_are_json(fixture: &Fixture) -> Law {
+async fn answers_are_json(fixture: &Fixture) -> ConformanceResult {
     for path in ["jobs", "status/leader", "agent/members"] {
         let answer = fixture.get(path).await?.status(200)?;
         let kind = answer.header("content-type").unwrap_or_default();
@@ -39,7 +39,7 @@ async fn answers_are_json(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn answers_are_indented_on_request(fixture: &Fixture) -> Law {
+async fn answers_are_indented_on_request(fixture: &Fixture) -> ConformanceResult {
     for query in ["?pretty", "?pretty=1", "?pretty=true"] {
         let answer = fixture.get(&format!("agent/members{query}")).await?;
         let text = answer.status(200)?.text();
@@ -49,7 +49,7 @@ async fn answers_are_indented_on_request(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn answers_are_not_indented_by_default(fixture: &Fixture) -> Law {
+async fn answers_are_not_indented_by_default(fixture: &Fixture) -> ConformanceResult {
     for query in ["", "?pretty=0"] {
         let answer = fixture.get(&format!("agent/members{query}")).await?;
         let text = answer.status(200)?.text();
@@ -59,7 +59,7 @@ async fn answers_are_not_indented_by_default(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn answers_are_compressed_when_accepted(fixture: &Fixture) -> Law {
+async fn answers_are_compressed_when_accepted(fixture: &Fixture) -> ConformanceResult {
     let request = Exchange::new("GET", "nodes").header("Accept-Encoding", "gzip");
     let answer = fixture.ask(request).await?.status(200)?;
     let encoding = answer.header("content-encoding");
@@ -67,14 +67,14 @@ async fn answers_are_compressed_when_accepted(fixture: &Fixture) -> Law {
     ensure!(answer.body.starts_with(&[0x1f, 0x8b]), "it is not gzip")
 }
 
-async fn errors_are_plain_text(fixture: &Fixture) -> Law {
+async fn errors_are_plain_text(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("job/nowhere").await?.status(404)?;
     let kind = answer.header("content-type").unwrap_or_default();
     ensure!(kind.starts_with("text/plain"), "it is `{kind}`")?;
     ensure!(answer.text() == "job not found", "got `{}`", answer.text())
 }
 
-async fn a_body_that_is_not_json_is_a_bad_request(fixture: &Fixture) -> Law {
+async fn a_body_that_is_not_json_is_a_bad_request(fixture: &Fixture) -> ConformanceResult {
     for path in ["jobs", "validate/job", "jobs/parse", "search"] {
         let request = Exchange::new("PUT", path).raw("{nonsense");
         fixture.ask(request).await?.status(400)?;
@@ -82,7 +82,7 @@ async fn a_body_that_is_not_json_is_a_bad_request(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_missing_body_is_a_bad_request(fixture: &Fixture) -> Law {
+async fn a_missing_body_is_a_bad_request(fixture: &Fixture) -> ConformanceResult {
     for path in ["jobs", "job/nowhere/revert", "job/nowhere/plan"] {
         let request = Exchange::new("PUT", path);
         fixture.ask(request).await?.status(400)?;
@@ -90,7 +90,7 @@ async fn a_missing_body_is_a_bad_request(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn put_and_post_do_the_same(fixture: &Fixture) -> Law {
+async fn put_and_post_do_the_same(fixture: &Fixture) -> ConformanceResult {
     let mut job = fixture.register_waiting().await?;
     let own = format!("job/{}", sample_jobs::id(&job));
     for (method, path, priority) in [("POST", "jobs", 1), ("POST", &own, 2), ("PUT", &own, 3)] {
@@ -106,20 +106,20 @@ async fn put_and_post_do_the_same(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_unknown_path_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_path_is_404(fixture: &Fixture) -> ConformanceResult {
     fixture.get("nothing/of/the/kind").await?.status(404)?;
     let request = Exchange::at_root("GET", "/nothing");
     fixture.ask(request).await?.status(404).map(drop)
 }
 
-async fn the_root_redirects_to_the_web_page(fixture: &Fixture) -> Law {
+async fn the_root_redirects_to_the_web_page(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.ask(Exchange::at_root("GET", "/")).await?;
     let answer = answer.status(307)?;
     let place = answer.header("location").unwrap_or_default();
     ensure!(place == "/ui/", "it leads to `{place}`")
 }
 
-async fn an_empty_list_is_not_null(fixture: &Fixture) -> Law {
+async fn an_empty_list_is_not_null(fixture: &Fixture) -> ConformanceResult {
     let prefix = fixture.named("nobody");
     let jobs = fixture.read(&format!("jobs?prefix={prefix}")).await?;
     ensure!(jobs == json!([]), "jobs: {jobs}")?;
@@ -133,7 +133,7 @@ async fn an_empty_list_is_not_null(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
+async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     let eval = fixture.evaluate(&job).await?;
     let keys = ["ID", "Type", "Status", "JobID", "TriggeredBy"];
@@ -150,7 +150,7 @@ async fn full_evaluations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
+async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
     let alloc = fixture.read_allocation(&allocs[0]).await?;
@@ -174,7 +174,7 @@ async fn full_allocations_leave_out_what_is_empty(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn durations_are_nanoseconds(fixture: &Fixture) -> Law {
+async fn durations_are_nanoseconds(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::task(&mut job)["KillTimeout"] = json!(7_000_000_000_u64);
     fixture.register(&job).await?;
@@ -184,7 +184,7 @@ async fn durations_are_nanoseconds(fixture: &Fixture) -> Law {
     group["Update"]["HealthyDeadline"].must_be_as("the deadline", 30_000_000_000_u64)
 }
 
-async fn a_bearer_token_is_accepted(fixture: &Fixture) -> Law {
+async fn a_bearer_token_is_accepted(fixture: &Fixture) -> ConformanceResult {
     let api = fixture.api()?;
     let secret = api.token().map(|token| token.secret().to_owned());
     let bearer = format!("Bearer {}", secret.unwrap_or_default());
@@ -192,7 +192,7 @@ async fn a_bearer_token_is_accepted(fixture: &Fixture) -> Law {
     api.without_token().exchange(&request).await?.success()
 }
 
-async fn lists_are_given_in_pages(fixture: &Fixture) -> Law {
+async fn lists_are_given_in_pages(fixture: &Fixture) -> ConformanceResult {
     let jobs = ["a", "b", "c"].map(|what| sample_jobs::waiting(fixture, what));
     for job in &jobs {
         fixture.register(job).await?;
@@ -209,7 +209,7 @@ async fn lists_are_given_in_pages(fixture: &Fixture) -> Law {
     ensure!(end.is_none(), "the last page leads on to {end:?}")
 }
 
-async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> Law {
+async fn lists_are_filtered_by_an_expression(fixture: &Fixture) -> ConformanceResult {
     let first = sample_jobs::waiting(fixture, "a");
     let other = sample_jobs::waiting(fixture, "b");
     fixture.register(&first).await?;

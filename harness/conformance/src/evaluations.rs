@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Evaluations";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(an_evaluation_has_its_job_and_its_trigger),
     law!(an_evaluation_names_its_deployment),
     law!(a_later_evaluation_names_the_last_deployment),
@@ -25,7 +25,7 @@ pub(super) const CASES: &[Case] = &[
     law!(an_evaluation_lists_related_ones_on_request).since(1, 3, 0),
 ];
 
-async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> Law {
+async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     let reply = fixture.register(&job).await?;
     let eval = fixture.wait_evaluated(&reply).await?;
@@ -44,7 +44,7 @@ async fn an_evaluation_has_its_job_and_its_trigger(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
+async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let eval = fixture.evaluate(&job).await?;
     let deployment = fixture.read_of(&job, "deployment").await?;
@@ -52,7 +52,7 @@ async fn an_evaluation_names_its_deployment(fixture: &Fixture) -> Law {
     eval.must_have("DeploymentID", &deployment["ID"])
 }
 
-async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> Law {
+async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let deployment = fixture.deploy(&job, "successful").await?;
     let body = json!({ "JobID": sample_jobs::id(&job) });
@@ -63,12 +63,12 @@ async fn a_later_evaluation_names_the_last_deployment(fixture: &Fixture) -> Law 
     eval.must_have("DeploymentID", &deployment["ID"])
 }
 
-async fn an_unknown_evaluation_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_evaluation_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("evaluation/{}", uuid::Uuid::new_v4());
     fixture.get(&path).await?.refused(404, "eval not found")
 }
 
-async fn evaluations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
+async fn evaluations_are_listed_by_id_prefix(fixture: &Fixture) -> ConformanceResult {
     let eval = fixture
         .evaluate(&sample_jobs::batch(fixture, "once", 0))
         .await?;
@@ -79,7 +79,7 @@ async fn evaluations_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     list.must_list("ID", id)
 }
 
-async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> Law {
+async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     let (first, second) = (fixture.evaluate(&job).await?, fixture.evaluate(&job).await?);
     let evals = fixture.read_of(&job, "evaluations").await?;
@@ -92,7 +92,7 @@ async fn all_evaluations_of_a_job_are_listed(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Law {
+async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     let eval = fixture.evaluate(&job).await?;
     let id = eval["ID"].as_str().unwrap_or_default();
@@ -103,7 +103,7 @@ async fn an_evaluations_allocations_are_listed(fixture: &Fixture) -> Law {
     ensure!(its, "got {allocs}")
 }
 
-async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> Law {
+async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let reply = fixture.stop(&job).await?.value()?;
@@ -112,7 +112,7 @@ async fn a_deregistration_is_an_evaluation_for_services(fixture: &Fixture) -> La
     eval.must_have("TriggeredBy", "job-deregister")
 }
 
-async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> Law {
+async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Count"] = serde_json::json!(3);
     let eval = fixture.evaluate(&job).await?;
@@ -121,7 +121,7 @@ async fn an_evaluation_shows_what_could_not_be_placed(fixture: &Fixture) -> Law 
     eval["FailedTGAllocs"]["web"].must_have("CoalescedFailures", 2)
 }
 
-async fn a_batch_jobs_evaluation_is_of_its_type(fixture: &Fixture) -> Law {
+async fn a_batch_jobs_evaluation_is_of_its_type(fixture: &Fixture) -> ConformanceResult {
     let eval = fixture
         .evaluate(&sample_jobs::batch(fixture, "once", 0))
         .await?;
@@ -132,7 +132,7 @@ async fn a_batch_jobs_evaluation_is_of_its_type(fixture: &Fixture) -> Law {
     eval.must_have("Type", "system")
 }
 
-async fn evaluations_are_listed_by_job_and_status(fixture: &Fixture) -> Law {
+async fn evaluations_are_listed_by_job_and_status(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let eval = fixture.evaluate(&job).await?;
     let id = sample_jobs::id(&job);
@@ -144,7 +144,7 @@ async fn evaluations_are_listed_by_job_and_status(fixture: &Fixture) -> Law {
     )
 }
 
-async fn evaluations_are_counted(fixture: &Fixture) -> Law {
+async fn evaluations_are_counted(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&job).await?;
     let filter = format!("JobID%20%3D%3D%20%22{}%22", sample_jobs::id(&job));
@@ -154,7 +154,7 @@ async fn evaluations_are_counted(fixture: &Fixture) -> Law {
     count.must_have("Count", 2)
 }
 
-async fn an_evaluation_lists_related_ones_on_request(fixture: &Fixture) -> Law {
+async fn an_evaluation_lists_related_ones_on_request(fixture: &Fixture) -> ConformanceResult {
     let eval = fixture
         .evaluate(&sample_jobs::waiting(fixture, "web"))
         .await?;

@@ -11,13 +11,13 @@ use serde_json::Value;
 
 use super::acl::NODE_READER;
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Events";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_registered_job_is_an_event).alone(),
     law!(an_evaluation_event_contains_the_evaluation).alone(),
     law!(a_topic_can_select_one_key).alone(),
@@ -36,7 +36,7 @@ async fn event(
     api: &rehearse_nomad::client::Api,
     query: &str,
     wanted: impl Fn(&Value) -> bool + Send + Sync,
-) -> Result<Value, Broken> {
+) -> Result<Value, ConformanceFailure> {
     let find = |bytes: &[u8]| -> Option<Value> {
         let text = String::from_utf8_lossy(bytes);
         let frames = text
@@ -51,7 +51,7 @@ async fn event(
     let answer = api.exchange_until(&request, enough).await?.status(200)?;
     find(&answer.body).ok_or_else(|| {
         let text = answer.text();
-        Broken::new(format!("the stream ended without it: `{text:.200}`"))
+        ConformanceFailure::new(format!("the stream ended without it: `{text:.200}`"))
     })
 }
 
@@ -63,7 +63,7 @@ fn since(registration: &Value, topic: &str, key: &str) -> String {
     )
 }
 
-async fn a_registered_job_is_an_event(fixture: &Fixture) -> Law {
+async fn a_registered_job_is_an_event(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let query = since(&reply, "Job", sample_jobs::id(&job));
@@ -81,7 +81,7 @@ async fn a_registered_job_is_an_event(fixture: &Fixture) -> Law {
     )
 }
 
-async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> Law {
+async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let id = reply["EvalID"].as_str().unwrap_or_default();
@@ -91,7 +91,7 @@ async fn an_evaluation_event_contains_the_evaluation(fixture: &Fixture) -> Law {
     received.must_have("Type", "EvaluationUpdated")
 }
 
-async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
+async fn a_topic_can_select_one_key(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "a");
     let other = sample_jobs::waiting(fixture, "b");
     let reply = fixture.register(&other).await?;
@@ -101,19 +101,19 @@ async fn a_topic_can_select_one_key(fixture: &Fixture) -> Law {
     received.must_have("Key", sample_jobs::id(&job))
 }
 
-async fn the_index_of_events_must_be_a_number(fixture: &Fixture) -> Law {
+async fn the_index_of_events_must_be_a_number(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("event/stream?index=soon").await?;
     answer.refused(400, "Unable to parse index")
 }
 
-async fn a_topic_is_one_name_and_one_key(fixture: &Fixture) -> Law {
+async fn a_topic_is_one_name_and_one_key(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("event/stream?topic=Job:a:b").await?;
     answer.refused(400, "Invalid topic query")
 }
 
 /// Requests events of jobs with a token that may only read nodes. Returns what arrives within two seconds: with the
 /// right, there would be an event at once.
-async fn without_rights(fixture: &Fixture) -> Result<Answer, Broken> {
+async fn without_rights(fixture: &Fixture) -> Result<Answer, ConformanceFailure> {
     let reader = fixture.with_rules("reader", NODE_READER).await?;
     let reply = fixture
         .register(&sample_jobs::waiting(fixture, "web"))
@@ -125,23 +125,23 @@ async fn without_rights(fixture: &Fixture) -> Result<Answer, Broken> {
     Ok(reader.listen(&request, Duration::from_secs(2)).await?)
 }
 
-async fn events_need_the_right_to_read_their_objects(fixture: &Fixture) -> Law {
+async fn events_need_the_right_to_read_their_objects(fixture: &Fixture) -> ConformanceResult {
     // The refusal is in the stream, so the status is 200.
     let answer = without_rights(fixture).await?;
     answer.refused(500, "Permission denied")
 }
 
-async fn a_listener_without_rights_is_refused(fixture: &Fixture) -> Law {
+async fn a_listener_without_rights_is_refused(fixture: &Fixture) -> ConformanceResult {
     let answer = without_rights(fixture).await?;
     answer.refused(403, "Permission denied")
 }
 
-async fn a_listener_without_rights_gets_no_events(fixture: &Fixture) -> Law {
+async fn a_listener_without_rights_gets_no_events(fixture: &Fixture) -> ConformanceResult {
     let answer = without_rights(fixture).await?.status(200)?;
     ensure!(answer.body.is_empty(), "got `{:.200}`", answer.text())
 }
 
-async fn followers_and_clients_stream_events_too(fixture: &Fixture) -> Law {
+async fn followers_and_clients_stream_events_too(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let query = since(&reply, "Job", sample_jobs::id(&job));

@@ -3,14 +3,14 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, moment, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Restarts and rescheduling";
 const SECOND: u64 = 1_000_000_000;
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_batch_task_that_exits_with_0_is_complete),
     law!(a_batch_task_that_exits_otherwise_has_failed),
     law!(a_complete_batch_job_is_dead),
@@ -44,7 +44,11 @@ fn reschedules(job: &mut Value, attempts: u64) {
 }
 
 /// Registers a job and waits until `count` allocations have ended. Returns their stubs, the newest first.
-async fn ended(fixture: &Fixture, job: &Value, count: usize) -> Result<Vec<Value>, Broken> {
+async fn ended(
+    fixture: &Fixture,
+    job: &Value,
+    count: usize,
+) -> Result<Vec<Value>, ConformanceFailure> {
     fixture.register(job).await?;
     // An allocation has failed as soon as one of its tasks has, while the others are still stopping.
     let is_dead = |task: &Value| task["State"] == "dead";
@@ -68,7 +72,7 @@ fn events(alloc: &Value) -> Vec<&str> {
     texts(&alloc["TaskStates"]["main"]["Events"], "Type")
 }
 
-async fn a_batch_task_that_exits_with_0_is_complete(fixture: &Fixture) -> Law {
+async fn a_batch_task_that_exits_with_0_is_complete(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     let allocs = ended(fixture, &job, 1).await?;
     let alloc = &allocs[0];
@@ -84,7 +88,7 @@ async fn a_batch_task_that_exits_with_0_is_complete(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law {
+async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 3);
     let allocs = ended(fixture, &job, 1).await?;
     let alloc = &allocs[0];
@@ -101,14 +105,14 @@ async fn a_batch_task_that_exits_otherwise_has_failed(fixture: &Fixture) -> Law 
     ensure!(matches, "got {words:?}")
 }
 
-async fn a_complete_batch_job_is_dead(fixture: &Fixture) -> Law {
+async fn a_complete_batch_job_is_dead(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     ended(fixture, &job, 1).await?;
     let job = fixture.wait_dead(&job).await?;
     ensure!(job["Stop"] == false, "it was stopped")
 }
 
-async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> Law {
+async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     ended(fixture, &job, 1).await?;
     let eval = fixture.evaluate(&job).await?;
@@ -116,7 +120,7 @@ async fn registering_the_same_batch_job_runs_nothing(fixture: &Fixture) -> Law {
     ended(fixture, &job, 1).await.map(drop)
 }
 
-async fn a_failed_task_is_restarted_as_often_as_configured(fixture: &Fixture) -> Law {
+async fn a_failed_task_is_restarted_as_often_as_configured(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     restarts(&mut job, 2);
     let allocs = ended(fixture, &job, 1).await?;
@@ -127,7 +131,7 @@ async fn a_failed_task_is_restarted_as_often_as_configured(fixture: &Fixture) ->
     ensure!(starts == 3, "it started {starts} times: {events:?}")
 }
 
-async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
+async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     restarts(&mut job, 1);
     let allocs = ended(fixture, &job, 1).await?;
@@ -144,7 +148,9 @@ async fn restarts_are_recorded_with_their_reason(fixture: &Fixture) -> Law {
     events.must_list("Type", "Restarting")
 }
 
-async fn an_update_in_place_does_not_change_the_restart_policy(fixture: &Fixture) -> Law {
+async fn an_update_in_place_does_not_change_the_restart_policy(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     restarts(&mut job, 2);
     let allocs = fixture.start(&job, 1).await?;
@@ -170,7 +176,7 @@ async fn an_update_in_place_does_not_change_the_restart_policy(fixture: &Fixture
     alloc["TaskStates"]["main"]["Events"].must_list("Type", "Restarting")
 }
 
-async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
+async fn a_missing_command_fails_the_task(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 0);
     sample_jobs::task(&mut job)["Config"] = json!({ "command": "/nowhere/at-all" });
     let allocs = ended(fixture, &job, 1).await?;
@@ -180,7 +186,7 @@ async fn a_missing_command_fails_the_task(fixture: &Fixture) -> Law {
     ensure!(!events.contains(&"Started"), "got {events:?}")
 }
 
-async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
+async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::group(&mut job)["Update"] = json!(null);
     job["Update"] = json!({ "MaxParallel": 0 });
@@ -207,7 +213,9 @@ async fn a_failed_service_is_rescheduled(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixture) -> Law {
+async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     reschedules(&mut job, 1);
     let allocs = ended(fixture, &job, 2).await?;
@@ -222,7 +230,7 @@ async fn a_failed_batch_allocation_is_rescheduled_after_its_delay(fixture: &Fixt
     evals.must_list("TriggeredBy", "alloc-failure")
 }
 
-async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> Law {
+async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     reschedules(&mut job, 1);
     ended(fixture, &job, 2).await?;
@@ -232,7 +240,7 @@ async fn rescheduling_ends_with_its_attempts(fixture: &Fixture) -> Law {
     ensure!(count == 2, "there are {count} allocations")
 }
 
-async fn rescheduling_is_recorded(fixture: &Fixture) -> Law {
+async fn rescheduling_is_recorded(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 1);
     reschedules(&mut job, 1);
     let allocs = ended(fixture, &job, 2).await?;
@@ -258,7 +266,7 @@ fn pair(fixture: &Fixture, code: &str) -> Value {
     job
 }
 
-async fn a_failed_task_stops_the_other_tasks_of_its_group(fixture: &Fixture) -> Law {
+async fn a_failed_task_stops_the_other_tasks_of_its_group(fixture: &Fixture) -> ConformanceResult {
     let job = pair(fixture, "1");
     let allocs = ended(fixture, &job, 1).await?;
     allocs[0].must_have("ClientStatus", "failed")?;
@@ -267,7 +275,7 @@ async fn a_failed_task_stops_the_other_tasks_of_its_group(fixture: &Fixture) -> 
     other["Events"].must_list("Type", "Killed")
 }
 
-async fn the_end_of_a_leader_task_stops_the_others(fixture: &Fixture) -> Law {
+async fn the_end_of_a_leader_task_stops_the_others(fixture: &Fixture) -> ConformanceResult {
     let mut job = pair(fixture, "0");
     sample_jobs::task(&mut job)["Leader"] = json!(true);
     let allocs = ended(fixture, &job, 1).await?;
@@ -276,7 +284,7 @@ async fn the_end_of_a_leader_task_stops_the_others(fixture: &Fixture) -> Law {
     other["Events"].must_list("Type", "Leader Task Dead")
 }
 
-async fn a_prestart_task_comes_first(fixture: &Fixture) -> Law {
+async fn a_prestart_task_comes_first(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "pair", 0);
     let main = sample_jobs::task(&mut job).clone();
     let mut first = main.clone();
@@ -290,7 +298,7 @@ async fn a_prestart_task_comes_first(fixture: &Fixture) -> Law {
     ensure!(ended <= started, "{ended}, {started}")
 }
 
-async fn a_dead_system_allocation_is_not_rescheduled(fixture: &Fixture) -> Law {
+async fn a_dead_system_allocation_is_not_rescheduled(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::system(fixture, "everywhere");
     let job = sample_jobs::with_arguments(job, &["workload", "-fail-after", "100ms"]);
     let nodes = fixture.nodes().await?.len();
@@ -299,7 +307,9 @@ async fn a_dead_system_allocation_is_not_rescheduled(fixture: &Fixture) -> Law {
     ensure!(failed, "not all have failed")
 }
 
-async fn a_changed_job_replaces_what_waits_for_its_reschedule(fixture: &Fixture) -> Law {
+async fn a_changed_job_replaces_what_waits_for_its_reschedule(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let mut broken = job.clone();
     sample_jobs::task(&mut broken)["Config"]["command"] = json!("/nowhere/at-all");

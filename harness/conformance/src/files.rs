@@ -3,13 +3,13 @@
 use serde_json::Value;
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Files and logs";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(an_allocations_folder_is_listed),
     law!(a_file_is_described),
     law!(a_log_is_read_as_text),
@@ -24,7 +24,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Runs a task that prints one line and exits. Returns the ID of its allocation.
-async fn with_output(fixture: &Fixture) -> Result<String, Broken> {
+async fn with_output(fixture: &Fixture) -> Result<String, ConformanceFailure> {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.register(&job).await?;
     let over = |allocs: &Value| allocs[0]["ClientStatus"] == "complete";
@@ -36,7 +36,7 @@ async fn with_output(fixture: &Fixture) -> Result<String, Broken> {
     Ok(id.to_owned())
 }
 
-async fn an_allocations_folder_is_listed(fixture: &Fixture) -> Law {
+async fn an_allocations_folder_is_listed(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let files = fixture.read(&format!("client/fs/ls/{id}")).await?;
     let names = texts(&files, "Name");
@@ -48,7 +48,7 @@ async fn an_allocations_folder_is_listed(fixture: &Fixture) -> Law {
     ensure!(is, "got {files}")
 }
 
-async fn a_file_is_described(fixture: &Fixture) -> Law {
+async fn a_file_is_described(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let path = format!("client/fs/stat/{id}?path=alloc/logs/main.stdout.0");
     let file = fixture.read(&path).await?;
@@ -61,14 +61,14 @@ fn logs(id: &str, query: &str) -> String {
     format!("client/fs/logs/{id}?task=main&type=stdout&{query}")
 }
 
-async fn a_log_is_read_as_text(fixture: &Fixture) -> Law {
+async fn a_log_is_read_as_text(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let answer = fixture.get(&logs(&id, "plain=true")).await?.status(200)?;
     let text = answer.text();
     ensure!(text.contains("exits with 0, as told"), "got `{text}`")
 }
 
-async fn a_log_is_read_in_frames(fixture: &Fixture) -> Law {
+async fn a_log_is_read_in_frames(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let answer = fixture.get(&logs(&id, "plain=false")).await?.status(200)?;
     let text = answer.text();
@@ -83,7 +83,7 @@ async fn a_log_is_read_in_frames(fixture: &Fixture) -> Law {
     ensure!(file.ends_with("main.stdout.0"), "got {frame}")
 }
 
-async fn a_log_is_read_from_its_end(fixture: &Fixture) -> Law {
+async fn a_log_is_read_from_its_end(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let query = "plain=true&origin=end&offset=8";
     let answer = fixture.get(&logs(&id, query)).await?.status(200)?;
@@ -95,7 +95,7 @@ async fn a_log_is_read_from_its_end(fixture: &Fixture) -> Law {
         .refused(400, "origin must be start or end")
 }
 
-async fn reading_a_log_needs_a_task_and_a_type(fixture: &Fixture) -> Law {
+async fn reading_a_log_needs_a_task_and_a_type(fixture: &Fixture) -> ConformanceResult {
     let id = uuid::Uuid::new_v4();
     fixture
         .get(&format!("client/fs/logs/{id}?type=stdout"))
@@ -107,7 +107,7 @@ async fn reading_a_log_needs_a_task_and_a_type(fixture: &Fixture) -> Law {
         .refused(400, "must provide log type (stdout/stderr)")
 }
 
-async fn a_file_is_read_whole_and_in_part(fixture: &Fixture) -> Law {
+async fn a_file_is_read_whole_and_in_part(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let file = "path=alloc/logs/main.stdout.0";
     let whole = fixture.get(&format!("client/fs/cat/{id}?{file}")).await?;
@@ -119,7 +119,7 @@ async fn a_file_is_read_whole_and_in_part(fixture: &Fixture) -> Law {
     ensure!(part == expected, "expected `{expected}`, got `{part}`")
 }
 
-async fn an_unknown_file_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_file_is_refused(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let path = format!("client/fs/stat/{id}?path=nothing");
     let answer = fixture.get(&path).await?;
@@ -139,18 +139,18 @@ async fn an_unknown_file_is_refused(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn reading_files_needs_an_allocation(fixture: &Fixture) -> Law {
+async fn reading_files_needs_an_allocation(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("client/fs/ls/").await?;
     answer.refused(400, "must provide a valid alloc id")
 }
 
-async fn an_unknown_allocations_files_are_404(fixture: &Fixture) -> Law {
+async fn an_unknown_allocations_files_are_404(fixture: &Fixture) -> ConformanceResult {
     let id = uuid::Uuid::new_v4();
     let answer = fixture.get(&format!("client/fs/ls/{id}")).await?;
     answer.refused(404, "Unknown allocation")
 }
 
-async fn reading_logs_needs_the_right_to_read_them(fixture: &Fixture) -> Law {
+async fn reading_logs_needs_the_right_to_read_them(fixture: &Fixture) -> ConformanceResult {
     let id = with_output(fixture).await?;
     let rules = "namespace \"default\" { capabilities = [\"read-job\"] }";
     let reader = fixture.with_rules("reader", rules).await?;

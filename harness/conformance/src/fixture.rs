@@ -4,16 +4,16 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use rehearse_nomad::client::{Answer, Api, Exchange, Token};
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, items, truncated};
-use super::case::{Broken, Law, ensure};
-use super::run::Options;
+use super::case::{ConformanceFailure, ConformanceResult, ensure};
+use super::run::ConformanceOptions;
 use super::sample_jobs::{self, id};
 
 /// How long to wait for a condition.
@@ -24,7 +24,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// The cluster, and helpers for one case.
 pub struct Fixture {
     /// All agents.
-    pub(super) directory: Directory,
+    pub(super) directory: AgentDirectory,
     /// The version of Nomad that the cluster runs or simulates.
     pub(super) version: Version,
     /// The certificate of the cluster's authority, as PEM.
@@ -46,9 +46,9 @@ enum CleanUp {
 
 impl Fixture {
     pub(super) fn new(
-        directory: Directory,
+        directory: AgentDirectory,
         version: Version,
-        options: &Options,
+        options: &ConformanceOptions,
         time_scale: TimeScale,
         name: String,
     ) -> Self {
@@ -87,45 +87,53 @@ impl Fixture {
     }
 
     /// Returns the first server's API.
-    pub(super) fn api(&self) -> Result<&Api, Broken> {
+    pub(super) fn api(&self) -> Result<&Api, ConformanceFailure> {
         Ok(&self.first(Role::Server)?.api)
     }
 
     /// Returns the first agent of a role.
-    pub(super) fn first(&self, role: Role) -> Result<&Entry, Broken> {
+    pub(super) fn first(&self, role: Role) -> Result<&AgentWithApi, ConformanceFailure> {
         let mut found = self.directory.of_role(role);
-        let missing = || Broken::new(format!("the cluster has no {role}"));
+        let missing = || ConformanceFailure::new(format!("the cluster has no {role}"));
         found.next().ok_or_else(missing)
     }
 
     /// Sends a request to the first server.
-    pub(super) async fn ask(&self, request: Exchange) -> Result<Answer, Broken> {
+    pub(super) async fn ask(&self, request: Exchange) -> Result<Answer, ConformanceFailure> {
         Ok(self.api()?.exchange(&request).await?)
     }
 
-    pub(super) async fn get(&self, path: &str) -> Result<Answer, Broken> {
+    pub(super) async fn get(&self, path: &str) -> Result<Answer, ConformanceFailure> {
         self.ask(Exchange::new("GET", path)).await
     }
 
-    pub(super) async fn put(&self, path: &str, body: &Value) -> Result<Answer, Broken> {
+    pub(super) async fn put(&self, path: &str, body: &Value) -> Result<Answer, ConformanceFailure> {
         self.ask(Exchange::new("PUT", path).json(body)).await
     }
 
-    pub(super) async fn post(&self, path: &str, body: &Value) -> Result<Answer, Broken> {
+    pub(super) async fn post(
+        &self,
+        path: &str,
+        body: &Value,
+    ) -> Result<Answer, ConformanceFailure> {
         self.ask(Exchange::new("POST", path).json(body)).await
     }
 
-    pub(super) async fn delete(&self, path: &str) -> Result<Answer, Broken> {
+    pub(super) async fn delete(&self, path: &str) -> Result<Answer, ConformanceFailure> {
         self.ask(Exchange::new("DELETE", path)).await
     }
 
     /// Sends a GET request, and returns the JSON.
-    pub(super) async fn read(&self, path: &str) -> Result<Value, Broken> {
+    pub(super) async fn read(&self, path: &str) -> Result<Value, ConformanceFailure> {
         self.get(path).await?.value()
     }
 
     /// Sends a PUT request, and returns the JSON.
-    pub(super) async fn write(&self, path: &str, body: &Value) -> Result<Value, Broken> {
+    pub(super) async fn write(
+        &self,
+        path: &str,
+        body: &Value,
+    ) -> Result<Value, ConformanceFailure> {
         self.put(path, body).await?.value()
     }
 
@@ -166,7 +174,7 @@ impl Fixture {
         }
     }
 
-    async fn undo(&self, request: Exchange) -> Law {
+    async fn undo(&self, request: Exchange) -> ConformanceResult {
         let answer = self.ask(request).await?;
         // 404: it is already gone. 501: it is not simulated, so it was never created.
         let is_gone = matches!(answer.status, ..300 | 404 | 501)
@@ -176,45 +184,49 @@ impl Fixture {
     }
 
     /// Purges a job. Cases must not simply send `?purge=true`, which can crash the leader.
-    pub(super) async fn purge(&self, namespace: &str, id: &str) -> Law {
+    pub(super) async fn purge(&self, namespace: &str, id: &str) -> ConformanceResult {
         let api = self.api()?.in_namespace(namespace);
         Ok(api.purge_job(id, WAIT_MAX * self.patience).await?)
     }
 
     /// Registers a job, which is purged when the case ends. Returns the reply.
-    pub(super) async fn register(&self, job: &Value) -> Result<Value, Broken> {
+    pub(super) async fn register(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         self.purge_at_end(id(job));
         self.submit(job).await?.value()
     }
 
     /// Registers a job that no node can run. Returns the job.
-    pub(super) async fn register_waiting(&self) -> Result<Value, Broken> {
+    pub(super) async fn register_waiting(&self) -> Result<Value, ConformanceFailure> {
         let job = sample_jobs::waiting(self, "web");
         self.register(&job).await?;
         Ok(job)
     }
 
     /// Sends a job that may be refused. It is not purged when the case ends.
-    pub(super) async fn submit(&self, job: &Value) -> Result<Answer, Broken> {
+    pub(super) async fn submit(&self, job: &Value) -> Result<Answer, ConformanceFailure> {
         self.put("jobs", &json!({ "Job": job })).await
     }
 
-    pub(super) async fn stop(&self, job: &Value) -> Result<Answer, Broken> {
+    pub(super) async fn stop(&self, job: &Value) -> Result<Answer, ConformanceFailure> {
         self.delete(&format!("job/{}", id(job))).await
     }
 
     /// Returns a job as the servers have stored it.
-    pub(super) async fn read_job(&self, job: &Value) -> Result<Value, Broken> {
+    pub(super) async fn read_job(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         self.read(&format!("job/{}", id(job))).await
     }
 
     /// Returns the list of jobs whose ID begins with that of this job.
-    pub(super) async fn list_job(&self, job: &Value) -> Result<Value, Broken> {
+    pub(super) async fn list_job(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         self.read(&format!("jobs?prefix={}", id(job))).await
     }
 
     /// Reads something that belongs to a job, e.g. its `allocations`.
-    pub(super) async fn read_of(&self, job: &Value, what: &str) -> Result<Value, Broken> {
+    pub(super) async fn read_of(
+        &self,
+        job: &Value,
+        what: &str,
+    ) -> Result<Value, ConformanceFailure> {
         self.read(&format!("job/{}/{what}", id(job))).await
     }
 
@@ -224,36 +236,44 @@ impl Fixture {
         job: &Value,
         verb: &str,
         body: &Value,
-    ) -> Result<Answer, Broken> {
+    ) -> Result<Answer, ConformanceFailure> {
         self.put(&format!("job/{}/{verb}", id(job)), body).await
     }
 
     /// Returns the whole allocation of a stub.
-    pub(super) async fn read_allocation(&self, stub: &Value) -> Result<Value, Broken> {
+    pub(super) async fn read_allocation(&self, stub: &Value) -> Result<Value, ConformanceFailure> {
         self.read(&format!("allocation/{}", id(stub))).await
     }
 
     /// Registers a job and waits until its deployment has this status. Returns the deployment.
-    pub(super) async fn deploy(&self, job: &Value, status: &str) -> Result<Value, Broken> {
+    pub(super) async fn deploy(
+        &self,
+        job: &Value,
+        status: &str,
+    ) -> Result<Value, ConformanceFailure> {
         self.register(job).await?;
         self.wait_deployed(job, status).await
     }
 
     /// Waits until a job is dead. Returns the job.
-    pub(super) async fn wait_dead(&self, job: &Value) -> Result<Value, Broken> {
+    pub(super) async fn wait_dead(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         let path = format!("job/{}", id(job));
         let dead = |job: &Value| job["Status"] == "dead";
         self.wait_for("a dead job", &path, dead).await
     }
 
     /// Registers a job and waits until it is evaluated. Returns the evaluation.
-    pub(super) async fn evaluate(&self, job: &Value) -> Result<Value, Broken> {
+    pub(super) async fn evaluate(&self, job: &Value) -> Result<Value, ConformanceFailure> {
         let reply = self.register(job).await?;
         self.wait_evaluated(&reply).await
     }
 
     /// Registers a job and waits until `count` of its allocations are running. Returns their stubs.
-    pub(super) async fn start(&self, job: &Value, count: usize) -> Result<Vec<Value>, Broken> {
+    pub(super) async fn start(
+        &self,
+        job: &Value,
+        count: usize,
+    ) -> Result<Vec<Value>, ConformanceFailure> {
         self.register(job).await?;
         self.wait_running(job, count).await
     }
@@ -264,7 +284,7 @@ impl Fixture {
         &self,
         job: &Value,
         count: usize,
-    ) -> Result<Vec<Value>, Broken> {
+    ) -> Result<Vec<Value>, ConformanceFailure> {
         let what = format!("{count} running allocations");
         let should_run = |alloc: &&Value| alloc["DesiredStatus"] == "run";
         let all_running = |allocs: &Value| {
@@ -284,21 +304,21 @@ impl Fixture {
         job: &Value,
         what: &str,
         condition: impl Fn(&Value) -> bool,
-    ) -> Result<Value, Broken> {
+    ) -> Result<Value, ConformanceFailure> {
         let path = format!("job/{}/allocations", id(job));
         self.wait_for(what, &path, condition).await
     }
 
     /// Waits until the first output of an allocation's task is in its log. A task counts as running before its program
     /// has done anything, and as complete before its output is written.
-    pub(super) async fn wait_output(&self, alloc: &str) -> Law {
+    pub(super) async fn wait_output(&self, alloc: &str) -> ConformanceResult {
         let path = format!("client/fs/stat/{alloc}?path=alloc/logs/main.stdout.0");
         let has_output = |file: &Value| file["Size"].as_u64() > Some(0);
         self.wait_for("output", &path, has_output).await.map(drop)
     }
 
     /// Waits until the evaluation in the reply to a write is complete. Returns the evaluation.
-    pub(super) async fn wait_evaluated(&self, reply: &Value) -> Result<Value, Broken> {
+    pub(super) async fn wait_evaluated(&self, reply: &Value) -> Result<Value, ConformanceFailure> {
         let id = reply["EvalID"].as_str().unwrap_or_default();
         ensure!(
             !id.is_empty(),
@@ -311,7 +331,11 @@ impl Fixture {
     }
 
     /// Waits until a job's newest deployment has this status. Returns the deployment.
-    pub(super) async fn wait_deployed(&self, job: &Value, status: &str) -> Result<Value, Broken> {
+    pub(super) async fn wait_deployed(
+        &self,
+        job: &Value,
+        status: &str,
+    ) -> Result<Value, ConformanceFailure> {
         let what = format!("a deployment with the status {status}");
         let path = format!("job/{}/deployment", id(job));
         self.wait_for(&what, &path, |found| found["Status"] == status)
@@ -325,7 +349,7 @@ impl Fixture {
         what: &str,
         path: &str,
         condition: impl Fn(&Value) -> bool,
-    ) -> Result<Value, Broken> {
+    ) -> Result<Value, ConformanceFailure> {
         self.wait_at(self.api()?, what, path, condition).await
     }
 
@@ -336,35 +360,39 @@ impl Fixture {
         what: &str,
         path: &str,
         condition: impl Fn(&Value) -> bool,
-    ) -> Result<Value, Broken> {
+    ) -> Result<Value, ConformanceFailure> {
         let (condition, request) = (&condition, Exchange::new("GET", path));
         let look = || async {
             match api.exchange(&request).await {
                 // 429: autopilot does not consider the cluster healthy.
                 Ok(answer) if matches!(answer.status, 404 | 429) => {
-                    Look::NotYet(truncated(&answer.text()))
+                    PollOutcome::NotYet(truncated(&answer.text()))
                 }
                 Ok(answer) => match answer.value() {
-                    Ok(value) if condition(&value) => Look::Done(Ok(value)),
-                    Ok(value) => Look::NotYet(truncated(&value.to_string())),
-                    Err(broken) => Look::Done(Err(broken)),
+                    Ok(value) if condition(&value) => PollOutcome::Done(Ok(value)),
+                    Ok(value) => PollOutcome::NotYet(truncated(&value.to_string())),
+                    Err(broken) => PollOutcome::Done(Err(broken)),
                 },
-                Err(error) => Look::Done(Err(error.into())),
+                Err(error) => PollOutcome::Done(Err(error.into())),
             }
         };
         self.until(what, look).await
     }
 
     /// Repeats a check until it has a result.
-    pub(super) async fn until<T, F>(&self, what: &str, look: impl FnMut() -> F) -> Result<T, Broken>
+    pub(super) async fn until<T, F>(
+        &self,
+        what: &str,
+        look: impl FnMut() -> F,
+    ) -> Result<T, ConformanceFailure>
     where
-        F: Future<Output = Look<Result<T, Broken>>>,
+        F: Future<Output = PollOutcome<Result<T, ConformanceFailure>>>,
     {
         eventually(WAIT_MAX * self.patience, INTERVAL, what, look).await?
     }
 
     /// Returns the stubs of the nodes that are ready and eligible. There is at least one.
-    pub(super) async fn nodes(&self) -> Result<Vec<Value>, Broken> {
+    pub(super) async fn nodes(&self) -> Result<Vec<Value>, ConformanceFailure> {
         let nodes = self.read("nodes").await?;
         let usable = |node: &&Value| {
             node["Status"] == "ready" && node["SchedulingEligibility"] == "eligible"
@@ -375,17 +403,22 @@ impl Fixture {
     }
 
     /// Returns the node ID of the first client.
-    pub(super) async fn first_node(&self) -> Result<String, Broken> {
+    pub(super) async fn first_node(&self) -> Result<String, ConformanceFailure> {
         let name = self.first(Role::Client)?.info.name.clone();
         let nodes = self.nodes().await?;
         let found = nodes.iter().find(|node| node["Name"] == name.as_str());
         let id = found.and_then(|node| node["ID"].as_str());
-        let missing = || Broken::new(format!("the node `{name}` is not ready and eligible"));
+        let missing =
+            || ConformanceFailure::new(format!("the node `{name}` is not ready and eligible"));
         id.map(str::to_owned).ok_or_else(missing)
     }
 
     /// Creates a policy, which is deleted when the case ends. Returns its name.
-    pub(super) async fn policy(&self, what: &str, rules: &str) -> Result<String, Broken> {
+    pub(super) async fn policy(
+        &self,
+        what: &str,
+        rules: &str,
+    ) -> Result<String, ConformanceFailure> {
         let name = self.named(what);
         let path = format!("acl/policy/{name}");
         self.at_end(Exchange::new("DELETE", &path));
@@ -396,7 +429,11 @@ impl Fixture {
 
     /// Creates a policy with these rules and a token for it. Both are deleted when the case ends. Returns an API
     /// client with the token.
-    pub(super) async fn with_rules(&self, what: &str, rules: &str) -> Result<Api, Broken> {
+    pub(super) async fn with_rules(
+        &self,
+        what: &str,
+        rules: &str,
+    ) -> Result<Api, ConformanceFailure> {
         let policy = self.policy(what, rules).await?;
         let token = self
             .token(&json!({ "Name": policy, "Type": "client", "Policies": [policy] }))
@@ -406,7 +443,7 @@ impl Fixture {
     }
 
     /// Creates a token, and waits until every server knows it. It is deleted when the case ends.
-    pub(super) async fn token(&self, body: &Value) -> Result<Value, Broken> {
+    pub(super) async fn token(&self, body: &Value) -> Result<Value, ConformanceFailure> {
         let token = self.write("acl/token", body).await?;
         let accessor = token["AccessorID"].as_str().unwrap_or_default();
         self.at_end(Exchange::new("DELETE", &format!("acl/token/{accessor}")));
@@ -420,13 +457,15 @@ impl Fixture {
 
     /// Waits until a server knows the token. Each server checks tokens with its own copy of the state, which may be
     /// slightly old.
-    async fn wait_known(&self, api: &Api) -> Law {
+    async fn wait_known(&self, api: &Api) -> ConformanceResult {
         let request = Exchange::new("GET", "acl/token/self?stale");
         let look = || async {
             match api.exchange(&request).await {
-                Ok(answer) if matches!(answer.status, 403 | 404) => Look::NotYet(answer.text()),
-                Ok(_) => Look::Done(Ok(())),
-                Err(error) => Look::Done(Err(error.into())),
+                Ok(answer) if matches!(answer.status, 403 | 404) => {
+                    PollOutcome::NotYet(answer.text())
+                }
+                Ok(_) => PollOutcome::Done(Ok(())),
+                Err(error) => PollOutcome::Done(Err(error.into())),
             }
         };
         self.until("a server that knows the token", look).await

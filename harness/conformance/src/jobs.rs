@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use super::answer::{Expect as _, ExpectJson as _, texts};
-use super::case::{Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Jobs";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(registering_answers_with_an_evaluation),
     law!(a_job_is_read_with_its_defaults),
     law!(missing_fields_of_a_jobs_blocks_get_defaults),
@@ -49,7 +49,7 @@ pub(super) const CASES: &[Case] = &[
     law!(a_jobs_source_is_kept).since(1, 6, 0),
 ];
 
-async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
+async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let keys = [
@@ -67,7 +67,7 @@ async fn registering_answers_with_an_evaluation(fixture: &Fixture) -> Law {
     eval.must_have("Priority", 50)
 }
 
-async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
+async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let job = fixture.read_job(&job).await?;
     for (key, expected) in [
@@ -95,7 +95,7 @@ async fn a_job_is_read_with_its_defaults(fixture: &Fixture) -> Law {
 }
 
 /// The job is as the `nomad` command sends it: fields that are not in the file are `null`.
-async fn missing_fields_of_a_jobs_blocks_get_defaults(fixture: &Fixture) -> Law {
+async fn missing_fields_of_a_jobs_blocks_get_defaults(fixture: &Fixture) -> ConformanceResult {
     const SECOND: i64 = 1_000_000_000;
     let mut job = sample_jobs::waiting(fixture, "web");
     let group = sample_jobs::group(&mut job);
@@ -129,7 +129,7 @@ async fn missing_fields_of_a_jobs_blocks_get_defaults(fixture: &Fixture) -> Law 
     Ok(())
 }
 
-async fn an_unknown_job_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_job_is_404(fixture: &Fixture) -> ConformanceResult {
     let id = fixture.named("none");
     for (path, words) in [
         ("", "job not found"),
@@ -143,7 +143,7 @@ async fn an_unknown_job_is_404(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
+async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let list = fixture.list_job(&job).await?;
     let stub = &list[0];
@@ -175,7 +175,7 @@ async fn a_listed_job_has_its_main_fields(fixture: &Fixture) -> Law {
     summary.must_have_keys_in(stub, "the summary", &keys)
 }
 
-async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
+async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> ConformanceResult {
     let first = sample_jobs::waiting(fixture, "a-1");
     let other = sample_jobs::waiting(fixture, "a-2");
     let third = sample_jobs::waiting(fixture, "b");
@@ -190,7 +190,7 @@ async fn jobs_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     ensure!(ids == expected, "expected {expected:?}, got {ids:?}")
 }
 
-async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> Law {
+async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let list = fixture.list_job(&job).await?;
     ensure!(list[0]["ID"] == sample_jobs::id(&job), "got {list}")?;
@@ -198,7 +198,7 @@ async fn a_list_has_no_versions_in_it(fixture: &Fixture) -> Law {
     ensure!(list[0].get("TaskGroups").is_none(), "got {list}")
 }
 
-async fn no_job_in_the_body_is_a_bad_request(fixture: &Fixture) -> Law {
+async fn no_job_in_the_body_is_a_bad_request(fixture: &Fixture) -> ConformanceResult {
     for path in ["jobs", "job/any", "job/any/plan", "validate/job"] {
         let answer = fixture.put(path, &json!({})).await?;
         answer.refused(400, "Job must be specified")?;
@@ -206,14 +206,14 @@ async fn no_job_in_the_body_is_a_bad_request(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn no_id_in_the_job_is_a_bad_request(fixture: &Fixture) -> Law {
+async fn no_id_in_the_job_is_a_bad_request(fixture: &Fixture) -> ConformanceResult {
     fixture
         .put("jobs", &json!({ "Job": { "Name": "nameless" } }))
         .await?
         .refused(400, "Job ID hasn't been provided")
 }
 
-async fn an_id_that_differs_from_the_path_is_a_bad_request(fixture: &Fixture) -> Law {
+async fn an_id_that_differs_from_the_path_is_a_bad_request(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Job": sample_jobs::waiting(fixture, "web") });
     let answer = fixture.put("job/another", &body).await?;
     answer.refused(400, "Job ID does not match name")?;
@@ -221,7 +221,7 @@ async fn an_id_that_differs_from_the_path_is_a_bad_request(fixture: &Fixture) ->
     answer.refused(400, "Job ID does not match")
 }
 
-async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
+async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("");
     sample_jobs::task(&mut job)["Resources"]["CPU"] = json!(0);
@@ -237,37 +237,37 @@ async fn an_invalid_job_is_500_with_all_problems(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn refused(fixture: &Fixture, job: serde_json::Value, words: &str) -> Law {
+async fn refused(fixture: &Fixture, job: serde_json::Value, words: &str) -> ConformanceResult {
     fixture.purge_at_end(sample_jobs::id(&job));
     fixture.submit(&job).await?.refused(500, words)
 }
 
-async fn a_groups_count_is_never_negative(fixture: &Fixture) -> Law {
+async fn a_groups_count_is_never_negative(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::group(&mut job)["Count"] = json!(-1);
     refused(fixture, job, "Task group count can't be negative").await
 }
 
-async fn an_unknown_type_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_type_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["Type"] = json!("nonsense");
     refused(fixture, job, "Invalid job type: \"nonsense\"").await
 }
 
-async fn a_priority_must_be_between_1_and_100(fixture: &Fixture) -> Law {
+async fn a_priority_must_be_between_1_and_100(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["Priority"] = json!(101);
     // The beginning of this message changed in 1.5.
     refused(fixture, job, "priority must be between [1, 100]").await
 }
 
-async fn a_group_without_tasks_is_refused(fixture: &Fixture) -> Law {
+async fn a_group_without_tasks_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::group(&mut job)["Tasks"] = json!([]);
     refused(fixture, job, "Missing tasks for task group").await
 }
 
-async fn names_of_groups_must_be_unique(fixture: &Fixture) -> Law {
+async fn names_of_groups_must_be_unique(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     let group = sample_jobs::group(&mut job).clone();
     job["TaskGroups"] = json!([group, group]);
@@ -275,14 +275,16 @@ async fn names_of_groups_must_be_unique(fixture: &Fixture) -> Law {
     refused(fixture, job, words).await
 }
 
-async fn the_healthy_deadline_must_be_before_the_progress_deadline(fixture: &Fixture) -> Law {
+async fn the_healthy_deadline_must_be_before_the_progress_deadline(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::group(&mut job)["Update"]["ProgressDeadline"] = json!(1_000_000_000);
     let words = "Healthy deadline must be less than progress deadline: 30s > 1s";
     refused(fixture, job, words).await
 }
 
-async fn a_batch_job_has_no_update_block(fixture: &Fixture) -> Law {
+async fn a_batch_job_has_no_update_block(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::batch(fixture, "once", 0);
     let update = sample_jobs::service(fixture, "web")["TaskGroups"][0]["Update"].clone();
     sample_jobs::group(&mut job)["Update"] = update;
@@ -290,14 +292,16 @@ async fn a_batch_job_has_no_update_block(fixture: &Fixture) -> Law {
     refused(fixture, job, words).await
 }
 
-async fn a_system_job_has_no_reschedule_policy(fixture: &Fixture) -> Law {
+async fn a_system_job_has_no_reschedule_policy(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::system(fixture, "everywhere");
     sample_jobs::group(&mut job)["ReschedulePolicy"] = json!({ "Attempts": 1 });
     let words = "System jobs should not have a reschedule policy";
     refused(fixture, job, words).await
 }
 
-async fn neither_system_nor_sysbatch_jobs_have_a_reschedule_policy(fixture: &Fixture) -> Law {
+async fn neither_system_nor_sysbatch_jobs_have_a_reschedule_policy(
+    fixture: &Fixture,
+) -> ConformanceResult {
     for kind in ["system", "sysbatch"] {
         let mut job = sample_jobs::system(fixture, kind);
         job["Type"] = json!(kind);
@@ -308,7 +312,7 @@ async fn neither_system_nor_sysbatch_jobs_have_a_reschedule_policy(fixture: &Fix
     Ok(())
 }
 
-async fn a_service_without_shutdown_delay_gives_a_warning(fixture: &Fixture) -> Law {
+async fn a_service_without_shutdown_delay_gives_a_warning(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Services"] =
         json!([{ "Name": "web", "Provider": "nomad", "PortLabel": "http" }]);
@@ -317,14 +321,16 @@ async fn a_service_without_shutdown_delay_gives_a_warning(fixture: &Fixture) -> 
     ensure!(words.contains("shutdown_delay"), "got `{words}`")
 }
 
-async fn a_jobs_type_cannot_be_changed(fixture: &Fixture) -> Law {
+async fn a_jobs_type_cannot_be_changed(fixture: &Fixture) -> ConformanceResult {
     fixture.register_waiting().await?;
     let other = sample_jobs::batch(fixture, "web", 0);
     let words = "cannot update job from type \"service\" to \"batch\"";
     refused(fixture, other, words).await
 }
 
-async fn enforcing_index_0_means_that_the_job_must_not_exist(fixture: &Fixture) -> Law {
+async fn enforcing_index_0_means_that_the_job_must_not_exist(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.purge_at_end(sample_jobs::id(&job));
     let body = json!({ "Job": job, "EnforceIndex": true, "JobModifyIndex": 0 });
@@ -333,7 +339,7 @@ async fn enforcing_index_0_means_that_the_job_must_not_exist(fixture: &Fixture) 
     answer.refused(500, "Enforcing job modify index 0: job already exists")
 }
 
-async fn an_enforced_index_must_be_the_jobs(fixture: &Fixture) -> Law {
+async fn an_enforced_index_must_be_the_jobs(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let body = json!({ "Job": job, "EnforceIndex": true, "JobModifyIndex": 7 });
     let answer = fixture.put("jobs", &body).await?;
@@ -346,13 +352,13 @@ async fn an_enforced_index_must_be_the_jobs(fixture: &Fixture) -> Law {
     fixture.put("jobs", &body).await?.success()
 }
 
-async fn a_job_without_datacenters_is_refused(fixture: &Fixture) -> Law {
+async fn a_job_without_datacenters_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Datacenters"] = json!([]);
     refused(fixture, job, "Missing job datacenters").await
 }
 
-async fn a_job_without_datacenters_runs_in_all(fixture: &Fixture) -> Law {
+async fn a_job_without_datacenters_runs_in_all(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Datacenters"] = json!(null);
     fixture.register(&job).await?;
@@ -361,7 +367,7 @@ async fn a_job_without_datacenters_runs_in_all(fixture: &Fixture) -> Law {
     ensure!(*seen == json!(["*"]), "the datacenters are {seen}")
 }
 
-async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> Law {
+async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let id = format!("{}/part", sample_jobs::id(&job));
     job["ID"] = json!(id);
@@ -375,7 +381,7 @@ async fn a_slash_in_a_jobs_id_is_part_of_it(fixture: &Fixture) -> Law {
     ensure!(summary["JobID"] == id, "got {summary}")
 }
 
-async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> Law {
+async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     let path = format!("job/{}/summary", sample_jobs::id(&job));
@@ -392,7 +398,7 @@ async fn a_jobs_summary_counts_its_allocations(fixture: &Fixture) -> Law {
     fixture.wait_for("1 queued", &path, queued).await.map(drop)
 }
 
-async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
+async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&job).await?;
     let reply = fixture.stop(&job).await?.value()?;
@@ -402,7 +408,7 @@ async fn a_stopped_job_is_dead_and_still_there(fixture: &Fixture) -> Law {
     job["Stop"].must_be(true)
 }
 
-async fn a_purged_job_is_gone(fixture: &Fixture) -> Law {
+async fn a_purged_job_is_gone(fixture: &Fixture) -> ConformanceResult {
     // Without a deployment, a job can be purged without being stopped first, and no version of Nomad crashes.
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Update"]["MaxParallel"] = json!(0);
@@ -414,18 +420,18 @@ async fn a_purged_job_is_gone(fixture: &Fixture) -> Law {
     fixture.get(&path).await?.refused(404, "job not found")
 }
 
-async fn stopping_an_unknown_job_is_not_an_error(fixture: &Fixture) -> Law {
+async fn stopping_an_unknown_job_is_not_an_error(fixture: &Fixture) -> ConformanceResult {
     let path = format!("job/{}", fixture.named("none"));
     fixture.delete(&path).await?.success()
 }
 
-async fn purge_must_be_a_boolean(fixture: &Fixture) -> Law {
+async fn purge_must_be_a_boolean(fixture: &Fixture) -> ConformanceResult {
     let path = format!("job/{}?purge=perhaps", fixture.named("none"));
     let answer = fixture.delete(&path).await?;
     answer.refused(500, "Failed to parse value of \"purge\"")
 }
 
-async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> Law {
+async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     fixture.start(&job, 1).await?;
     fixture.stop(&job).await?.success()?;
@@ -440,7 +446,7 @@ async fn a_stopped_jobs_allocations_complete(fixture: &Fixture) -> Law {
     state.must_have("Failed", false)
 }
 
-async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
+async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "once", 0);
     fixture.evaluate(&job).await?;
     let latest = fixture.read_of(&job, "deployment").await?;
@@ -449,7 +455,7 @@ async fn a_jobs_latest_deployment_may_be_null(fixture: &Fixture) -> Law {
     all.must_have_items(0)
 }
 
-async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> Law {
+async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let first = fixture.register(&job).await?;
     let path = format!("job/{}/evaluate", sample_jobs::id(&job));
@@ -461,7 +467,7 @@ async fn evaluating_a_job_makes_an_evaluation(fixture: &Fixture) -> Law {
     eval.must_have("JobID", sample_jobs::id(&job))
 }
 
-async fn evaluating_an_unknown_job_is_refused(fixture: &Fixture) -> Law {
+async fn evaluating_an_unknown_job_is_refused(fixture: &Fixture) -> ConformanceResult {
     let id = fixture.named("none");
     fixture
         .put(&format!("job/{id}/evaluate"), &json!({ "JobID": id }))
@@ -469,7 +475,7 @@ async fn evaluating_an_unknown_job_is_refused(fixture: &Fixture) -> Law {
         .refused(500, "job not found")
 }
 
-async fn a_jobs_source_is_kept(fixture: &Fixture) -> Law {
+async fn a_jobs_source_is_kept(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let id = sample_jobs::id(&job);
     fixture.purge_at_end(id);

@@ -6,14 +6,14 @@ use serde_json::json;
 
 use super::acl::{AGENT_READER, denied};
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 
 const SECTION: &str = "Keyrings";
 /// A gossip key that no cluster uses: 32 bytes, in base64.
 const SPARE: &str = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8=";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(every_server_has_the_gossip_key),
     law!(a_gossip_key_is_installed_and_removed).alone(),
     law!(the_gossip_key_in_use_is_not_removed),
@@ -26,7 +26,7 @@ pub(super) const CASES: &[Case] = &[
         .alone(),
 ];
 
-async fn every_server_has_the_gossip_key(fixture: &Fixture) -> Law {
+async fn every_server_has_the_gossip_key(fixture: &Fixture) -> ConformanceResult {
     let ring = fixture.read("agent/keyring/list").await?;
     ring.must_have_keys(&["Messages", "Keys", "NumNodes"])?;
     let servers = fixture.directory.servers().count();
@@ -36,7 +36,7 @@ async fn every_server_has_the_gossip_key(fixture: &Fixture) -> Law {
     ensure!(everywhere, "no key is on all {servers} servers")
 }
 
-async fn a_gossip_key_is_installed_and_removed(fixture: &Fixture) -> Law {
+async fn a_gossip_key_is_installed_and_removed(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Key": SPARE });
     let remove = Exchange::new("PUT", "agent/keyring/remove").json(&body);
     fixture.write("agent/keyring/install", &body).await?;
@@ -49,7 +49,7 @@ async fn a_gossip_key_is_installed_and_removed(fixture: &Fixture) -> Law {
     ensure!(ring["Keys"].get(SPARE).is_none(), "it is still there")
 }
 
-async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> Law {
+async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> ConformanceResult {
     let ring = fixture.read("agent/keyring/list").await?;
     let keys = ring["Keys"].as_object();
     ensure!(
@@ -62,12 +62,12 @@ async fn the_gossip_key_in_use_is_not_removed(fixture: &Fixture) -> Law {
     answer.status(500).map(drop)
 }
 
-async fn an_unknown_verb_of_the_keyring_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_verb_of_the_keyring_is_404(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("agent/keyring/nothing").await?;
     answer.refused(404, "resource not found")
 }
 
-async fn clients_have_no_gossip_key(fixture: &Fixture) -> Law {
+async fn clients_have_no_gossip_key(fixture: &Fixture) -> ConformanceResult {
     let request = Exchange::new("GET", "agent/keyring/list");
     let client = fixture.first(Role::Client)?;
     client
@@ -77,18 +77,18 @@ async fn clients_have_no_gossip_key(fixture: &Fixture) -> Law {
         .refused(501, "Invalid method")
 }
 
-async fn gossip_keys_need_the_right_to_change_agents(fixture: &Fixture) -> Law {
+async fn gossip_keys_need_the_right_to_change_agents(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture.with_rules("reader", AGENT_READER).await?;
     denied(&reader, Exchange::new("GET", "agent/keyring/list")).await
 }
 
-async fn there_is_an_active_root_key(fixture: &Fixture) -> Law {
+async fn there_is_an_active_root_key(fixture: &Fixture) -> ConformanceResult {
     let keys = fixture.read("operator/keyring/keys").await?;
     let active = items(&keys).iter().filter(|key| key["State"] == "active");
     ensure!(active.count() == 1, "got {keys}")
 }
 
-async fn after_a_rotation_the_new_root_key_is_active(fixture: &Fixture) -> Law {
+async fn after_a_rotation_the_new_root_key_is_active(fixture: &Fixture) -> ConformanceResult {
     let reply = fixture.write("operator/keyring/rotate", &json!({})).await?;
     let id = reply["Key"]["KeyID"].as_str().unwrap_or_default();
     let path = "operator/keyring/keys";

@@ -6,11 +6,11 @@
 //! not. Cases that change something for the whole cluster, such as the scheduler's configuration, run [alone].
 //!
 //! If real Nomad breaks a law for its version, the case is wrong. If a simulated agent answers HTTP 501, the law
-//! counts as not simulated. If an agent ends, the remaining laws are [not checked](Unfinished).
+//! counts as not simulated. If an agent ends, the remaining laws are [not checked](ConformanceAborted).
 //!
 //! Not covered: federation, CSI, Consul, Vault, and the features of Nomad Enterprise.
 //!
-//! [alone]: Case::alone
+//! [alone]: ConformanceCase::alone
 
 mod answer;
 mod case;
@@ -53,13 +53,14 @@ mod tls;
 mod variables;
 mod versions;
 
-pub use case::{Broken, Case, Law};
-pub use run::{Options, Unfinished, check, run};
-pub use score::{Counts, Kept, Outcome, Score};
+pub use self::compat::*;
+pub use case::{ConformanceCase, ConformanceFailure, ConformanceResult};
+pub use run::{ConformanceAborted, ConformanceOptions, check, run};
+pub use score::{CaseOutcome, CaseVerdict, ConformanceScore, Counts};
 
 /// Returns all cases, grouped by the part of Nomad that they are about.
 #[must_use]
-pub fn cases() -> Vec<Case> {
+pub fn cases() -> Vec<ConformanceCase> {
     [
         status::CASES,
         agent::CASES,

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 
 use super::acl::{denied, get, may_read, read_with};
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Namespaces";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(the_default_namespace_exists),
     law!(the_default_namespace_cannot_be_deleted),
     law!(a_job_in_an_unknown_namespace_is_refused),
@@ -33,7 +33,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Creates a namespace, which is deleted when the case ends.
-async fn create(fixture: &Fixture) -> Result<String, Broken> {
+async fn create(fixture: &Fixture) -> Result<String, ConformanceFailure> {
     let name = fixture.named("space");
     let path = format!("namespace/{name}");
     fixture.at_end(Exchange::new("DELETE", &path));
@@ -42,31 +42,31 @@ async fn create(fixture: &Fixture) -> Result<String, Broken> {
     Ok(name)
 }
 
-async fn the_default_namespace_exists(fixture: &Fixture) -> Law {
+async fn the_default_namespace_exists(fixture: &Fixture) -> ConformanceResult {
     let spaces = fixture.read("namespaces").await?;
     spaces.must_list("Name", "default")?;
     let namespace = fixture.read("namespace/default").await?;
     namespace.must_have("Description", "Default shared namespace")
 }
 
-async fn the_default_namespace_cannot_be_deleted(fixture: &Fixture) -> Law {
+async fn the_default_namespace_cannot_be_deleted(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.delete("namespace/default").await?;
     answer.refused(500, "can not delete default namespace")
 }
 
-async fn a_job_in_an_unknown_namespace_is_refused(fixture: &Fixture) -> Law {
+async fn a_job_in_an_unknown_namespace_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     job["Namespace"] = json!("nowhere");
     let answer = fixture.submit(&job).await?;
     answer.refused(500, "nonexistent namespace")
 }
 
-async fn an_unknown_namespace_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_namespace_is_404(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("namespace/nowhere").await?;
     answer.refused(404, "Namespace not found")
 }
 
-async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> Law {
+async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let path = format!("namespace/{name}");
     let namespace = fixture.read(&path).await?;
@@ -75,7 +75,7 @@ async fn a_new_namespace_is_read_and_deleted(fixture: &Fixture) -> Law {
     fixture.get(&path).await?.status(404).map(drop)
 }
 
-async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
+async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let mut job = fixture.register_waiting().await?;
     let id = sample_jobs::id(&job).to_owned();
@@ -91,7 +91,7 @@ async fn two_namespaces_can_have_the_same_job_id(fixture: &Fixture) -> Law {
 }
 
 /// Creates a namespace with a job in it. Returns both names.
-async fn create_with_job(fixture: &Fixture) -> Result<(String, String), Broken> {
+async fn create_with_job(fixture: &Fixture) -> Result<(String, String), ConformanceFailure> {
     let name = create(fixture).await?;
     let mut job = sample_jobs::waiting(fixture, "web");
     let id = sample_jobs::id(&job).to_owned();
@@ -101,7 +101,7 @@ async fn create_with_job(fixture: &Fixture) -> Result<(String, String), Broken> 
     Ok((name, id))
 }
 
-async fn a_star_lists_all_namespaces(fixture: &Fixture) -> Law {
+async fn a_star_lists_all_namespaces(fixture: &Fixture) -> ConformanceResult {
     let (name, id) = create_with_job(fixture).await?;
     let own = fixture.read(&format!("jobs?prefix={id}")).await?;
     ensure!(items(&own).is_empty(), "the default one lists {own}")?;
@@ -111,14 +111,14 @@ async fn a_star_lists_all_namespaces(fixture: &Fixture) -> Law {
     ensure!(texts(&all, "Namespace") == [name], "got {all}")
 }
 
-async fn a_namespace_with_jobs_is_not_deleted(fixture: &Fixture) -> Law {
+async fn a_namespace_with_jobs_is_not_deleted(fixture: &Fixture) -> ConformanceResult {
     let (name, _) = create_with_job(fixture).await?;
     let path = format!("namespace/{name}");
     let answer = fixture.delete(&path).await?;
     answer.refused(500, "non-terminal jobs")
 }
 
-async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> Law {
+async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let path = format!("namespace/{name}");
     let body = json!({ "Name": name, "Description": "another" });
@@ -132,20 +132,20 @@ async fn writing_a_namespace_returns_an_empty_body(fixture: &Fixture) -> Law {
     fixture.delete(&path).await?.empty()
 }
 
-async fn a_namespaces_name_must_match_the_path(fixture: &Fixture) -> Law {
+async fn a_namespaces_name_must_match_the_path(fixture: &Fixture) -> ConformanceResult {
     let path = format!("namespace/{}", fixture.named("one"));
     let answer = fixture.put(&path, &json!({ "Name": "other" })).await?;
     answer.refused(400, "Namespace name does not match request path")
 }
 
-async fn a_namespaces_name_cannot_contain_spaces(fixture: &Fixture) -> Law {
+async fn a_namespaces_name_cannot_contain_spaces(fixture: &Fixture) -> ConformanceResult {
     fixture
         .put("namespace", &json!({ "Name": "two words" }))
         .await?
         .refused(500, "invalid name \"two words\"")
 }
 
-async fn only_management_tokens_can_manage_namespaces(fixture: &Fixture) -> Law {
+async fn only_management_tokens_can_manage_namespaces(fixture: &Fixture) -> ConformanceResult {
     let rules = "namespace \"*\" { policy = \"write\" }";
     let writer = fixture.with_rules("writer", rules).await?;
     let body = json!({ "Name": fixture.named("mine") });
@@ -155,12 +155,12 @@ async fn only_management_tokens_can_manage_namespaces(fixture: &Fixture) -> Law 
 }
 
 /// Returns an API client that may read the jobs of one namespace.
-async fn reader_of(fixture: &Fixture, name: &str) -> Result<Api, Broken> {
+async fn reader_of(fixture: &Fixture, name: &str) -> Result<Api, ConformanceFailure> {
     let rules = format!("namespace {name:?} {{ policy = \"read\" }}");
     fixture.with_rules("reader", &rules).await
 }
 
-async fn a_token_sees_only_its_namespaces(fixture: &Fixture) -> Law {
+async fn a_token_sees_only_its_namespaces(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let reader = reader_of(fixture, &name).await?;
     let seen = read_with(&reader, "namespaces").await?;
@@ -170,7 +170,7 @@ async fn a_token_sees_only_its_namespaces(fixture: &Fixture) -> Law {
     denied(&reader, get("namespace/default")).await
 }
 
-async fn rights_apply_only_in_their_namespace(fixture: &Fixture) -> Law {
+async fn rights_apply_only_in_their_namespace(fixture: &Fixture) -> ConformanceResult {
     let (name, id) = create_with_job(fixture).await?;
     let reader = reader_of(fixture, &name).await?;
     let path = format!("job/{id}?namespace={name}");
@@ -181,7 +181,7 @@ async fn rights_apply_only_in_their_namespace(fixture: &Fixture) -> Law {
     denied(&reader, Exchange::new("DELETE", &path)).await
 }
 
-async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> Law {
+async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let mut job = sample_jobs::batch(fixture, "web", 0);
     let id = sample_jobs::id(&job).to_owned();
@@ -205,7 +205,7 @@ async fn an_allocation_is_in_its_jobs_namespace(fixture: &Fixture) -> Law {
     ensure!(!items(&evals).is_empty(), "no evaluation")
 }
 
-async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> Law {
+async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let rules = json!({ "DisabledTaskDrivers": ["raw_exec"] });
     let body = json!({ "Name": name, "Capabilities": rules });
@@ -216,7 +216,7 @@ async fn a_namespace_may_forbid_a_driver(fixture: &Fixture) -> Law {
     answer.refused(500, "\"raw_exec\" is not allowed in namespace")
 }
 
-async fn a_namespace_with_variables_is_not_deleted(fixture: &Fixture) -> Law {
+async fn a_namespace_with_variables_is_not_deleted(fixture: &Fixture) -> ConformanceResult {
     let name = create(fixture).await?;
     let variable = format!("var/app?namespace={name}");
     fixture.at_end(Exchange::new("DELETE", &variable));

@@ -5,13 +5,13 @@ use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Nodes";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(every_client_is_a_ready_node),
     law!(a_listed_node_has_its_main_fields),
     law!(a_nodes_driver_is_detected_and_healthy),
@@ -36,7 +36,7 @@ pub(super) const CASES: &[Case] = &[
     law!(a_pool_lists_its_nodes_and_jobs).since(1, 6, 0),
 ];
 
-async fn every_client_is_a_ready_node(fixture: &Fixture) -> Law {
+async fn every_client_is_a_ready_node(fixture: &Fixture) -> ConformanceResult {
     let nodes = fixture.nodes().await?;
     let names: Vec<_> = nodes.iter().filter_map(|n| n["Name"].as_str()).collect();
     for client in fixture.directory.of_role(Role::Client) {
@@ -46,7 +46,7 @@ async fn every_client_is_a_ready_node(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> Law {
+async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> ConformanceResult {
     let keys = [
         "ID",
         "Name",
@@ -76,7 +76,7 @@ async fn a_listed_node_has_its_main_fields(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_nodes_driver_is_detected_and_healthy(fixture: &Fixture) -> Law {
+async fn a_nodes_driver_is_detected_and_healthy(fixture: &Fixture) -> ConformanceResult {
     for node in fixture.nodes().await? {
         let driver = &node["Drivers"]["raw_exec"];
         driver.must_have("Detected", true)?;
@@ -86,17 +86,17 @@ async fn a_nodes_driver_is_detected_and_healthy(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn read_first_node(fixture: &Fixture) -> Result<Value, Broken> {
+async fn read_first_node(fixture: &Fixture) -> Result<Value, ConformanceFailure> {
     let id = fixture.first_node().await?;
     fixture.read(&format!("node/{id}")).await
 }
 
-async fn a_node_hides_its_secret(fixture: &Fixture) -> Law {
+async fn a_node_hides_its_secret(fixture: &Fixture) -> ConformanceResult {
     let node = read_first_node(fixture).await?;
     ensure!(node["SecretID"] == "", "its secret is shown")
 }
 
-async fn a_node_has_its_attributes(fixture: &Fixture) -> Law {
+async fn a_node_has_its_attributes(fixture: &Fixture) -> ConformanceResult {
     let node = read_first_node(fixture).await?;
     let keys = [
         "cpu.arch",
@@ -118,7 +118,7 @@ async fn a_node_has_its_attributes(fixture: &Fixture) -> Law {
     ensure!(node["Attributes"]["driver.raw_exec"] == "1", "no raw_exec")
 }
 
-async fn a_node_has_its_resources(fixture: &Fixture) -> Law {
+async fn a_node_has_its_resources(fixture: &Fixture) -> ConformanceResult {
     let node = read_first_node(fixture).await?;
     let resources = &node["NodeResources"];
     ensure!(resources["Cpu"]["CpuShares"] == 4000, "got {resources}")?;
@@ -131,7 +131,7 @@ async fn a_node_has_its_resources(fixture: &Fixture) -> Law {
     ensure!(reserved["Cpu"]["CpuShares"] == 0, "got {reserved}")
 }
 
-async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> Law {
+async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> ConformanceResult {
     let node = read_first_node(fixture).await?;
     let client = &fixture.first(Role::Client)?.info;
     node["HTTPAddr"].must_be(match client.api_addr.split_once("://") {
@@ -148,7 +148,7 @@ async fn a_node_has_the_address_of_its_api(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_nodes_registration_is_recorded_in_its_events(fixture: &Fixture) -> Law {
+async fn a_nodes_registration_is_recorded_in_its_events(fixture: &Fixture) -> ConformanceResult {
     let node = read_first_node(fixture).await?;
     let events = items(&node["Events"]);
     ensure!(events.len() <= 10, "it has {} events", events.len())?;
@@ -160,7 +160,7 @@ async fn a_nodes_registration_is_recorded_in_its_events(fixture: &Fixture) -> La
     ensure!(known, "got {words:?}")
 }
 
-async fn nodes_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
+async fn nodes_are_listed_by_id_prefix(fixture: &Fixture) -> ConformanceResult {
     let id = fixture.first_node().await?;
     let found = fixture.read(&format!("nodes?prefix={}", &id[..8])).await?;
     ensure!(texts(&found, "ID").contains(&id.as_str()), "got {found}")?;
@@ -171,7 +171,7 @@ async fn nodes_are_listed_by_id_prefix(fixture: &Fixture) -> Law {
     ensure!(others.count() == 0, "got {found}")
 }
 
-async fn an_invalid_id_prefix_is_refused(fixture: &Fixture) -> Law {
+async fn an_invalid_id_prefix_is_refused(fixture: &Fixture) -> ConformanceResult {
     let id = fixture.first_node().await?;
     for prefix in [&id[..3], "nonsense"] {
         let path = format!("nodes?prefix={prefix}");
@@ -180,7 +180,7 @@ async fn an_invalid_id_prefix_is_refused(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn resources_are_listed_on_request(fixture: &Fixture) -> Law {
+async fn resources_are_listed_on_request(fixture: &Fixture) -> ConformanceResult {
     // By default they are missing or null.
     let plain = fixture.read("nodes").await?;
     ensure!(plain[0]["NodeResources"].is_null(), "unasked: {plain}")?;
@@ -191,12 +191,12 @@ async fn resources_are_listed_on_request(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_unknown_node_is_404_to_read(fixture: &Fixture) -> Law {
+async fn an_unknown_node_is_404_to_read(fixture: &Fixture) -> ConformanceResult {
     let path = format!("node/{}", uuid::Uuid::new_v4());
     fixture.get(&path).await?.refused(404, "node not found")
 }
 
-async fn an_unknown_node_is_500_to_change(fixture: &Fixture) -> Law {
+async fn an_unknown_node_is_500_to_change(fixture: &Fixture) -> ConformanceResult {
     let path = format!("node/{}", uuid::Uuid::new_v4());
     let body = json!({ "Eligibility": "eligible" });
     let answer = fixture.put(&format!("{path}/eligibility"), &body).await?;
@@ -208,7 +208,7 @@ async fn an_unknown_node_is_500_to_change(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn eligibility_is_one_of_two_words(fixture: &Fixture) -> Law {
+async fn eligibility_is_one_of_two_words(fixture: &Fixture) -> ConformanceResult {
     let path = format!("node/{}/eligibility", fixture.first_node().await?);
     fixture
         .put(&path, &json!({ "Eligibility": "perhaps" }))
@@ -216,7 +216,9 @@ async fn eligibility_is_one_of_two_words(fixture: &Fixture) -> Law {
         .refused(500, "invalid scheduling eligibility \"perhaps\"")
 }
 
-async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(fixture: &Fixture) -> Law {
+async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let node = fixture.first_node().await?;
     let mut job = sample_jobs::service(fixture, "web");
     job["Constraints"] = json!([
@@ -241,7 +243,7 @@ async fn an_ineligible_node_gets_nothing_new_and_keeps_what_it_has(fixture: &Fix
     Ok(())
 }
 
-async fn eligibility_is_recorded_as_an_event(fixture: &Fixture) -> Law {
+async fn eligibility_is_recorded_as_an_event(fixture: &Fixture) -> ConformanceResult {
     let node = fixture.first_node().await?;
     let path = format!("node/{node}/eligibility");
     let eligible = json!({ "Eligibility": "eligible" });
@@ -255,7 +257,7 @@ async fn eligibility_is_recorded_as_an_event(fixture: &Fixture) -> Law {
     node["Events"].must_list("Message", "Node marked as eligible for scheduling")
 }
 
-async fn a_nodes_allocations_are_listed_with_their_jobs(fixture: &Fixture) -> Law {
+async fn a_nodes_allocations_are_listed_with_their_jobs(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
     let node = allocs[0]["NodeID"].as_str().unwrap_or_default();
@@ -266,7 +268,7 @@ async fn a_nodes_allocations_are_listed_with_their_jobs(fixture: &Fixture) -> La
     ensure!(whole, "its job is not in it")
 }
 
-async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
+async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
     let node = allocs[0]["NodeID"].as_str().unwrap_or_default();
@@ -278,14 +280,14 @@ async fn evaluating_a_node_evaluates_its_jobs(fixture: &Fixture) -> Law {
     evals.must_list("TriggeredBy", "node-update")
 }
 
-async fn a_nodes_pool_is_default(fixture: &Fixture) -> Law {
+async fn a_nodes_pool_is_default(fixture: &Fixture) -> ConformanceResult {
     let nodes = fixture.nodes().await?;
     let pools: Vec<_> = nodes.iter().map(|node| &node["NodePool"]).collect();
     let all = pools.iter().all(|pool| **pool == "default");
     ensure!(all, "got {pools:?}")
 }
 
-async fn the_built_in_pools_exist(fixture: &Fixture) -> Law {
+async fn the_built_in_pools_exist(fixture: &Fixture) -> ConformanceResult {
     let pools = fixture.read("node/pools").await?;
     let names = texts(&pools, "Name");
     for name in ["default", "all"] {
@@ -294,7 +296,7 @@ async fn the_built_in_pools_exist(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_pool_lists_its_nodes_and_jobs(fixture: &Fixture) -> Law {
+async fn a_pool_lists_its_nodes_and_jobs(fixture: &Fixture) -> ConformanceResult {
     let pool = fixture.read("node/pool/default").await?;
     pool.must_have("Name", "default")?;
     let node = fixture.first_node().await?;

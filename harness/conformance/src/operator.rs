@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::acl::{denied, get};
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
@@ -14,7 +14,7 @@ const SECTION: &str = "Operator";
 const HEALTH: &str = "operator/autopilot/health";
 const AUTOPILOT: &str = "operator/autopilot/configuration";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(every_server_votes_and_one_leads),
     law!(the_raft_configuration_needs_a_management_token),
     law!(removing_a_peer_needs_exactly_one_name).until(1, 10, 1),
@@ -35,7 +35,7 @@ pub(super) const CASES: &[Case] = &[
     law!(an_unknown_operator_path_is_404).since(1, 7, 0),
 ];
 
-async fn every_server_votes_and_one_leads(fixture: &Fixture) -> Law {
+async fn every_server_votes_and_one_leads(fixture: &Fixture) -> ConformanceResult {
     let raft = fixture.read("operator/raft/configuration").await?;
     let servers = items(&raft["Servers"]);
     let count = |key: &str| servers.iter().filter(|s| s[key] == true).count();
@@ -55,14 +55,14 @@ async fn every_server_votes_and_one_leads(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn the_raft_configuration_needs_a_management_token(fixture: &Fixture) -> Law {
+async fn the_raft_configuration_needs_a_management_token(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture
         .with_rules("operator", "operator { policy = \"deny\" }")
         .await?;
     denied(&reader, get("operator/raft/configuration")).await
 }
 
-async fn removing_a_peer_needs_its_id(fixture: &Fixture) -> Law {
+async fn removing_a_peer_needs_its_id(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.delete("operator/raft/peer").await?;
     answer.refused(400, "Must specify the peer's ID to remove")?;
     let words = "Removing a peer by address is not supported";
@@ -70,14 +70,14 @@ async fn removing_a_peer_needs_its_id(fixture: &Fixture) -> Law {
     answer.refused(400, words)
 }
 
-async fn removing_a_peer_needs_exactly_one_name(fixture: &Fixture) -> Law {
+async fn removing_a_peer_needs_exactly_one_name(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.delete("operator/raft/peer").await?;
     answer.refused(400, "Must specify either ?id")?;
     let answer = fixture.delete("operator/raft/peer?id=a&address=b").await?;
     answer.refused(400, "Must specify only one of ?id or ?address")
 }
 
-async fn removing_an_unknown_peer_is_refused(fixture: &Fixture) -> Law {
+async fn removing_an_unknown_peer_is_refused(fixture: &Fixture) -> ConformanceResult {
     let id = uuid::Uuid::new_v4();
     fixture
         .delete(&format!("operator/raft/peer?id={id}"))
@@ -86,12 +86,12 @@ async fn removing_an_unknown_peer_is_refused(fixture: &Fixture) -> Law {
 }
 
 /// Waits until a server reports a healthy cluster. On a busy machine, a follower can fall behind for a moment.
-async fn healthy(fixture: &Fixture, api: &Api, path: &str) -> Result<Value, Broken> {
+async fn healthy(fixture: &Fixture, api: &Api, path: &str) -> Result<Value, ConformanceFailure> {
     let is = |health: &Value| health["Healthy"] == true && !items(&health["Servers"]).is_empty();
     fixture.wait_at(api, "a healthy cluster", path, is).await
 }
 
-async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> Law {
+async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> ConformanceResult {
     let health = healthy(fixture, fixture.api()?, HEALTH).await?;
     let servers = fixture.directory.servers().count();
     let tolerance = (servers - 1) / 2;
@@ -99,7 +99,7 @@ async fn autopilot_reports_a_complete_cluster_as_healthy(fixture: &Fixture) -> L
     ensure!(items(&health["Servers"]).len() == servers, "got {health}")
 }
 
-async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> Law {
+async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> ConformanceResult {
     let health = healthy(fixture, fixture.api()?, HEALTH).await?;
     let keys = [
         "ID",
@@ -128,14 +128,18 @@ async fn autopilot_shows_since_when_each_server_is_stable(fixture: &Fixture) -> 
 
 /// Nomad ignores `stale` here (`nomad/operator_endpoint.go` resets `AllowStale`), because only the leader knows when
 /// it last heard of the other servers.
-async fn autopilots_health_comes_from_the_leader_even_for_stale_reads(fixture: &Fixture) -> Law {
+async fn autopilots_health_comes_from_the_leader_even_for_stale_reads(
+    fixture: &Fixture,
+) -> ConformanceResult {
     for server in fixture.directory.servers() {
         healthy(fixture, &server.api, &format!("{HEALTH}?stale")).await?;
     }
     Ok(())
 }
 
-async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
+async fn autopilots_health_needs_the_right_to_read_operators(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let request = Exchange::new("GET", HEALTH);
     let anonymous = fixture.api()?.without_token();
     denied(&anonymous, request.clone()).await?;
@@ -151,7 +155,7 @@ async fn autopilots_health_needs_the_right_to_read_operators(fixture: &Fixture) 
     ensure!(health["Healthy"].is_boolean(), "got {health}")
 }
 
-async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
+async fn autopilots_durations_are_strings(fixture: &Fixture) -> ConformanceResult {
     let config = fixture.read(AUTOPILOT).await?;
     config.must_have("LastContactThreshold", "200ms")?;
     config.must_have("ServerStabilizationTime", "10s")?;
@@ -159,7 +163,9 @@ async fn autopilots_durations_are_strings(fixture: &Fixture) -> Law {
     ensure!(config["CleanupDeadServers"].is_boolean(), "got {config}")
 }
 
-async fn autopilots_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
+async fn autopilots_configuration_is_changed_only_at_its_index(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let before = fixture.read(AUTOPILOT).await?;
     let index = before["ModifyIndex"].as_u64().unwrap_or_default();
     fixture.at_end(Exchange::new("PUT", AUTOPILOT).json(&before));
@@ -176,18 +182,18 @@ async fn autopilots_configuration_is_changed_only_at_its_index(fixture: &Fixture
     ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}")
 }
 
-async fn an_invalid_autopilot_configuration_is_refused(fixture: &Fixture) -> Law {
+async fn an_invalid_autopilot_configuration_is_refused(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "LastContactThreshold": "soon" });
     let answer = fixture.put(AUTOPILOT, &body).await?;
     answer.refused(400, "Error parsing autopilot config")
 }
 
-async fn a_community_edition_has_no_licence(fixture: &Fixture) -> Law {
+async fn a_community_edition_has_no_licence(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("operator/license").await?.status(204)?;
     ensure!(answer.body.is_empty(), "got {}", answer.text())
 }
 
-async fn a_snapshot_is_an_archive_with_its_digest(fixture: &Fixture) -> Law {
+async fn a_snapshot_is_an_archive_with_its_digest(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("operator/snapshot").await?.status(200)?;
     let digest = answer.header("digest").unwrap_or_default();
     ensure!(digest.starts_with("sha-256="), "the digest is `{digest}`")?;
@@ -195,12 +201,12 @@ async fn a_snapshot_is_an_archive_with_its_digest(fixture: &Fixture) -> Law {
     ensure!(gzip, "{} bytes that are not gzip", answer.body.len())
 }
 
-async fn a_snapshot_needs_a_management_token(fixture: &Fixture) -> Law {
+async fn a_snapshot_needs_a_management_token(fixture: &Fixture) -> ConformanceResult {
     let anonymous = fixture.api()?.without_token();
     denied(&anonymous, get("operator/snapshot")).await
 }
 
-async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> Law {
+async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&job).await?;
     let path = format!("job/{}", sample_jobs::id(&job));
@@ -218,7 +224,7 @@ async fn a_restored_snapshot_brings_back_deleted_jobs(fixture: &Fixture) -> Law 
 /// Waits until no allocation or evaluation of other cases is still ending. A restore loses what clients reported
 /// since the snapshot, and they do not report it again: the servers would believe forever that such an allocation is
 /// running, and a drain of its node would never end.
-async fn wait_idle(fixture: &Fixture) -> Result<(), Broken> {
+async fn wait_idle(fixture: &Fixture) -> Result<(), ConformanceFailure> {
     // An evaluation that is delayed, e.g. after a failed allocation, changes nothing now.
     let waits = |eval: &Value| {
         let until = eval["WaitUntil"].as_str();
@@ -244,7 +250,9 @@ async fn wait_idle(fixture: &Fixture) -> Result<(), Broken> {
         .map(drop)
 }
 
-async fn leadership_is_transferred_to_exactly_one_named_peer(fixture: &Fixture) -> Law {
+async fn leadership_is_transferred_to_exactly_one_named_peer(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let path = "operator/raft/transfer-leadership";
     let answer = fixture.put(path, &json!({})).await?;
     answer.refused(400, "must specify id or address")?;
@@ -254,7 +262,7 @@ async fn leadership_is_transferred_to_exactly_one_named_peer(fixture: &Fixture) 
     answer.refused(400, "must specify either id or address")
 }
 
-async fn an_unknown_operator_path_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_operator_path_is_404(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.get("operator/raft/nothing").await?;
     answer.refused(404, "Invalid method")
 }

@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Job files";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_job_file_becomes_a_job),
     law!(an_empty_job_file_is_refused),
     law!(an_invalid_job_file_is_refused_with_the_position),
@@ -26,7 +26,11 @@ pub(super) const CASES: &[Case] = &[
     law!(all_problems_of_a_job_are_reported_at_once),
 ];
 
-async fn parse(fixture: &Fixture, text: &str, canonicalize: bool) -> Result<Value, Broken> {
+async fn parse(
+    fixture: &Fixture,
+    text: &str,
+    canonicalize: bool,
+) -> Result<Value, ConformanceFailure> {
     let body = json!({ "JobHCL": text, "Canonicalize": canonicalize });
     fixture.post("jobs/parse", &body).await?.value()
 }
@@ -51,7 +55,7 @@ job "small" {
 }
 "#;
 
-async fn a_job_file_becomes_a_job(fixture: &Fixture) -> Law {
+async fn a_job_file_becomes_a_job(fixture: &Fixture) -> ConformanceResult {
     let job = parse(fixture, SMALL, false).await?;
     job.must_have("ID", "small")?;
     job.must_have("Name", "small")?;
@@ -63,25 +67,25 @@ async fn a_job_file_becomes_a_job(fixture: &Fixture) -> Law {
     ensure!(task["Config"]["args"] == json!(["a", "b"]), "got {task}")
 }
 
-async fn an_empty_job_file_is_refused(fixture: &Fixture) -> Law {
+async fn an_empty_job_file_is_refused(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture.post("jobs/parse", &json!({ "JobHCL": "" })).await?;
     answer.refused(400, "Job spec is empty")
 }
 
-async fn an_invalid_job_file_is_refused_with_the_position(fixture: &Fixture) -> Law {
+async fn an_invalid_job_file_is_refused_with_the_position(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "JobHCL": "job \"x\" {\n  group \"g\" {\n" });
     let answer = fixture.post("jobs/parse", &body).await?;
     answer.refused(400, "input.hcl:")
 }
 
-async fn parsing_without_canonicalize_adds_no_defaults(fixture: &Fixture) -> Law {
+async fn parsing_without_canonicalize_adds_no_defaults(fixture: &Fixture) -> ConformanceResult {
     let job = parse(fixture, SMALL, false).await?;
     job.must_have("ID", "small")?;
     job["Priority"].must_be_as("the priority", Value::Null)?;
     job["Type"].must_be_as("the type", Value::Null)
 }
 
-async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
+async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> ConformanceResult {
     let job = parse(fixture, SMALL, true).await?;
     // In 1.5, the priority is set only when the job is registered.
     let priority = if fixture.at_least(1, 5, 0) && !fixture.at_least(1, 6, 0) {
@@ -103,20 +107,20 @@ async fn parsing_with_canonicalize_adds_defaults(fixture: &Fixture) -> Law {
     resources.must_have("MemoryMB", 300)
 }
 
-async fn durations_in_a_job_file_become_nanoseconds(fixture: &Fixture) -> Law {
+async fn durations_in_a_job_file_become_nanoseconds(fixture: &Fixture) -> ConformanceResult {
     let job = parse(fixture, SMALL, false).await?;
     job["TaskGroups"][0]["Tasks"][0]["KillTimeout"]
         .must_be_as("the kill timeout", 90_000_000_000_u64)
 }
 
-async fn an_unknown_block_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_block_is_refused(fixture: &Fixture) -> ConformanceResult {
     let text = SMALL.replace("count = 2", "count = 2\n nonsense {}");
     let body = json!({ "JobHCL": text });
     let answer = fixture.post("jobs/parse", &body).await?;
     answer.refused(400, "nonsense")
 }
 
-async fn locals_and_functions_are_evaluated(fixture: &Fixture) -> Law {
+async fn locals_and_functions_are_evaluated(fixture: &Fixture) -> ConformanceResult {
     let text = format!(
         "locals {{\n  name = upper(\"dc1\")\n}}\n{}",
         SMALL.replace("[\"dc1\"]", "[local.name, format(\"%s-%d\", \"dc\", 2)]")
@@ -130,20 +134,20 @@ fn with_variable() -> String {
     format!("variable \"count\" {{\n  default = 5\n}}\n{job}")
 }
 
-async fn variables_take_their_defaults(fixture: &Fixture) -> Law {
+async fn variables_take_their_defaults(fixture: &Fixture) -> ConformanceResult {
     let text = with_variable();
     let job = parse(fixture, &text, false).await?;
     job["TaskGroups"][0]["Count"].must_be_as("the count", 5)
 }
 
-async fn variables_can_be_passed_with_the_file(fixture: &Fixture) -> Law {
+async fn variables_can_be_passed_with_the_file(fixture: &Fixture) -> ConformanceResult {
     let text = with_variable();
     let body = json!({ "JobHCL": text, "Variables": "count = 7\n" });
     let job = fixture.post("jobs/parse", &body).await?.value()?;
     job["TaskGroups"][0]["Count"].must_be_as("the count", 7)
 }
 
-async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> Law {
+async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> ConformanceResult {
     let block = r#"count = 2
     dynamic "constraint" {
       for_each = ["x86_64", "arm64"]
@@ -159,12 +163,12 @@ async fn dynamic_blocks_are_expanded(fixture: &Fixture) -> Law {
     ensure!(targets == ["x86_64", "arm64"], "got {constraints}")
 }
 
-async fn runtime_variables_stay_as_they_are(fixture: &Fixture) -> Law {
+async fn runtime_variables_stay_as_they_are(fixture: &Fixture) -> ConformanceResult {
     let job = parse(fixture, SMALL, false).await?;
     job["TaskGroups"][0]["Tasks"][0]["Env"]["NODE"].must_be("${node.unique.name}")
 }
 
-async fn a_correct_job_is_valid(fixture: &Fixture) -> Law {
+async fn a_correct_job_is_valid(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Job": sample_jobs::service(fixture, "web") });
     let reply = fixture.write("validate/job", &body).await?;
     reply.must_have("Error", "")?;
@@ -172,7 +176,7 @@ async fn a_correct_job_is_valid(fixture: &Fixture) -> Law {
     reply.must_have("DriverConfigValidated", true)
 }
 
-async fn all_problems_of_a_job_are_reported_at_once(fixture: &Fixture) -> Law {
+async fn all_problems_of_a_job_are_reported_at_once(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["Priority"] = json!(0);
     job["Type"] = json!("nonsense");

@@ -6,13 +6,13 @@ use rehearse_nomad::spec::Role;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Placement";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(as_many_allocations_run_as_the_count_says),
     law!(names_count_from_0_and_fill_gaps),
     law!(a_count_of_0_runs_nothing),
@@ -54,13 +54,13 @@ fn nodes_of(allocs: &[Value]) -> BTreeSet<&str> {
     allocs.iter().filter_map(|a| a["NodeID"].as_str()).collect()
 }
 
-fn run_on_distinct_nodes(allocs: &[Value], nodes: usize) -> Law {
+fn run_on_distinct_nodes(allocs: &[Value], nodes: usize) -> ConformanceResult {
     let used = nodes_of(allocs);
     ensure!(used.len() == nodes, "it runs on {used:?}")
 }
 
 /// Registers a job that cannot be placed. Returns its evaluation and the blocked one.
-async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), Broken> {
+async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), ConformanceFailure> {
     let eval = fixture.evaluate(job).await?;
     let id = eval["BlockedEval"].as_str().unwrap_or_default();
     eval.must_have("Status", "complete")?;
@@ -69,7 +69,7 @@ async fn blocked(fixture: &Fixture, job: &Value) -> Result<(Value, Value), Broke
     Ok((eval, blocked))
 }
 
-async fn as_many_allocations_run_as_the_count_says(fixture: &Fixture) -> Law {
+async fn as_many_allocations_run_as_the_count_says(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 3);
     let allocs = fixture.start(&job, 3).await?;
     let jobs: Vec<_> = allocs.iter().map(|alloc| &alloc["JobID"]).collect();
@@ -79,7 +79,7 @@ async fn as_many_allocations_run_as_the_count_says(fixture: &Fixture) -> Law {
     )
 }
 
-async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
+async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 3);
     let id = sample_jobs::id(&job).to_owned();
     let names = |allocs: &[Value]| -> BTreeSet<String> {
@@ -96,7 +96,7 @@ async fn names_count_from_0_and_fill_gaps(fixture: &Fixture) -> Law {
     ensure!(seen == expected(2), "after one less: {seen:?}")
 }
 
-async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> Law {
+async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 0);
     let eval = fixture.evaluate(&job).await?;
     eval.must_have("Status", "complete")?;
@@ -104,7 +104,7 @@ async fn a_count_of_0_runs_nothing(fixture: &Fixture) -> Law {
     allocs.must_have_items(0)
 }
 
-async fn a_lower_count_stops_allocations(fixture: &Fixture) -> Law {
+async fn a_lower_count_stops_allocations(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(1);
@@ -119,14 +119,14 @@ async fn a_lower_count_stops_allocations(fixture: &Fixture) -> Law {
     allocs.must_list("DesiredDescription", "alloc not needed due to job update")
 }
 
-async fn a_system_job_runs_once_on_every_node(fixture: &Fixture) -> Law {
+async fn a_system_job_runs_once_on_every_node(fixture: &Fixture) -> ConformanceResult {
     let nodes = fixture.nodes().await?.len();
     let job = sample_jobs::system(fixture, "everywhere");
     let allocs = fixture.start(&job, nodes).await?;
     run_on_distinct_nodes(&allocs, nodes)
 }
 
-async fn distinct_hosts_separate_allocations(fixture: &Fixture) -> Law {
+async fn distinct_hosts_separate_allocations(fixture: &Fixture) -> ConformanceResult {
     let nodes = u32::try_from(fixture.nodes().await?.len()).unwrap_or(1);
     let mut job = sample_jobs::services(fixture, "web", nodes);
     job["Constraints"] = json!([{ "Operand": "distinct_hosts", "RTarget": "true" }]);
@@ -134,7 +134,7 @@ async fn distinct_hosts_separate_allocations(fixture: &Fixture) -> Law {
     run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
-async fn with_too_few_distinct_hosts_allocations_wait(fixture: &Fixture) -> Law {
+async fn with_too_few_distinct_hosts_allocations_wait(fixture: &Fixture) -> ConformanceResult {
     let nodes = u32::try_from(fixture.nodes().await?.len()).unwrap_or(1);
     let mut job = sample_jobs::services(fixture, "web", nodes + 1);
     job["Constraints"] = json!([{ "Operand": "distinct_hosts", "RTarget": "true" }]);
@@ -145,7 +145,7 @@ async fn with_too_few_distinct_hosts_allocations_wait(fixture: &Fixture) -> Law 
     ensure!(filtered["distinct_hosts"] == nodes, "got {eval}")
 }
 
-async fn distinct_properties_separate_allocations(fixture: &Fixture) -> Law {
+async fn distinct_properties_separate_allocations(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
     job["Constraints"] = constraint("${attr.kernel.name}", "distinct_property", "1");
     let (eval, _) = blocked(fixture, &job).await?;
@@ -153,7 +153,7 @@ async fn distinct_properties_separate_allocations(fixture: &Fixture) -> Law {
     ensure!(*queued == 1, "{queued} wait: {eval}")
 }
 
-async fn chosen_by(fixture: &Fixture, operand: &str, right: &str) -> Law {
+async fn chosen_by(fixture: &Fixture, operand: &str, right: &str) -> ConformanceResult {
     let node = fixture.first_node().await?;
     let mut job = sample_jobs::services(fixture, "web", 2);
     job["Constraints"] = constraint("${node.unique.name}", operand, right);
@@ -165,15 +165,15 @@ async fn chosen_by(fixture: &Fixture, operand: &str, right: &str) -> Law {
     )
 }
 
-async fn a_constraint_chooses_the_node(fixture: &Fixture) -> Law {
+async fn a_constraint_chooses_the_node(fixture: &Fixture) -> ConformanceResult {
     chosen_by(fixture, "=", "client-1").await
 }
 
-async fn a_constraint_by_pattern_chooses_nodes(fixture: &Fixture) -> Law {
+async fn a_constraint_by_pattern_chooses_nodes(fixture: &Fixture) -> ConformanceResult {
     chosen_by(fixture, "regexp", "^c.*-1$").await
 }
 
-async fn a_constraint_by_version_chooses_nodes(fixture: &Fixture) -> Law {
+async fn a_constraint_by_version_chooses_nodes(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     // For the operator `version`, a pre-release is in no range of releases.
     let operator = if fixture.version.pre.is_empty() {
@@ -188,7 +188,7 @@ async fn a_constraint_by_version_chooses_nodes(fixture: &Fixture) -> Law {
     blocked(fixture, &none).await.map(drop)
 }
 
-async fn a_constraint_by_set_chooses_nodes(fixture: &Fixture) -> Law {
+async fn a_constraint_by_set_chooses_nodes(fixture: &Fixture) -> ConformanceResult {
     let names = "${node.unique.name}";
     chosen_by(fixture, "set_contains_any", "client-1,client-99").await?;
     let mut none = sample_jobs::service(fixture, "none");
@@ -196,7 +196,7 @@ async fn a_constraint_by_set_chooses_nodes(fixture: &Fixture) -> Law {
     blocked(fixture, &none).await.map(drop)
 }
 
-async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> Law {
+async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let (eval, blocked) = blocked(fixture, &job).await?;
     let failed = &eval["FailedTGAllocs"]["web"];
@@ -210,26 +210,26 @@ async fn an_unsatisfied_constraint_leaves_the_job_waiting(fixture: &Fixture) -> 
 }
 
 /// Checks the status of a job whose allocations wait for a node.
-async fn waits_as(fixture: &Fixture, job: &Value, status: &str) -> Law {
+async fn waits_as(fixture: &Fixture, job: &Value, status: &str) -> ConformanceResult {
     blocked(fixture, job).await?;
     fixture.read_job(job).await?["Status"].must_be_as("the job", status)
 }
 
-async fn a_job_that_waits_for_nodes_is_pending(fixture: &Fixture) -> Law {
+async fn a_job_that_waits_for_nodes_is_pending(fixture: &Fixture) -> ConformanceResult {
     waits_as(fixture, &sample_jobs::waiting(fixture, "web"), "pending").await
 }
 
-async fn a_job_whose_deployment_waits_is_running(fixture: &Fixture) -> Law {
+async fn a_job_whose_deployment_waits_is_running(fixture: &Fixture) -> ConformanceResult {
     waits_as(fixture, &sample_jobs::waiting(fixture, "web"), "running").await
 }
 
-async fn a_job_that_waits_without_a_deployment_is_pending(fixture: &Fixture) -> Law {
+async fn a_job_that_waits_without_a_deployment_is_pending(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Update"]["MaxParallel"] = json!(0);
     waits_as(fixture, &job, "pending").await
 }
 
-async fn changed_affinities_replace_nothing(fixture: &Fixture) -> Law {
+async fn changed_affinities_replace_nothing(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     let before = fixture.start(&job, 1).await?;
     job["Affinities"] = json!([{
@@ -240,7 +240,7 @@ async fn changed_affinities_replace_nothing(fixture: &Fixture) -> Law {
     ensure!(after[0]["ID"] == before[0]["ID"], "it was replaced")
 }
 
-async fn an_unknown_datacenter_leaves_the_job_waiting(fixture: &Fixture) -> Law {
+async fn an_unknown_datacenter_leaves_the_job_waiting(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["Datacenters"] = json!(["nowhere"]);
     let (eval, _) = blocked(fixture, &job).await?;
@@ -249,7 +249,7 @@ async fn an_unknown_datacenter_leaves_the_job_waiting(fixture: &Fixture) -> Law 
     ensure!(evaluated == 0, "{evaluated} nodes were evaluated: {failed}")
 }
 
-async fn an_unknown_driver_leaves_the_job_waiting(fixture: &Fixture) -> Law {
+async fn an_unknown_driver_leaves_the_job_waiting(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("nonsense");
     let (eval, _) = blocked(fixture, &job).await?;
@@ -257,7 +257,7 @@ async fn an_unknown_driver_leaves_the_job_waiting(fixture: &Fixture) -> Law {
     ensure!(filtered["missing drivers"].as_u64() > Some(0), "got {eval}")
 }
 
-async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> Law {
+async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::too_large(fixture, "web");
     let (eval, _) = blocked(fixture, &job).await?;
     let failed = &eval["FailedTGAllocs"]["web"];
@@ -266,7 +266,7 @@ async fn a_failed_placement_names_the_exhausted_resource(fixture: &Fixture) -> L
     ensure!(failed["DimensionExhausted"]["cpu"] == nodes, "got {failed}")
 }
 
-async fn removing_the_constraint_ends_the_wait(fixture: &Fixture) -> Law {
+async fn removing_the_constraint_ends_the_wait(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let (_, waiting) = blocked(fixture, &job).await?;
     job["Constraints"] = json!(null);
@@ -280,14 +280,14 @@ async fn removing_the_constraint_ends_the_wait(fixture: &Fixture) -> Law {
     ensure!(canceled || *status == "complete", "it is {status}")
 }
 
-async fn lower_resource_needs_end_the_wait(fixture: &Fixture) -> Law {
+async fn lower_resource_needs_end_the_wait(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::too_large(fixture, "web");
     blocked(fixture, &job).await?;
     sample_jobs::task(&mut job)["Resources"]["CPU"] = json!(20);
     fixture.start(&job, 1).await.map(drop)
 }
 
-async fn an_affinity_prefers_a_node(fixture: &Fixture) -> Law {
+async fn an_affinity_prefers_a_node(fixture: &Fixture) -> ConformanceResult {
     let node = fixture.first_node().await?;
     let mut job = sample_jobs::service(fixture, "web");
     job["Affinities"] = json!([{
@@ -301,7 +301,7 @@ async fn an_affinity_prefers_a_node(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_spread_spreads_evenly(fixture: &Fixture) -> Law {
+async fn a_spread_spreads_evenly(fixture: &Fixture) -> ConformanceResult {
     let nodes = u32::try_from(fixture.nodes().await?.len()).unwrap_or(1);
     let mut job = sample_jobs::services(fixture, "web", nodes);
     job["Spreads"] = json!([{ "Attribute": "${node.unique.id}", "Weight": 100 }]);
@@ -309,7 +309,7 @@ async fn a_spread_spreads_evenly(fixture: &Fixture) -> Law {
     run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
-async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> Law {
+async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> ConformanceResult {
     let nodes = u32::try_from(fixture.nodes().await?.len()).unwrap_or(1);
     let mut job = sample_jobs::services(fixture, "web", nodes + 1);
     sample_jobs::group(&mut job)["Networks"] = json!([
@@ -322,7 +322,9 @@ async fn a_reserved_port_is_used_once_on_each_node(fixture: &Fixture) -> Law {
     run_on_distinct_nodes(&allocs, nodes as usize)
 }
 
-async fn a_waiting_allocation_is_placed_when_there_is_capacity(fixture: &Fixture) -> Law {
+async fn a_waiting_allocation_is_placed_when_there_is_capacity(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let nodes = fixture.nodes().await?.len();
     let port = json!([{ "ReservedPorts": [{ "Label": "http", "Value": 15_022 }] }]);
     let mut all = sample_jobs::services(fixture, "all", u32::try_from(nodes).unwrap_or(1));
@@ -335,7 +337,7 @@ async fn a_waiting_allocation_is_placed_when_there_is_capacity(fixture: &Fixture
     fixture.wait_running(&single, 1).await.map(drop)
 }
 
-async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
+async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     for stub in fixture.start(&job, 2).await? {
         let alloc = fixture.read_allocation(&stub).await?;
@@ -351,7 +353,7 @@ async fn dynamic_ports_are_in_their_range(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
+async fn an_allocation_has_its_scores(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::service(fixture, "web");
     let allocs = fixture.start(&job, 1).await?;
     let alloc = fixture.read_allocation(&allocs[0]).await?;
@@ -365,7 +367,9 @@ async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
         .iter()
         .find(|score| score["NodeID"] == alloc["NodeID"]);
     let Some(chosen) = chosen else {
-        return Err(Broken::new(format!("its node has no score: {metrics}")));
+        return Err(ConformanceFailure::new(format!(
+            "its node has no score: {metrics}"
+        )));
     };
     let binpack = chosen["Scores"]["binpack"].as_f64().unwrap_or(-1.0);
     ensure!((0.0..=1.0).contains(&binpack), "binpack is {binpack}")?;
@@ -373,7 +377,7 @@ async fn an_allocation_has_its_scores(fixture: &Fixture) -> Law {
     ensure!((-1.0..=1.0).contains(&norm), "the score is {norm}")
 }
 
-async fn a_sysbatch_job_runs_once_on_every_node_to_its_end(fixture: &Fixture) -> Law {
+async fn a_sysbatch_job_runs_once_on_every_node_to_its_end(fixture: &Fixture) -> ConformanceResult {
     let nodes = fixture.nodes().await?.len();
     let mut job = sample_jobs::batch(fixture, "everywhere", 0);
     job["Type"] = json!("sysbatch");
@@ -388,14 +392,14 @@ async fn a_sysbatch_job_runs_once_on_every_node_to_its_end(fixture: &Fixture) ->
     ensure!(used.len() == nodes, "it ran on {used:?}")
 }
 
-async fn a_datacenter_may_be_a_pattern(fixture: &Fixture) -> Law {
+async fn a_datacenter_may_be_a_pattern(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     let start: String = fixture.datacenter.chars().take(1).collect();
     job["Datacenters"] = json!([format!("{start}*")]);
     fixture.start(&job, 1).await.map(drop)
 }
 
-async fn an_unknown_node_pool_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_node_pool_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     job["NodePool"] = json!("nowhere");
     let answer = fixture.submit(&job).await?;

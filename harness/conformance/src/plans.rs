@@ -3,13 +3,13 @@
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Plans";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_plan_of_a_new_job_places_and_stores_nothing),
     law!(a_plan_of_the_same_job_replaces_nothing),
     law!(a_plan_of_another_count_is_in_place),
@@ -25,7 +25,7 @@ pub(super) const CASES: &[Case] = &[
     law!(a_plan_returns_the_index_to_enforce),
 ];
 
-async fn plan(fixture: &Fixture, job: &Value, diff: bool) -> Result<Value, Broken> {
+async fn plan(fixture: &Fixture, job: &Value, diff: bool) -> Result<Value, ConformanceFailure> {
     let body = json!({ "Job": job, "Diff": diff });
     fixture.put_to(job, "plan", &body).await?.value()
 }
@@ -39,7 +39,7 @@ fn desired(plan: &Value) -> Value {
     counts
 }
 
-async fn a_plan_of_a_new_job_places_and_stores_nothing(fixture: &Fixture) -> Law {
+async fn a_plan_of_a_new_job_places_and_stores_nothing(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 3);
     let plan = plan(fixture, &job, false).await?;
     let counts = desired(&plan);
@@ -49,7 +49,7 @@ async fn a_plan_of_a_new_job_places_and_stores_nothing(fixture: &Fixture) -> Law
     fixture.get(&path).await?.refused(404, "job not found")
 }
 
-async fn a_plan_of_the_same_job_replaces_nothing(fixture: &Fixture) -> Law {
+async fn a_plan_of_the_same_job_replaces_nothing(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     let counts = desired(&plan(fixture, &job, false).await?);
@@ -59,7 +59,7 @@ async fn a_plan_of_the_same_job_replaces_nothing(fixture: &Fixture) -> Law {
     ensure!(nothing.contains(&counts), "got {counts}")
 }
 
-async fn a_plan_of_another_count_is_in_place(fixture: &Fixture) -> Law {
+async fn a_plan_of_another_count_is_in_place(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 1);
     fixture.start(&job, 1).await?;
     sample_jobs::group(&mut job)["Count"] = json!(2);
@@ -67,7 +67,7 @@ async fn a_plan_of_another_count_is_in_place(fixture: &Fixture) -> Law {
     desired(&plan).must_be(json!({ "Place": 1, "InPlaceUpdate": 1 }))
 }
 
-async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
+async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     sample_jobs::group(&mut job)["Count"] = json!(1);
@@ -75,7 +75,7 @@ async fn a_plan_of_fewer_stops_some(fixture: &Fixture) -> Law {
     desired(&plan).must_be(json!({ "Stop": 1, "InPlaceUpdate": 1 }))
 }
 
-async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
+async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     fixture.start(&job, 2).await?;
     fixture.wait_deployed(&job, "successful").await?;
@@ -84,7 +84,7 @@ async fn a_plan_of_a_changed_task_replaces(fixture: &Fixture) -> Law {
     desired(&plan).must_be(json!({ "Ignore": 1, "DestructiveUpdate": 1 }))
 }
 
-async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
+async fn a_plan_shows_canaries(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::services(fixture, "web", 2);
     sample_jobs::group(&mut job)["Update"]["Canary"] = json!(1);
     fixture.start(&job, 2).await?;
@@ -94,7 +94,7 @@ async fn a_plan_shows_canaries(fixture: &Fixture) -> Law {
     desired(&plan).must_be(json!({ "Ignore": 2, "Canary": 1 }))
 }
 
-async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> Law {
+async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::too_large(fixture, "web");
     let plan = plan(fixture, &job, false).await?;
     let failed = &plan["FailedTGAllocs"]["web"];
@@ -106,7 +106,7 @@ async fn a_plan_shows_what_does_not_fit(fixture: &Fixture) -> Law {
     ensure!(failed.is_null(), "got {failed}")
 }
 
-async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> Law {
+async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let added = plan(fixture, &job, true).await?;
     added["Diff"].must_have("Type", "Added")?;
@@ -125,20 +125,20 @@ async fn a_plan_shows_the_differences_on_request(fixture: &Fixture) -> Law {
     ensure!(unasked["Diff"].is_null(), "unasked: {}", unasked["Diff"])
 }
 
-async fn a_plan_of_an_unchanged_job_has_no_difference(fixture: &Fixture) -> Law {
+async fn a_plan_of_an_unchanged_job_has_no_difference(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let plan = plan(fixture, &job, true).await?;
     plan["Diff"].must_have("Type", "None")
 }
 
-async fn a_plan_of_an_invalid_job_is_refused(fixture: &Fixture) -> Law {
+async fn a_plan_of_an_invalid_job_is_refused(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     sample_jobs::task(&mut job)["Driver"] = json!("");
     let answer = fixture.put_to(&job, "plan", &json!({ "Job": job })).await?;
     answer.refused(500, "Missing task driver")
 }
 
-async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> Law {
+async fn a_plan_returns_the_index_to_enforce(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::waiting(fixture, "web");
     let reply = fixture.register(&job).await?;
     let plan = plan(fixture, &job, false).await?;
@@ -156,7 +156,7 @@ fn named<'v>(list: &'v Value, name: &str) -> &'v Value {
         .unwrap_or(&Value::Null)
 }
 
-async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> Law {
+async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> ConformanceResult {
     let mut job = fixture.register_waiting().await?;
     job["Meta"] = json!({ "mark": "1" });
     sample_jobs::group(&mut job)["RestartPolicy"]["Attempts"] = json!(1);
@@ -190,7 +190,7 @@ async fn a_plan_shows_every_changed_object(fixture: &Fixture) -> Law {
     version.must_have("New", "2")
 }
 
-async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> Law {
+async fn a_plan_shows_the_effect_of_each_change(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 1);
     let mut more = sample_jobs::changed(&job, "new");
     let added = plan(fixture, &job, true).await?;

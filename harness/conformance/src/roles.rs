@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 
 use super::acl::{READER, denied, get, may_read, read_with, with_token_of};
 use super::answer::{Expect as _, ExpectJson as _, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 
 const SECTION: &str = "ACL";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_role_grants_its_policies).since(1, 4, 0),
     law!(a_role_is_read_by_id_and_by_name).since(1, 4, 0),
     law!(a_role_needs_an_existing_policy).since(1, 4, 0),
@@ -23,7 +23,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Creates a role with a read policy, which is deleted when the case ends.
-async fn create(fixture: &Fixture, what: &str) -> Result<Value, Broken> {
+async fn create(fixture: &Fixture, what: &str) -> Result<Value, ConformanceFailure> {
     let policy = fixture.policy("reader", READER).await?;
     let body = json!({
         "Name": fixture.named(what), "Description": "reads", "Policies": [{ "Name": policy }],
@@ -38,14 +38,17 @@ fn path_of(role: &Value) -> String {
 }
 
 /// Creates a token with this role. Returns the token and an API client that uses it.
-async fn token_with_role(fixture: &Fixture, role: &Value) -> Result<(Value, Api), Broken> {
+async fn token_with_role(
+    fixture: &Fixture,
+    role: &Value,
+) -> Result<(Value, Api), ConformanceFailure> {
     let body = json!({ "Type": "client", "Roles": [{ "Name": role["Name"] }] });
     let token = fixture.token(&body).await?;
     let api = with_token_of(fixture, &token)?;
     Ok((token, api))
 }
 
-async fn a_role_grants_its_policies(fixture: &Fixture) -> Law {
+async fn a_role_grants_its_policies(fixture: &Fixture) -> ConformanceResult {
     let role = create(fixture, "role").await?;
     let (token, api) = token_with_role(fixture, &role).await?;
     let link = json!([{ "ID": role["ID"], "Name": role["Name"] }]);
@@ -54,7 +57,7 @@ async fn a_role_grants_its_policies(fixture: &Fixture) -> Law {
     denied(&api, get("nodes")).await
 }
 
-async fn a_role_is_read_by_id_and_by_name(fixture: &Fixture) -> Law {
+async fn a_role_is_read_by_id_and_by_name(fixture: &Fixture) -> ConformanceResult {
     let role = create(fixture, "role").await?;
     let keys = [
         "ID",
@@ -75,7 +78,7 @@ async fn a_role_is_read_by_id_and_by_name(fixture: &Fixture) -> Law {
     ensure!(texts(&all, "Name").contains(&name.as_str()), "got {all}")
 }
 
-async fn a_role_needs_an_existing_policy(fixture: &Fixture) -> Law {
+async fn a_role_needs_an_existing_policy(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Name": fixture.named("none") });
     let answer = fixture.put("acl/role", &body).await?;
     answer.refused(400, "at least one policy should be specified")?;
@@ -84,7 +87,7 @@ async fn a_role_needs_an_existing_policy(fixture: &Fixture) -> Law {
     answer.refused(400, "cannot find policy nowhere")
 }
 
-async fn a_roles_name_must_be_unique_and_valid(fixture: &Fixture) -> Law {
+async fn a_roles_name_must_be_unique_and_valid(fixture: &Fixture) -> ConformanceResult {
     let role = create(fixture, "role").await?;
     let body = json!({ "Name": role["Name"], "Policies": role["Policies"] });
     let answer = fixture.put("acl/role", &body).await?;
@@ -94,7 +97,7 @@ async fn a_roles_name_must_be_unique_and_valid(fixture: &Fixture) -> Law {
     answer.refused(400, "invalid name 'two words'")
 }
 
-async fn an_unknown_role_is_404(fixture: &Fixture) -> Law {
+async fn an_unknown_role_is_404(fixture: &Fixture) -> ConformanceResult {
     let path = format!("acl/role/{}", uuid::Uuid::new_v4());
     let answer = fixture.get(&path).await?;
     answer.refused(404, "ACL role not found")?;
@@ -102,13 +105,13 @@ async fn an_unknown_role_is_404(fixture: &Fixture) -> Law {
     answer.refused(404, "ACL role not found")
 }
 
-async fn a_token_needs_an_existing_role(fixture: &Fixture) -> Law {
+async fn a_token_needs_an_existing_role(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Type": "client", "Roles": [{ "Name": "nowhere" }] });
     let answer = fixture.put("acl/token", &body).await?;
     answer.refused(400, "cannot find role nowhere")
 }
 
-async fn a_token_shows_the_new_name_of_its_role(fixture: &Fixture) -> Law {
+async fn a_token_shows_the_new_name_of_its_role(fixture: &Fixture) -> ConformanceResult {
     let mut role = create(fixture, "old").await?;
     let (token, _) = token_with_role(fixture, &role).await?;
     role["Name"] = json!(fixture.named("new"));
@@ -122,7 +125,7 @@ async fn a_token_shows_the_new_name_of_its_role(fixture: &Fixture) -> Law {
     )
 }
 
-async fn a_deleted_role_grants_nothing(fixture: &Fixture) -> Law {
+async fn a_deleted_role_grants_nothing(fixture: &Fixture) -> ConformanceResult {
     let role = create(fixture, "role").await?;
     let (_, api) = token_with_role(fixture, &role).await?;
     may_read(&api, "jobs").await?;
@@ -130,7 +133,7 @@ async fn a_deleted_role_grants_nothing(fixture: &Fixture) -> Law {
     denied(&api, get("jobs")).await
 }
 
-async fn a_token_sees_only_its_own_roles(fixture: &Fixture) -> Law {
+async fn a_token_sees_only_its_own_roles(fixture: &Fixture) -> ConformanceResult {
     let own = create(fixture, "own").await?;
     let other = create(fixture, "other").await?;
     let (_, api) = token_with_role(fixture, &own).await?;

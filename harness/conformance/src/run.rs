@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, Stream, StreamExt as _};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::poll::rest;
 use rehearse_nomad::spec::{AgentName, Role};
@@ -13,9 +13,9 @@ use rehearse_nomad::target::{AgentState, Capability, Target};
 use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 
-use super::case::{Broken, Case};
+use super::case::{ConformanceCase, ConformanceFailure};
 use super::fixture::Fixture;
-use super::score::{Kept, Outcome, Score};
+use super::score::{CaseOutcome, CaseVerdict, ConformanceScore};
 use super::watch::Watch;
 
 /// Time limit for one case.
@@ -25,7 +25,7 @@ const LAST_CLEAN_UP_MAX: Duration = Duration::from_secs(10);
 
 /// How to run the suite.
 #[derive(Clone, Debug)]
-pub struct Options {
+pub struct ConformanceOptions {
     /// Only run cases whose name or section contains one of these texts. Empty for all cases.
     pub filter: Vec<String>,
     /// How many cases to run at the same time, at least 1.
@@ -42,7 +42,7 @@ pub struct Options {
     pub interrupt: Interrupt,
 }
 
-impl Default for Options {
+impl Default for ConformanceOptions {
     fn default() -> Self {
         Self {
             filter: Vec::new(),
@@ -59,13 +59,13 @@ impl Default for Options {
 /// The suite ended early, so it says nothing about the cluster as a whole.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-pub struct Unfinished {
+pub struct ConformanceAborted {
     /// The agent that no longer runs, and its state; `None` after an interrupt.
     pub agent: Option<(AgentName, AgentState)>,
     /// The laws that were checked before.
-    pub checked: Score,
+    pub checked: ConformanceScore,
     /// The other laws. They are neither kept nor broken, and what their cases created may be left.
-    pub unchecked: Vec<Case>,
+    pub unchecked: Vec<ConformanceCase>,
 }
 
 /// Runs the cases on a cluster, and calls `report` with each outcome.
@@ -73,18 +73,18 @@ pub struct Unfinished {
 /// `version` is the version of Nomad that the cluster runs or simulates. It decides which laws apply.
 ///
 /// # Errors
-/// [`Unfinished`] after an interrupt, and as soon as an agent does not run.
+/// [`ConformanceAborted`] after an interrupt, and as soon as an agent does not run.
 pub async fn check(
     target: &dyn Target,
-    cases: &[Case],
+    cases: &[ConformanceCase],
     version: &Version,
-    options: &Options,
-    report: impl Fn(&Outcome),
-) -> Result<Score, Box<Unfinished>> {
-    let is_selected = |case: &&Case| {
+    options: &ConformanceOptions,
+    report: impl Fn(&CaseOutcome),
+) -> Result<ConformanceScore, Box<ConformanceAborted>> {
+    let is_selected = |case: &&ConformanceCase| {
         options.filter.is_empty() || options.filter.iter().any(|text| case.is_named(text))
     };
-    let selected: Vec<&Case> = cases.iter().filter(is_selected).collect();
+    let selected: Vec<&ConformanceCase> = cases.iter().filter(is_selected).collect();
     let checker = Checker::new(target, version, options).await;
     let mut outcomes = BTreeMap::new();
     let checking = async {
@@ -96,15 +96,15 @@ pub async fn check(
     checker.watch.during(checking).await;
     let unchecked = selected.iter().enumerate();
     let unchecked = unchecked.filter(|(number, _)| !outcomes.contains_key(number));
-    let unchecked: Vec<Case> = unchecked.map(|(_, case)| **case).collect();
-    let checked = Score {
+    let unchecked: Vec<ConformanceCase> = unchecked.map(|(_, case)| **case).collect();
+    let checked = ConformanceScore {
         engine: target.engine().clone(),
         version: version.to_string(),
         outcomes: outcomes.into_values().collect(),
     };
     match checker.watch.lost() {
         None if unchecked.is_empty() => Ok(checked),
-        agent => Err(Box::new(Unfinished {
+        agent => Err(Box::new(ConformanceAborted {
             agent,
             checked,
             unchecked,
@@ -113,14 +113,14 @@ pub async fn check(
 }
 
 /// Like [`check`], but always returns a score. It has no result for "not checked", so such laws come last, as
-/// [`Kept::No`] with the reason.
+/// [`CaseVerdict::No`] with the reason.
 pub async fn run(
     target: &dyn Target,
-    cases: &[Case],
+    cases: &[ConformanceCase],
     version: &Version,
-    options: &Options,
-    report: impl Fn(&Outcome),
-) -> Score {
+    options: &ConformanceOptions,
+    report: impl Fn(&CaseOutcome),
+) -> ConformanceScore {
     let unfinished = match check(target, cases, version, options, &report).await {
         Ok(score) => return score,
         Err(unfinished) => *unfinished,
@@ -129,15 +129,15 @@ pub async fn run(
         Some((agent, _)) => format!("not checked, because `{agent}` does not run"),
         None => "interrupted".to_owned(),
     };
-    let not_kept = |case| outcome(case, Kept::No { seen: seen.clone() });
+    let not_kept = |case| outcome(case, CaseVerdict::No { seen: seen.clone() });
     let mut score = unfinished.checked;
     let rest = unfinished.unchecked.iter().map(not_kept);
     score.outcomes.extend(rest.inspect(&report));
     score
 }
 
-fn outcome(case: &Case, kept: Kept) -> Outcome {
-    Outcome {
+fn outcome(case: &ConformanceCase, kept: CaseVerdict) -> CaseOutcome {
+    CaseOutcome {
         name: case.name,
         section: case.section,
         kept,
@@ -148,10 +148,10 @@ fn outcome(case: &Case, kept: Kept) -> Outcome {
 
 /// Data that all cases of a run share.
 struct Checker<'s> {
-    directory: Directory,
+    directory: AgentDirectory,
     watch: Watch<'s>,
     version: &'s Version,
-    options: &'s Options,
+    options: &'s ConformanceOptions,
     /// Whether all clients have the address 127.0.0.1, which real Nomad finds if it runs as a process.
     share_an_address: bool,
     /// How much faster than normal the cluster's timers run.
@@ -160,10 +160,14 @@ struct Checker<'s> {
 }
 
 impl<'s> Checker<'s> {
-    async fn new(target: &'s dyn Target, version: &'s Version, options: &'s Options) -> Self {
+    async fn new(
+        target: &'s dyn Target,
+        version: &'s Version,
+        options: &'s ConformanceOptions,
+    ) -> Self {
         Self {
             time_scale: target.engine().time_scale,
-            directory: Directory::of(target),
+            directory: AgentDirectory::of(target),
             watch: Watch::new(target),
             version,
             options,
@@ -176,8 +180,8 @@ impl<'s> Checker<'s> {
     /// Checks the cases. Returns the position of each with its outcome, which is `None` if it was not checked.
     fn check_in_order<'c>(
         &'c self,
-        cases: &[&'c Case],
-    ) -> impl Stream<Item = (usize, Option<Outcome>)> + 'c {
+        cases: &[&'c ConformanceCase],
+    ) -> impl Stream<Item = (usize, Option<CaseOutcome>)> + 'c {
         let cases = cases.iter().copied().enumerate();
         let (background, others): (Vec<_>, Vec<_>) =
             cases.partition(|(_, case)| case.in_background);
@@ -190,15 +194,15 @@ impl<'s> Checker<'s> {
     /// Checks these cases, this many at the same time.
     fn check_all<'c>(
         &'c self,
-        cases: Vec<(usize, &'c Case)>,
+        cases: Vec<(usize, &'c ConformanceCase)>,
         parallel: usize,
-    ) -> impl Stream<Item = (usize, Option<Outcome>)> + 'c {
+    ) -> impl Stream<Item = (usize, Option<CaseOutcome>)> + 'c {
         let check = move |(number, case)| async move { (number, self.check(number, case).await) };
         stream::iter(cases.into_iter().map(check)).buffer_unordered(parallel)
     }
 
     /// Returns the reason if a law does not apply to this cluster.
-    fn exempt(&self, case: &Case) -> Option<String> {
+    fn exempt(&self, case: &ConformanceCase) -> Option<String> {
         let address = (case.needs_own_addresses && self.share_an_address)
             .then(|| "only if each client has its own address, as in containers".to_owned());
         let is_single = |role: &Role| self.directory.of_role(*role).count() == 1;
@@ -207,9 +211,9 @@ impl<'s> Checker<'s> {
         case.exempt(self.version).or(address).or(single)
     }
 
-    async fn check(&self, number: usize, case: &Case) -> Option<Outcome> {
+    async fn check(&self, number: usize, case: &ConformanceCase) -> Option<CaseOutcome> {
         if let Some(why) = self.exempt(case) {
-            return Some(outcome(case, Kept::Exempt { why }));
+            return Some(outcome(case, CaseVerdict::Exempt { why }));
         }
         let start = Instant::now();
         let fixture = Fixture::new(
@@ -225,7 +229,7 @@ impl<'s> Checker<'s> {
             () = self.options.interrupt.raised() => None,
             () = self.watch.loses_one() => None,
             checked = tokio::time::timeout(limit, (case.check)(&fixture)) => Some(
-                checked.unwrap_or_else(|_| Err(Broken::new(format!("no result within {limit:?}")))),
+                checked.unwrap_or_else(|_| Err(ConformanceFailure::new(format!("no result within {limit:?}")))),
             ),
         };
         let took_ms = start.elapsed().as_millis();
@@ -236,14 +240,14 @@ impl<'s> Checker<'s> {
             return None;
         }
         let kept = match checked {
-            Ok(()) => Kept::Yes,
-            Err(Broken {
+            Ok(()) => CaseVerdict::Yes,
+            Err(ConformanceFailure {
                 seen,
                 not_simulated: true,
-            }) => Kept::NotSimulated { seen },
-            Err(Broken { seen, .. }) => Kept::No { seen },
+            }) => CaseVerdict::NotSimulated { seen },
+            Err(ConformanceFailure { seen, .. }) => CaseVerdict::No { seen },
         };
-        Some(Outcome {
+        Some(CaseOutcome {
             took_ms,
             left,
             ..outcome(case, kept)

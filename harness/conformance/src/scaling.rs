@@ -4,13 +4,13 @@ use rehearse_nomad::client::Answer;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Scaling";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(scaling_changes_the_count_and_the_version),
     law!(scaling_creates_an_evaluation_with_its_own_trigger),
     law!(the_scales_status_counts_each_group),
@@ -25,7 +25,7 @@ pub(super) const CASES: &[Case] = &[
     law!(registering_may_preserve_the_counts),
 ];
 
-async fn scale(fixture: &Fixture, id: &str, body: Value) -> Result<Answer, Broken> {
+async fn scale(fixture: &Fixture, id: &str, body: Value) -> Result<Answer, ConformanceFailure> {
     fixture.put(&format!("job/{id}/scale"), &body).await
 }
 
@@ -33,7 +33,7 @@ fn to(count: i64) -> Value {
     json!({ "Target": { "Group": "web" }, "Count": count, "Message": "for a case" })
 }
 
-async fn scaling_changes_the_count_and_the_version(fixture: &Fixture) -> Law {
+async fn scaling_changes_the_count_and_the_version(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     sample_jobs::group(&mut job)["Update"] = json!(null);
     job["Update"] = json!({ "MaxParallel": 0 });
@@ -47,7 +47,9 @@ async fn scaling_changes_the_count_and_the_version(fixture: &Fixture) -> Law {
     job["Version"].must_be(1)
 }
 
-async fn scaling_creates_an_evaluation_with_its_own_trigger(fixture: &Fixture) -> Law {
+async fn scaling_creates_an_evaluation_with_its_own_trigger(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "web", 0);
     let id = sample_jobs::id(&job);
     fixture.evaluate(&job).await?;
@@ -56,7 +58,7 @@ async fn scaling_creates_an_evaluation_with_its_own_trigger(fixture: &Fixture) -
     eval.must_have("TriggeredBy", "job-scaling")
 }
 
-async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
+async fn the_scales_status_counts_each_group(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::services(fixture, "web", 2);
     let id = sample_jobs::id(&job);
     fixture.start(&job, 2).await?;
@@ -77,12 +79,12 @@ async fn the_scales_status_counts_each_group(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn scaling_an_unknown_job_is_404(fixture: &Fixture) -> Law {
+async fn scaling_an_unknown_job_is_404(fixture: &Fixture) -> ConformanceResult {
     let answer = scale(fixture, &fixture.named("none"), to(1)).await?;
     answer.refused(404, "not found")
 }
 
-async fn scaling_an_unknown_group_is_refused(fixture: &Fixture) -> Law {
+async fn scaling_an_unknown_group_is_refused(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let body = json!({ "Target": { "Group": "nothing" }, "Count": 1 });
     scale(fixture, sample_jobs::id(&job), body).await?.refused(
@@ -91,7 +93,7 @@ async fn scaling_an_unknown_group_is_refused(fixture: &Fixture) -> Law {
     )
 }
 
-async fn scaling_is_refused_during_a_deployment(fixture: &Fixture) -> Law {
+async fn scaling_is_refused_during_a_deployment(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::service(fixture, "web");
     let update = &mut sample_jobs::group(&mut job)["Update"];
     update["MinHealthyTime"] = json!(20_000_000_000_u64);
@@ -108,7 +110,7 @@ fn bounded(fixture: &Fixture) -> Value {
     job
 }
 
-async fn scaling_stays_within_the_policys_bounds(fixture: &Fixture) -> Law {
+async fn scaling_stays_within_the_policys_bounds(fixture: &Fixture) -> ConformanceResult {
     let job = bounded(fixture);
     let id = sample_jobs::id(&job);
     fixture.evaluate(&job).await?;
@@ -119,7 +121,7 @@ async fn scaling_stays_within_the_policys_bounds(fixture: &Fixture) -> Law {
     scale(fixture, id, to(3)).await?.success()
 }
 
-async fn scaling_is_recorded_as_an_event(fixture: &Fixture) -> Law {
+async fn scaling_is_recorded_as_an_event(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "web", 0);
     let id = sample_jobs::id(&job);
     fixture.evaluate(&job).await?;
@@ -132,7 +134,7 @@ async fn scaling_is_recorded_as_an_event(fixture: &Fixture) -> Law {
     events[0].must_have("Message", "for a case")
 }
 
-async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> Law {
+async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let id = sample_jobs::id(&job);
     let body = json!({ "Target": { "Group": "web" }, "Message": "no change", "Error": true });
@@ -144,7 +146,7 @@ async fn a_scaling_event_can_be_recorded_without_a_count(fixture: &Fixture) -> L
     ensure!(event["Count"].is_null(), "got {status}")
 }
 
-async fn scaling_policies_are_listed(fixture: &Fixture) -> Law {
+async fn scaling_policies_are_listed(fixture: &Fixture) -> ConformanceResult {
     let job = bounded(fixture);
     fixture.evaluate(&job).await?;
     let path = format!("scaling/policies?job={}", sample_jobs::id(&job));
@@ -158,13 +160,13 @@ async fn scaling_policies_are_listed(fixture: &Fixture) -> Law {
     whole.must_have("Max", 3)
 }
 
-async fn a_negative_count_is_refused(fixture: &Fixture) -> Law {
+async fn a_negative_count_is_refused(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let answer = scale(fixture, sample_jobs::id(&job), to(-1)).await?;
     answer.status(400).map(drop)
 }
 
-async fn registering_may_preserve_the_counts(fixture: &Fixture) -> Law {
+async fn registering_may_preserve_the_counts(fixture: &Fixture) -> ConformanceResult {
     let job = sample_jobs::batch(fixture, "web", 0);
     let id = sample_jobs::id(&job);
     fixture.evaluate(&job).await?;

@@ -5,14 +5,14 @@ use serde_json::{Value, json};
 
 use super::acl::{WRITER, denied};
 use super::answer::{Expect as _, ExpectJson as _};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Scheduler configuration";
 const PATH: &str = "operator/scheduler/configuration";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(the_scheduler_packs_by_default),
     law!(only_system_jobs_preempt_by_default),
     law!(an_unknown_algorithm_is_refused),
@@ -23,13 +23,13 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Returns the configuration, and restores it when the case ends.
-async fn configuration(fixture: &Fixture) -> Result<Value, Broken> {
+async fn configuration(fixture: &Fixture) -> Result<Value, ConformanceFailure> {
     let config = fixture.read(PATH).await?["SchedulerConfig"].clone();
     fixture.at_end(Exchange::new("PUT", PATH).json(&config));
     Ok(config)
 }
 
-async fn the_scheduler_packs_by_default(fixture: &Fixture) -> Law {
+async fn the_scheduler_packs_by_default(fixture: &Fixture) -> ConformanceResult {
     let reply = fixture.read(PATH).await?;
     let keys = ["SchedulerConfig", "Index", "LastContact", "KnownLeader"];
     reply.must_have_keys_as("the reply", &keys)?;
@@ -38,7 +38,7 @@ async fn the_scheduler_packs_by_default(fixture: &Fixture) -> Law {
     config.must_have("MemoryOversubscriptionEnabled", false)
 }
 
-async fn only_system_jobs_preempt_by_default(fixture: &Fixture) -> Law {
+async fn only_system_jobs_preempt_by_default(fixture: &Fixture) -> ConformanceResult {
     let reply = fixture.read(PATH).await?;
     let config = &reply["SchedulerConfig"]["PreemptionConfig"];
     for (key, expected) in [
@@ -51,13 +51,13 @@ async fn only_system_jobs_preempt_by_default(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn an_unknown_algorithm_is_refused(fixture: &Fixture) -> Law {
+async fn an_unknown_algorithm_is_refused(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "SchedulerAlgorithm": "nonsense" });
     let answer = fixture.put(PATH, &body).await?;
     answer.refused(400, "invalid scheduler algorithm: nonsense")
 }
 
-async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> Law {
+async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> ConformanceResult {
     let mut config = configuration(fixture).await?;
     let index = config["ModifyIndex"].as_u64().unwrap_or(0);
     config["PreemptionConfig"]["BatchSchedulerEnabled"] = json!(true);
@@ -73,7 +73,7 @@ async fn the_configuration_is_changed_only_at_its_index(fixture: &Fixture) -> La
     ensure!(after["ModifyIndex"].as_u64() > Some(index), "got {after}")
 }
 
-async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
+async fn the_spread_algorithm_spreads(fixture: &Fixture) -> ConformanceResult {
     let mut config = configuration(fixture).await?;
     config["SchedulerAlgorithm"] = json!("spread");
     fixture.write(PATH, &config).await?;
@@ -89,12 +89,14 @@ async fn the_spread_algorithm_spreads(fixture: &Fixture) -> Law {
     ensure!(highest > 0.7, "the highest score is {highest}: {scores}")
 }
 
-async fn reading_the_configuration_needs_the_right_to_read_operators(fixture: &Fixture) -> Law {
+async fn reading_the_configuration_needs_the_right_to_read_operators(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let writer = fixture.with_rules("writer", WRITER).await?;
     denied(&writer, Exchange::new("GET", PATH)).await
 }
 
-async fn registration_can_be_rejected(fixture: &Fixture) -> Law {
+async fn registration_can_be_rejected(fixture: &Fixture) -> ConformanceResult {
     let mut config = configuration(fixture).await?;
     config["RejectJobRegistration"] = json!(true);
     fixture.write(PATH, &config).await?;

@@ -1,13 +1,13 @@
 //! The result of the conformance suite: how many laws a cluster keeps.
 
-use rehearse_nomad::escape::Lines;
+use rehearse_nomad::escape::EscapedLines;
 use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
 
 /// The result for one law.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "verdict")]
-pub enum Kept {
+pub enum CaseVerdict {
     /// The law is kept.
     Yes,
     /// The law is broken.
@@ -29,14 +29,14 @@ pub enum Kept {
 
 /// The outcome of one case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Outcome {
+pub struct CaseOutcome {
     /// The law.
     pub name: &'static str,
     /// Its heading in `docs/nomad-facts.md`.
     pub section: &'static str,
     /// The result.
     #[serde(flatten)]
-    pub kept: Kept,
+    pub kept: CaseVerdict,
     /// How long its check took, in milliseconds.
     pub took_ms: u128,
     /// What the case created and could not remove.
@@ -45,13 +45,13 @@ pub struct Outcome {
 
 /// All outcomes of one cluster.
 #[derive(Clone, Debug, Serialize)]
-pub struct Score {
+pub struct ConformanceScore {
     /// The program that was tested.
     pub engine: EngineInfo,
     /// The version of Nomad that decided which laws apply.
     pub version: String,
     /// Every case, in the suite's order.
-    pub outcomes: Vec<Outcome>,
+    pub outcomes: Vec<CaseOutcome>,
 }
 
 /// Counts of outcomes.
@@ -74,21 +74,21 @@ impl Counts {
         self.kept + self.broken + self.not_simulated
     }
 
-    fn of<'o>(outcomes: impl Iterator<Item = &'o Outcome>) -> Self {
+    fn of<'o>(outcomes: impl Iterator<Item = &'o CaseOutcome>) -> Self {
         let mut counts = Self::default();
         for outcome in outcomes {
             match outcome.kept {
-                Kept::Yes => counts.kept += 1,
-                Kept::No { .. } => counts.broken += 1,
-                Kept::NotSimulated { .. } => counts.not_simulated += 1,
-                Kept::Exempt { .. } => counts.exempt += 1,
+                CaseVerdict::Yes => counts.kept += 1,
+                CaseVerdict::No { .. } => counts.broken += 1,
+                CaseVerdict::NotSimulated { .. } => counts.not_simulated += 1,
+                CaseVerdict::Exempt { .. } => counts.exempt += 1,
             }
         }
         counts
     }
 }
 
-impl Score {
+impl ConformanceScore {
     /// Counts the outcomes.
     #[must_use]
     pub fn counts(&self) -> Counts {
@@ -106,18 +106,18 @@ impl Score {
     /// Returns lines about the laws that are not kept, and about what was left behind.
     #[must_use]
     pub fn problems(&self) -> String {
-        let mut text = Lines::default();
+        let mut text = EscapedLines::default();
         for outcome in &self.outcomes {
             let (word, seen) = match &outcome.kept {
-                Kept::No { seen } => ("broken", seen),
-                Kept::NotSimulated { seen } => ("not simulated", seen),
-                Kept::Yes | Kept::Exempt { .. } => continue,
+                CaseVerdict::No { seen } => ("broken", seen),
+                CaseVerdict::NotSimulated { seen } => ("not simulated", seen),
+                CaseVerdict::Yes | CaseVerdict::Exempt { .. } => continue,
             };
             let line = writeln!(text, "{word}: {} ({})", outcome.name, outcome.section);
             let seen = line.and_then(|()| writeln!(text, "  {seen}"));
             seen.expect("writing to a string cannot fail");
         }
-        for Outcome { name, left, .. } in &self.outcomes {
+        for CaseOutcome { name, left, .. } in &self.outcomes {
             if !left.is_empty() {
                 let line = writeln!(text, "left behind by {name}: {}", left.join("; "));
                 line.expect("writing to a string cannot fail");
@@ -129,7 +129,7 @@ impl Score {
     /// Returns a text with the broken laws and the score of each section.
     #[must_use]
     pub fn text(&self) -> String {
-        let mut text = Lines::default();
+        let mut text = EscapedLines::default();
         for (section, counts) in self.sections() {
             let line = writeln!(
                 text,
@@ -161,7 +161,7 @@ impl Score {
     /// Counts the outcomes of each section, in the order of the suite.
     fn sections(&self) -> Vec<(&'static str, Counts)> {
         let mut sections: Vec<(&str, Counts)> = Vec::new();
-        for Outcome { section, .. } in &self.outcomes {
+        for CaseOutcome { section, .. } in &self.outcomes {
             if sections.iter().all(|(known, _)| known != section) {
                 let outcomes = self.outcomes.iter();
                 let counts = Counts::of(outcomes.filter(|outcome| outcome.section == *section));

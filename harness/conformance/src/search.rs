@@ -5,20 +5,20 @@ use serde_json::json;
 
 use super::acl::{NODE_READER, denied};
 use super::answer::{Expect as _, items};
-use super::case::{Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Search";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(jobs_and_nodes_are_found),
     law!(a_search_in_all_contexts_lists_all_contexts),
     law!(a_search_returns_at_most_20_matches),
     law!(a_search_needs_the_right_to_read_its_context),
 ];
 
-async fn jobs_and_nodes_are_found(fixture: &Fixture) -> Law {
+async fn jobs_and_nodes_are_found(fixture: &Fixture) -> ConformanceResult {
     let job = fixture.register_waiting().await?;
     let node = fixture.first_node().await?;
     for (context, prefix, expected) in [
@@ -35,7 +35,7 @@ async fn jobs_and_nodes_are_found(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_search_in_all_contexts_lists_all_contexts(fixture: &Fixture) -> Law {
+async fn a_search_in_all_contexts_lists_all_contexts(fixture: &Fixture) -> ConformanceResult {
     let body = json!({ "Prefix": fixture.named("none"), "Context": "all" });
     let found = fixture.post("search", &body).await?.value()?;
     let matches = found["Matches"].as_object();
@@ -47,7 +47,7 @@ async fn a_search_in_all_contexts_lists_all_contexts(fixture: &Fixture) -> Law {
     ensure!(count > 1, "got {found}")
 }
 
-async fn a_search_returns_at_most_20_matches(fixture: &Fixture) -> Law {
+async fn a_search_returns_at_most_20_matches(fixture: &Fixture) -> ConformanceResult {
     for number in 0..21 {
         let job = sample_jobs::waiting(fixture, &format!("many-{number}"));
         fixture.register(&job).await?;
@@ -59,7 +59,7 @@ async fn a_search_returns_at_most_20_matches(fixture: &Fixture) -> Law {
     ensure!(found["Truncations"]["jobs"] == true, "got {found}")
 }
 
-async fn a_search_needs_the_right_to_read_its_context(fixture: &Fixture) -> Law {
+async fn a_search_needs_the_right_to_read_its_context(fixture: &Fixture) -> ConformanceResult {
     let reader = fixture.with_rules("reader", NODE_READER).await?;
     let of = |context: &str| {
         let body = json!({ "Prefix": "", "Context": context });

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 
 use super::acl::denied;
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Services";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(a_running_allocation_registers_its_service).since(1, 3, 0),
     law!(a_job_and_an_allocation_list_their_services).since(1, 3, 0),
     law!(services_are_listed_by_namespace).since(1, 3, 0),
@@ -29,7 +29,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Starts a job with two web servers and a service. Returns the job and the name of the service.
-async fn serving(fixture: &Fixture) -> Result<(Value, String), Broken> {
+async fn serving(fixture: &Fixture) -> Result<(Value, String), ConformanceFailure> {
     let mut job = sample_jobs::services(fixture, "web", 2);
     let name = fixture.named("svc");
     sample_jobs::group(&mut job)["Services"] = json!([{
@@ -39,7 +39,11 @@ async fn serving(fixture: &Fixture) -> Result<(Value, String), Broken> {
     Ok((job, name))
 }
 
-async fn registered(fixture: &Fixture, name: &str, count: usize) -> Result<Value, Broken> {
+async fn registered(
+    fixture: &Fixture,
+    name: &str,
+    count: usize,
+) -> Result<Value, ConformanceFailure> {
     let what = format!("{count} instances");
     fixture
         .wait_for(&what, &format!("service/{name}"), |found| {
@@ -48,7 +52,7 @@ async fn registered(fixture: &Fixture, name: &str, count: usize) -> Result<Value
         .await
 }
 
-async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> Law {
+async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> ConformanceResult {
     let (job, name) = serving(fixture).await?;
     let found = registered(fixture, &name, 2).await?;
     let keys = [
@@ -75,7 +79,7 @@ async fn a_running_allocation_registers_its_service(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn a_job_and_an_allocation_list_their_services(fixture: &Fixture) -> Law {
+async fn a_job_and_an_allocation_list_their_services(fixture: &Fixture) -> ConformanceResult {
     let (job, name) = serving(fixture).await?;
     let found = registered(fixture, &name, 2).await?;
     let of_job = fixture.read_of(&job, "services").await?;
@@ -87,7 +91,7 @@ async fn a_job_and_an_allocation_list_their_services(fixture: &Fixture) -> Law {
     fixture.get(&path).await?.refused(404, "job not found")
 }
 
-async fn services_are_listed_by_namespace(fixture: &Fixture) -> Law {
+async fn services_are_listed_by_namespace(fixture: &Fixture) -> ConformanceResult {
     let (_, name) = serving(fixture).await?;
     registered(fixture, &name, 2).await?;
     let list = fixture.read("services").await?;
@@ -101,14 +105,14 @@ async fn services_are_listed_by_namespace(fixture: &Fixture) -> Law {
     ensure!(has, "`{name}` is not in {list}")
 }
 
-async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> Law {
+async fn a_stopped_jobs_services_are_gone(fixture: &Fixture) -> ConformanceResult {
     let (job, name) = serving(fixture).await?;
     registered(fixture, &name, 2).await?;
     fixture.stop(&job).await?.success()?;
     registered(fixture, &name, 0).await.map(drop)
 }
 
-async fn an_unknown_service_has_no_instances(fixture: &Fixture) -> Law {
+async fn an_unknown_service_has_no_instances(fixture: &Fixture) -> ConformanceResult {
     let path = format!("service/{}", fixture.named("none"));
     let found = fixture.read(&path).await?;
     found.must_be(json!([]))
@@ -137,14 +141,14 @@ fn web(path: &str) -> Value {
 }
 
 /// Starts the job's only allocation. Returns its ID.
-async fn started(fixture: &Fixture, job: &Value) -> Result<String, Broken> {
+async fn started(fixture: &Fixture, job: &Value) -> Result<String, ConformanceFailure> {
     let allocs = fixture.start(job, 1).await?;
     Ok(allocs[0]["ID"].as_str().unwrap_or_default().to_owned())
 }
 
 /// Waits until the only check of an allocation has this status. Returns its result. Results from before the web
 /// server listened do not count.
-async fn found(fixture: &Fixture, alloc: &str, status: &str) -> Result<Value, Broken> {
+async fn found(fixture: &Fixture, alloc: &str, status: &str) -> Result<Value, ConformanceFailure> {
     let path = format!("client/allocation/{alloc}/checks");
     let only = |results: &Value| results.as_object()?.values().next().cloned();
     let early = |result: &Value| {
@@ -160,7 +164,7 @@ async fn found(fixture: &Fixture, alloc: &str, status: &str) -> Result<Value, Br
     Ok(only(&results).unwrap_or_default())
 }
 
-async fn checks_have_their_results(fixture: &Fixture) -> Law {
+async fn checks_have_their_results(fixture: &Fixture) -> ConformanceResult {
     let job = checked(fixture, &web("/health"));
     let alloc = started(fixture, &job).await?;
     let good = found(fixture, &alloc, "success").await?;
@@ -189,7 +193,7 @@ async fn checks_have_their_results(fixture: &Fixture) -> Law {
     ensure!(open.get("StatusCode").is_none(), "got {open}")
 }
 
-async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
+async fn a_deployment_waits_for_checks(fixture: &Fixture) -> ConformanceResult {
     let mut job = checked(fixture, &web("/nowhere"));
     sample_jobs::group(&mut job)["Update"]["HealthyDeadline"] = json!(3 * SECOND);
     sample_jobs::group(&mut job)["Update"]["ProgressDeadline"] = json!(4 * SECOND);
@@ -207,7 +211,7 @@ async fn a_deployment_waits_for_checks(fixture: &Fixture) -> Law {
     seen["ClientStatus"].must_be_as("it", "running")
 }
 
-async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> Law {
+async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> ConformanceResult {
     let mut check = web("/nowhere");
     check["OnUpdate"] = json!("ignore");
     let job = checked(fixture, &check);
@@ -217,7 +221,9 @@ async fn a_deployment_does_not_wait_for_readiness_checks(fixture: &Fixture) -> L
     bad.must_have("Mode", "readiness")
 }
 
-async fn with_health_check_task_states_only_the_tasks_decide(fixture: &Fixture) -> Law {
+async fn with_health_check_task_states_only_the_tasks_decide(
+    fixture: &Fixture,
+) -> ConformanceResult {
     let mut job = checked(fixture, &web("/nowhere"));
     sample_jobs::group(&mut job)["Update"]["HealthCheck"] = json!("task_states");
     let alloc = started(fixture, &job).await?;
@@ -225,7 +231,7 @@ async fn with_health_check_task_states_only_the_tasks_decide(fixture: &Fixture) 
     found(fixture, &alloc, "failure").await.map(drop)
 }
 
-async fn a_stopped_allocation_has_no_checks(fixture: &Fixture) -> Law {
+async fn a_stopped_allocation_has_no_checks(fixture: &Fixture) -> ConformanceResult {
     let job = checked(fixture, &web("/health"));
     let alloc = started(fixture, &job).await?;
     found(fixture, &alloc, "success").await?;
@@ -235,7 +241,7 @@ async fn a_stopped_allocation_has_no_checks(fixture: &Fixture) -> Law {
     fixture.wait_for("no checks", &path, none).await.map(drop)
 }
 
-async fn an_allocation_without_checks_lists_none(fixture: &Fixture) -> Law {
+async fn an_allocation_without_checks_lists_none(fixture: &Fixture) -> ConformanceResult {
     let alloc = started(fixture, &sample_jobs::service(fixture, "web")).await?;
     let path = format!("client/allocation/{alloc}/checks");
     let results = fixture.read(&path).await?;
@@ -245,7 +251,7 @@ async fn an_allocation_without_checks_lists_none(fixture: &Fixture) -> Law {
     answer.refused(404, "Unknown allocation")
 }
 
-async fn an_invalid_check_is_refused(fixture: &Fixture) -> Law {
+async fn an_invalid_check_is_refused(fixture: &Fixture) -> ConformanceResult {
     for (check, words) in [
         (json!({ "Type": "script" }), "invalid check type"),
         (json!({ "Type": "http" }), "http type must have http path"),
@@ -272,7 +278,7 @@ async fn an_invalid_check_is_refused(fixture: &Fixture) -> Law {
     Ok(())
 }
 
-async fn reading_checks_needs_the_right_to_read_jobs(fixture: &Fixture) -> Law {
+async fn reading_checks_needs_the_right_to_read_jobs(fixture: &Fixture) -> ConformanceResult {
     let alloc = started(fixture, &sample_jobs::service(fixture, "web")).await?;
     let rules = "namespace \"default\" { capabilities = [\"list-jobs\"] }";
     let lister = fixture.with_rules("lister", rules).await?;
@@ -280,7 +286,7 @@ async fn reading_checks_needs_the_right_to_read_jobs(fixture: &Fixture) -> Law {
     denied(&lister, Exchange::new("GET", &path)).await
 }
 
-async fn a_service_without_a_name_gets_one_from_its_job(fixture: &Fixture) -> Law {
+async fn a_service_without_a_name_gets_one_from_its_job(fixture: &Fixture) -> ConformanceResult {
     let mut job = sample_jobs::waiting(fixture, "web");
     let nameless = json!({ "PortLabel": "http", "Provider": "nomad" });
     let named =

@@ -5,31 +5,31 @@ use serde_json::json;
 
 use super::acl::{WRITER, denied};
 use super::answer::Expect as _;
-use super::case::{Case, Law, law};
+use super::case::{ConformanceCase, ConformanceResult, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Housekeeping";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(reconciling_summaries_returns_an_empty_body).alone(),
     law!(garbage_collection_needs_a_management_token),
     law!(garbage_collection_removes_dead_jobs).alone(),
 ];
 
-async fn reconciling_summaries_returns_an_empty_body(fixture: &Fixture) -> Law {
+async fn reconciling_summaries_returns_an_empty_body(fixture: &Fixture) -> ConformanceResult {
     let answer = fixture
         .put("system/reconcile/summaries", &json!({}))
         .await?;
     answer.empty()
 }
 
-async fn garbage_collection_needs_a_management_token(fixture: &Fixture) -> Law {
+async fn garbage_collection_needs_a_management_token(fixture: &Fixture) -> ConformanceResult {
     let writer = fixture.with_rules("writer", WRITER).await?;
     denied(&writer, Exchange::new("PUT", "system/gc")).await
 }
 
-async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> Law {
+async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> ConformanceResult {
     let over = sample_jobs::batch(fixture, "once", 0);
     let on = sample_jobs::waiting(fixture, "web");
     fixture.evaluate(&on).await?;
@@ -40,9 +40,11 @@ async fn garbage_collection_removes_dead_jobs(fixture: &Fixture) -> Law {
     // The servers do this in an internal evaluation, a moment later.
     let gone = || async {
         match fixture.get(&path).await {
-            Ok(answer) if answer.status == 404 => rehearse_nomad::poll::Look::Done(()),
-            Ok(answer) => rehearse_nomad::poll::Look::NotYet(format!("HTTP {}", answer.status)),
-            Err(broken) => rehearse_nomad::poll::Look::Never(broken.seen),
+            Ok(answer) if answer.status == 404 => rehearse_nomad::poll::PollOutcome::Done(()),
+            Ok(answer) => {
+                rehearse_nomad::poll::PollOutcome::NotYet(format!("HTTP {}", answer.status))
+            }
+            Err(broken) => rehearse_nomad::poll::PollOutcome::Never(broken.seen),
         }
     };
     let soon = std::time::Duration::from_secs(20);

@@ -1,18 +1,18 @@
 //! Certificates: which clients are accepted.
 
 use rehearse_nomad::client::{Api, ApiConfig, ApiError, Exchange};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 use time::OffsetDateTime;
 
 use super::answer::Expect as _;
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 
 const SECTION: &str = "TLS";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(the_api_accepts_only_tls),
     law!(requests_without_a_certificate_are_refused),
     law!(certificates_of_another_authority_are_refused),
@@ -21,24 +21,27 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Sends a request with this configuration, and returns the HTTP status or why there is none.
-async fn ask(fixture: &Fixture, config: ApiConfig) -> Result<Result<u16, ApiError>, Broken> {
+async fn ask(
+    fixture: &Fixture,
+    config: ApiConfig,
+) -> Result<Result<u16, ApiError>, ConformanceFailure> {
     let (api, request) = (Api::new(config)?, Exchange::new("GET", "status/leader"));
     let look = || async {
         match api.exchange(&request).await {
             // In TLS 1.3, a refusal arrives after the caller's handshake has ended. The HTTP client can miss it, and
             // then only knows that the connection has ended, which proves nothing.
             Err(error @ ApiError::Broken { .. }) if !error.is_tls_refusal() => {
-                Look::Silent(error.to_string())
+                PollOutcome::Silent(error.to_string())
             }
-            outcome => Look::Done(Ok(outcome.map(|answer| answer.status))),
+            outcome => PollOutcome::Done(Ok(outcome.map(|answer| answer.status))),
         }
     };
     fixture.until("a response or a TLS alert", look).await
 }
 
-fn config(fixture: &Fixture, role: Role) -> Result<ApiConfig, Broken> {
+fn config(fixture: &Fixture, role: Role) -> Result<ApiConfig, ConformanceFailure> {
     if fixture.authority.is_empty() {
-        return Err(Broken::new("the cluster's CA is not known"));
+        return Err(ConformanceFailure::new("the cluster's CA is not known"));
     }
     Ok(ApiConfig {
         addr: fixture.first(role)?.info.api_addr.clone(),
@@ -50,23 +53,23 @@ fn config(fixture: &Fixture, role: Role) -> Result<ApiConfig, Broken> {
 }
 
 /// Returns another certificate authority.
-fn other_authority(fixture: &Fixture) -> Result<Authority, Broken> {
-    let made = Authority::new(&fixture.region, OffsetDateTime::now_utc());
-    made.map_err(|error| Broken::new(error.to_string()))
+fn other_authority(fixture: &Fixture) -> Result<CertificateAuthority, ConformanceFailure> {
+    let made = CertificateAuthority::new(&fixture.region, OffsetDateTime::now_utc());
+    made.map_err(|error| ConformanceFailure::new(error.to_string()))
 }
 
 /// Checks that the agent refused the connection in the handshake. A closed port is not a refusal.
-fn refused(outcome: Result<u16, ApiError>) -> Law {
+fn refused(outcome: Result<u16, ApiError>) -> ConformanceResult {
     match outcome {
         Err(error) if error.is_tls_refusal() => Ok(()),
-        Err(error) => Err(Broken::from(error)),
-        Ok(status) => Err(Broken::new(format!(
+        Err(error) => Err(ConformanceFailure::from(error)),
+        Ok(status) => Err(ConformanceFailure::new(format!(
             "expected no response, got HTTP {status}"
         ))),
     }
 }
 
-async fn the_api_accepts_only_tls(fixture: &Fixture) -> Law {
+async fn the_api_accepts_only_tls(fixture: &Fixture) -> ConformanceResult {
     let secure = config(fixture, Role::Server)?;
     let addr = secure.addr.replace("https://", "http://");
     let plain = ApiConfig { addr, ..secure };
@@ -75,13 +78,13 @@ async fn the_api_accepts_only_tls(fixture: &Fixture) -> Law {
     answer.refused(400, "Client sent an HTTP request to an HTTPS server")
 }
 
-async fn requests_without_a_certificate_are_refused(fixture: &Fixture) -> Law {
+async fn requests_without_a_certificate_are_refused(fixture: &Fixture) -> ConformanceResult {
     refused(ask(fixture, config(fixture, Role::Server)?).await?)
 }
 
-async fn certificates_of_another_authority_are_refused(fixture: &Fixture) -> Law {
+async fn certificates_of_another_authority_are_refused(fixture: &Fixture) -> ConformanceResult {
     let leaf = other_authority(fixture)?.cli_leaf();
-    let leaf = leaf.map_err(|error| Broken::new(error.to_string()))?;
+    let leaf = leaf.map_err(|error| ConformanceFailure::new(error.to_string()))?;
     let with_leaf = ApiConfig {
         cert_pem: leaf.certificate,
         key_pem: leaf.key,
@@ -90,7 +93,7 @@ async fn certificates_of_another_authority_are_refused(fixture: &Fixture) -> Law
     refused(ask(fixture, with_leaf).await?)
 }
 
-async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> Law {
+async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> ConformanceResult {
     let own = config(fixture, Role::Server)?;
     let other = ApiConfig {
         ca_pem: other_authority(fixture)?.pair().certificate.clone(),
@@ -116,6 +119,6 @@ async fn an_agents_certificate_is_signed_by_the_authority(fixture: &Fixture) -> 
     Ok(())
 }
 
-async fn client_agents_also_require_a_certificate(fixture: &Fixture) -> Law {
+async fn client_agents_also_require_a_certificate(fixture: &Fixture) -> ConformanceResult {
     refused(ask(fixture, config(fixture, Role::Client)?).await?)
 }

@@ -4,13 +4,13 @@ use rehearse_nomad::client::Answer;
 use serde_json::{Value, json};
 
 use super::answer::{Expect as _, ExpectJson as _, items, texts};
-use super::case::{Broken, Case, Law, ensure, law};
+use super::case::{ConformanceCase, ConformanceFailure, ConformanceResult, ensure, law};
 use super::fixture::Fixture;
 use super::sample_jobs;
 
 const SECTION: &str = "Job versions";
 
-pub(super) const CASES: &[Case] = &[
+pub(super) const CASES: &[ConformanceCase] = &[
     law!(the_first_version_is_0),
     law!(registering_the_same_job_creates_no_new_version),
     law!(an_evaluated_constraint_creates_no_new_version).since(1, 1, 3),
@@ -29,7 +29,7 @@ pub(super) const CASES: &[Case] = &[
 ];
 
 /// Registers `count` versions of a job. Returns the last one.
-async fn versions(fixture: &Fixture, count: usize) -> Result<Value, Broken> {
+async fn versions(fixture: &Fixture, count: usize) -> Result<Value, ConformanceFailure> {
     let mut job = sample_jobs::waiting(fixture, "web");
     for version in 0..count {
         job["Meta"] = json!({ "version": version.to_string() });
@@ -38,24 +38,24 @@ async fn versions(fixture: &Fixture, count: usize) -> Result<Value, Broken> {
     Ok(job)
 }
 
-async fn the_first_version_is_0(fixture: &Fixture) -> Law {
+async fn the_first_version_is_0(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 1).await?;
     let seen = fixture.read_job(&registered).await?;
     seen["Version"].must_be(0)
 }
 
-async fn registering_the_same_job_creates_no_new_version(fixture: &Fixture) -> Law {
+async fn registering_the_same_job_creates_no_new_version(fixture: &Fixture) -> ConformanceResult {
     same_again(fixture, &sample_jobs::services(fixture, "web", 0)).await
 }
 
 /// Before 1.1.3, a worker that evaluates a constraint stores its text in the job. If that worker is on the leader,
 /// Nomad then considers the same job changed, and creates a new version.
-async fn an_evaluated_constraint_creates_no_new_version(fixture: &Fixture) -> Law {
+async fn an_evaluated_constraint_creates_no_new_version(fixture: &Fixture) -> ConformanceResult {
     same_again(fixture, &sample_jobs::waiting(fixture, "web")).await
 }
 
 /// Registers a job, waits until it is evaluated, and registers it again.
-async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
+async fn same_again(fixture: &Fixture, registered: &Value) -> ConformanceResult {
     fixture.evaluate(registered).await?;
     let before = fixture.read_job(registered).await?;
     let reply = fixture.register(registered).await?;
@@ -69,14 +69,14 @@ async fn same_again(fixture: &Fixture, registered: &Value) -> Law {
     Ok(())
 }
 
-async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> Law {
+async fn a_changed_job_gets_the_next_version(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 3).await?;
     let seen = fixture.read_job(&registered).await?;
     seen["Version"].must_be(2)?;
     ensure!(seen["JobModifyIndex"] != seen["CreateIndex"], "got {seen}")
 }
 
-async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
+async fn versions_are_listed_newest_first(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 3).await?;
     let seen = fixture.read_of(&registered, "versions").await?;
     let numbers: Vec<_> = items(&seen["Versions"])
@@ -88,7 +88,7 @@ async fn versions_are_listed_newest_first(fixture: &Fixture) -> Law {
     ensure!(seen["Diffs"].is_null(), "unasked: {}", seen["Diffs"])
 }
 
-async fn six_versions_are_kept(fixture: &Fixture) -> Law {
+async fn six_versions_are_kept(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 8).await?;
     let seen = fixture.read_of(&registered, "versions").await?;
     let numbers: Vec<_> = items(&seen["Versions"])
@@ -98,7 +98,7 @@ async fn six_versions_are_kept(fixture: &Fixture) -> Law {
     ensure!(numbers == [7, 6, 5, 4, 3, 2], "got {numbers:?}")
 }
 
-async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> Law {
+async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 1).await?;
     fixture.stop(&registered).await?.success()?;
     let seen = fixture.read_job(&registered).await?;
@@ -110,12 +110,16 @@ async fn stopping_a_job_creates_a_version(fixture: &Fixture) -> Law {
     seen["Stop"].must_be(false)
 }
 
-async fn revert(fixture: &Fixture, job: &Value, mut body: Value) -> Result<Answer, Broken> {
+async fn revert(
+    fixture: &Fixture,
+    job: &Value,
+    mut body: Value,
+) -> Result<Answer, ConformanceFailure> {
     body["JobID"] = json!(sample_jobs::id(job));
     fixture.put_to(job, "revert", &body).await
 }
 
-async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
+async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 2).await?;
     let reply = revert(fixture, &registered, json!({ "JobVersion": 0 })).await?;
     let reply = reply.value()?;
@@ -125,13 +129,13 @@ async fn reverting_registers_an_old_version_again(fixture: &Fixture) -> Law {
     seen["Meta"].must_have("version", "0")
 }
 
-async fn reverting_to_the_current_version_is_refused(fixture: &Fixture) -> Law {
+async fn reverting_to_the_current_version_is_refused(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 2).await?;
     let answer = revert(fixture, &registered, json!({ "JobVersion": 1 })).await?;
     answer.refused(500, "can't revert to current version")
 }
 
-async fn reverting_to_an_unknown_version_is_refused(fixture: &Fixture) -> Law {
+async fn reverting_to_an_unknown_version_is_refused(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 2).await?;
     let id = sample_jobs::id(&registered);
     let words = format!("job \"{id}\" in namespace \"default\" at version 9 not found");
@@ -139,14 +143,14 @@ async fn reverting_to_an_unknown_version_is_refused(fixture: &Fixture) -> Law {
     answer.refused(500, &words)
 }
 
-async fn reverting_an_unknown_job_is_refused(fixture: &Fixture) -> Law {
+async fn reverting_an_unknown_job_is_refused(fixture: &Fixture) -> ConformanceResult {
     let registered = sample_jobs::waiting(fixture, "none");
     let words = format!("job \"{}\" not found", sample_jobs::id(&registered));
     let answer = revert(fixture, &registered, json!({ "JobVersion": 0 })).await?;
     answer.refused(500, &words)
 }
 
-async fn reverting_can_enforce_the_current_version(fixture: &Fixture) -> Law {
+async fn reverting_can_enforce_the_current_version(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 3).await?;
     let body = json!({ "JobVersion": 0, "EnforcePriorVersion": 1 });
     let answer = revert(fixture, &registered, body).await?;
@@ -155,7 +159,7 @@ async fn reverting_can_enforce_the_current_version(fixture: &Fixture) -> Law {
     revert(fixture, &registered, body).await?.success()
 }
 
-async fn reverting_needs_the_jobs_id(fixture: &Fixture) -> Law {
+async fn reverting_needs_the_jobs_id(fixture: &Fixture) -> ConformanceResult {
     let path = format!("job/{}/revert", fixture.named("none"));
     let answer = fixture.put(&path, &json!({ "JobVersion": 0 })).await?;
     answer.refused(400, "JobID must be specified")?;
@@ -165,7 +169,7 @@ async fn reverting_needs_the_jobs_id(fixture: &Fixture) -> Law {
         .refused(400, "Job ID does not match")
 }
 
-async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
+async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 1).await?;
     let id = sample_jobs::id(&registered);
     let path = format!("job/{id}/stable");
@@ -179,7 +183,7 @@ async fn a_version_can_be_marked_as_stable(fixture: &Fixture) -> Law {
     answer.refused(500, "at version 9 not found")
 }
 
-async fn versions_show_their_differences_on_request(fixture: &Fixture) -> Law {
+async fn versions_show_their_differences_on_request(fixture: &Fixture) -> ConformanceResult {
     let registered = versions(fixture, 2).await?;
     let seen = fixture.read_of(&registered, "versions?diffs=true").await?;
     let kinds = texts(&seen["Diffs"], "Type");

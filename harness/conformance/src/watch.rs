@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::Exchange;
-use rehearse_nomad::poll::{Look, eventually, rest};
+use rehearse_nomad::poll::{PollOutcome, eventually, rest};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target};
 use tokio::sync::watch;
@@ -77,11 +77,11 @@ impl<'t> Watch<'t> {
         let request = Exchange::at_root("GET", "/");
         let look = || async {
             let Err(error) = api.exchange(&request).await else {
-                return Look::Done(None);
+                return PollOutcome::Done(None);
             };
             match self.target.state(agent).await {
-                Ok(AgentState::Running) | Err(_) => Look::Silent(error.to_string()),
-                Ok(state) => Look::Done(Some(state)),
+                Ok(AgentState::Running) | Err(_) => PollOutcome::Silent(error.to_string()),
+                Ok(state) => PollOutcome::Done(Some(state)),
             }
         };
         // If an agent runs but does not answer, the laws that need it are broken.

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use rehearse_cluster::docker::DockerEngine;
-use rehearse_plan::aws::Image;
+use rehearse_cluster::docker::AgentRuntime;
+use rehearse_plan::aws::PackerImage;
 use rehearse_plan::lists::quoted;
 
-use super::as_written::System;
+use super::as_written::MachineSystem;
 use super::container::{BootedWithDisk, ImageContent, boot_once};
-use super::{BootError, BootOptions, Booted, Subject, scripts, usual};
+use super::{BootError, BootOptions, BootableMachine, BootedMachine, scripts, usual};
 
 /// Part of each note about the image that replaces the machine's own.
 pub const RUNS_AS: &str = "so it runs as";
@@ -28,7 +28,7 @@ pub(crate) enum ImageGuess {
     /// These configuration files of the agent, with their usual content.
     UsualFiles(BTreeSet<String>),
     /// What this Packer template creates.
-    Template(Arc<Image>),
+    Template(Arc<PackerImage>),
 }
 
 impl fmt::Display for ImageGuess {
@@ -77,10 +77,10 @@ const CONSUL_PROGRAMS: &[&str] = &["consul", "run-consul", "vault", "run-vault"]
 ///
 /// [`BootError`]. A failure of the user data itself is not an error. The container is always removed.
 pub async fn boot(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
-) -> Result<Booted, BootError> {
+) -> Result<BootedMachine, BootError> {
     let (BootedWithDisk { mut booted, .. }, guess) =
         boot_and_guess(docker, subject, options).await?;
     booted.notes.extend(guess.iter().map(ToString::to_string));
@@ -96,8 +96,8 @@ pub async fn boot(
 
 /// Like [`boot`], but returns what was assumed about the image instead of adding notes about it.
 pub(crate) async fn boot_and_guess(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
 ) -> Result<Attempt, BootError> {
     let image = subject.image.as_ref();
@@ -176,25 +176,25 @@ pub(crate) async fn boot_and_guess(
 
 /// Returns whether a template certainly builds a machine's image. User data that installs Nomad by itself may as well
 /// run on a public one.
-pub(crate) fn is_certain_template(image: &Image, user_data: &str) -> bool {
+pub(crate) fn is_certain_template(image: &PackerImage, user_data: &str) -> bool {
     image.is_named
         || image.is_only_one && (image.is_needed(user_data) || !scripts::installs_nomad(user_data))
 }
 
-fn has_no_config(booted: &Booted) -> bool {
+fn has_no_config(booted: &BootedMachine) -> bool {
     super::agent_files(booted).is_empty()
 }
 
 /// Returns whether a run is good enough that no other image needs to be tried.
-fn works(booted: &Booted) -> bool {
+fn works(booted: &BootedMachine) -> bool {
     !has_no_config(booted) && (booted.is_well() || super::starts_agent(booted))
 }
 
 /// Runs user data on a machine whose image contains Nomad. Returns `fallback`, if there is one, when the
 /// agent still has no configuration.
 async fn boot_with_nomad(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
     fallback: Option<Attempt>,
 ) -> Result<Attempt, BootError> {
@@ -218,12 +218,12 @@ async fn boot_with_nomad(
 
 /// Runs user data on a machine that was prepared by its Packer template.
 async fn boot_with_template(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
-    image: &Arc<Image>,
+    image: &Arc<PackerImage>,
 ) -> Result<Attempt, BootError> {
-    let system = System::of_template(subject).filter(|_| options.started_is_enough);
+    let system = MachineSystem::of_template(subject).filter(|_| options.started_is_enough);
     let subject = &system.map_or_else(|| subject.clone(), |system| system.apply(subject));
     let booted = boot_once(docker, subject, options, ImageContent::Template, None).await?;
     Ok((booted, Some(ImageGuess::Template(image.clone()))))

@@ -4,3 +4,9 @@
 
 #[doc(hidden)]
 pub use crate::BootOptions as Terms;
+
+#[doc(hidden)]
+pub use crate::{
+    BootableMachine as Subject, BootedMachine as Booted, ScriptEnd as End, ScriptRun as Run,
+    ShimCall as Call, ShimCallKind as Kind,
+};

@@ -5,24 +5,24 @@ use std::sync::Mutex;
 use std::time::Instant;
 
 use futures::TryStreamExt as _;
-use rehearse_cluster::docker::archive::{self, Member};
+use rehearse_cluster::docker::archive::{self, ArchiveMember};
 use rehearse_cluster::docker::{
-    ContainerPlan, DockerEngine, DockerError, DockerErrorKind as Trouble, labels,
+    AgentRuntime, ContainerPlan, DockerError, DockerErrorKind as Trouble, labels,
 };
-use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_cluster::engine::gateway::PackageGateway;
 use rehearse_plan::lists::joined;
 use rehearse_shell::file_name;
 
-use super::disk::Disk;
+use super::disk::MachineDisk;
 use super::files::{self, BootFile, Files, Names};
 use super::recording::StoredBootedWithDisk;
 use super::scripts::{self, BootScripts, for_container, from_container};
 use super::second_run::compare_runs;
 use super::shims::{REPLACED, SHIM, WRAPPED};
-use super::trace::{self, Failure, LastLine};
+use super::trace::{self, FailedCommand, LastLine};
 use super::{
-    Again, BootError, BootOptions, Booted, End, Run, Subject, WentOn, as_written, log, missing,
-    real,
+    Again, BootError, BootOptions, BootableMachine, BootedMachine, ScriptEnd, ScriptRun, WentOn,
+    as_written, log, missing, real,
 };
 
 /// The search path for programs. The shims come first.
@@ -46,30 +46,30 @@ pub(super) enum ImageContent {
     Nomad,
 }
 
-/// A [`Booted`], with the disk that the user data left. Only this crate may see the disk.
+/// A [`BootedMachine`], with the disk that the user data left. Only this crate may see the disk.
 #[derive(Clone, serde::Serialize, serde::Deserialize)]
 #[serde(from = "StoredBootedWithDisk", into = "StoredBootedWithDisk")]
 pub(crate) struct BootedWithDisk {
-    pub booted: Booted,
+    pub booted: BootedMachine,
     /// Empty unless it ran for its agent.
-    pub disk: Disk,
+    pub disk: MachineDisk,
 }
 
 impl std::ops::Deref for BootedWithDisk {
-    type Target = Booted;
+    type Target = BootedMachine;
 
-    fn deref(&self) -> &Booted {
+    fn deref(&self) -> &BootedMachine {
         &self.booted
     }
 }
 
 /// Runs the user data in a new container, and removes the container. With a gateway, the image is a real distribution.
 pub(super) async fn boot_once(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
     image_content: ImageContent,
-    gateway: Option<&Gateway>,
+    gateway: Option<&PackageGateway>,
 ) -> Result<BootedWithDisk, BootError> {
     let image: &[_] = match &subject.image {
         Some(image) if image_content == ImageContent::Template => &image.setup,
@@ -114,12 +114,12 @@ pub(super) async fn boot_once(
 }
 
 struct Container<'a> {
-    docker: &'a dyn DockerEngine,
+    docker: &'a dyn AgentRuntime,
     id: &'a str,
     scripts: &'a BootScripts,
     options: &'a BootOptions,
     image_content: ImageContent,
-    gateway: Option<&'a Gateway>,
+    gateway: Option<&'a PackageGateway>,
     /// What the gateway could not fetch.
     missed: Mutex<BTreeSet<String>>,
     /// The archive with the files of the last run. It is empty if the run was killed before writing it.
@@ -127,16 +127,16 @@ struct Container<'a> {
 }
 
 impl Container<'_> {
-    async fn run_twice(&mut self, subject: &Subject) -> Result<Booted, BootError> {
+    async fn run_twice(&mut self, subject: &BootableMachine) -> Result<BootedMachine, BootError> {
         self.docker
             .upload(self.id, archive::bundle(&self.uploads(subject)))
             .await?;
         let first = self.run().await?;
         self.prepare_service().await?;
         let files = self.files().await?;
-        let again = if self.options.again && first.end == End::Exited(0) {
+        let again = if self.options.again && first.end == ScriptEnd::Exited(0) {
             let second = self.run().await?;
-            if second.end == End::Exited(0) {
+            if second.end == ScriptEnd::Exited(0) {
                 let after = self.files().await?;
                 compare_runs(&files, &after, &self.calls().await?)
             } else {
@@ -145,7 +145,7 @@ impl Container<'_> {
         } else {
             Again::NotTried
         };
-        Ok(Booted {
+        Ok(BootedMachine {
             machine: subject.label.clone(),
             calls: self.calls().await?,
             first,
@@ -156,9 +156,10 @@ impl Container<'_> {
         })
     }
 
-    fn disk(&self) -> std::io::Result<Disk> {
-        let mut disk =
-            Disk::read(&files::member(&self.results, "/rehearse/disk.tar").unwrap_or_default())?;
+    fn disk(&self) -> std::io::Result<MachineDisk> {
+        let mut disk = MachineDisk::read(
+            &files::member(&self.results, "/rehearse/disk.tar").unwrap_or_default(),
+        )?;
         let missed = self.missed.lock().expect("the lock is not poisoned");
         if !missed.is_empty() && !disk.entries.is_empty() {
             disk.write("/rehearse/unfetched", 0o600, 0, joined(missed.iter(), "\n"));
@@ -171,9 +172,9 @@ impl Container<'_> {
         let Some(script) = as_written::preparation(&self.disk()?) else {
             return Ok(());
         };
-        let files = archive::bundle(&[Member::file("/rehearse/prepare.sh", 0o600, &script)]);
+        let files = archive::bundle(&[ArchiveMember::file("/rehearse/prepare.sh", 0o600, &script)]);
         self.docker.upload(self.id, files).await?;
-        if let End::OverTime(_) = self.run_to_end().await? {
+        if let ScriptEnd::OverTime(_) = self.run_to_end().await? {
             // Without a disk, there is no verdict.
             self.results.clear();
         }
@@ -181,14 +182,14 @@ impl Container<'_> {
     }
 
     /// Starts the container, waits until it ends or its time is over, and fetches its results.
-    async fn run_to_end(&mut self) -> Result<End, DockerError> {
+    async fn run_to_end(&mut self) -> Result<ScriptEnd, DockerError> {
         self.docker.start_container(self.id).await?;
         let end = match tokio::time::timeout(self.options.limit, self.wait()).await {
-            Ok(code) => End::Exited(code?),
+            Ok(code) => ScriptEnd::Exited(code?),
             Err(_) => {
                 self.docker.kill_container(self.id).await?;
                 self.docker.wait_container(self.id).await?;
-                End::OverTime(self.options.limit.as_secs())
+                ScriptEnd::OverTime(self.options.limit.as_secs())
             }
         };
         self.results = self.download("/rehearse/results.tar").await?;
@@ -207,9 +208,9 @@ impl Container<'_> {
         self.docker.wait_container(self.id).await
     }
 
-    fn uploads(&self, subject: &Subject) -> Vec<Member> {
+    fn uploads(&self, subject: &BootableMachine) -> Vec<ArchiveMember> {
         let text = |path: &str, mode: u32, text: &str| {
-            Member::file(format!("/rehearse/{path}"), mode, text)
+            ArchiveMember::file(format!("/rehearse/{path}"), mode, text)
         };
         let mut uploads = vec![
             text("boot.sh", 0o755, include_str!("boot.sh")),
@@ -265,18 +266,18 @@ impl Container<'_> {
         uploads
     }
 
-    async fn run(&mut self) -> Result<Run, DockerError> {
+    async fn run(&mut self) -> Result<ScriptRun, DockerError> {
         let started = Instant::now();
         let end = self.run_to_end().await?;
         let endless_waits = self.read_state("endless").await?;
         let end = match end {
-            End::Exited(_) if !endless_waits.is_empty() => {
-                End::OverTime(waited_seconds(&endless_waits) as u64)
+            ScriptEnd::Exited(_) if !endless_waits.is_empty() => {
+                ScriptEnd::OverTime(waited_seconds(&endless_waits) as u64)
             }
             end => end,
         };
         let millis = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let timed_out = matches!(end, End::OverTime(_)) && endless_waits.is_empty();
+        let timed_out = matches!(end, ScriptEnd::OverTime(_)) && endless_waits.is_empty();
         let mut output = self.output(timed_out).await?;
         let missing_files = self.read_state("missing-files").await?;
         let programs = output.iter().filter_map(|line| missing::program(line));
@@ -286,7 +287,7 @@ impl Container<'_> {
         let failures = trace::failures(&self.read_state("failures").await?);
         let last = match end {
             // A here-document without an end swallows the rest of the script, which then succeeds.
-            End::Exited(0) => trace::breaks_grammar(&output).then_some(LastLine::Running),
+            ScriptEnd::Exited(0) => trace::breaks_grammar(&output).then_some(LastLine::Running),
             _ if timed_out => Some(LastLine::Running),
             _ => Some(LastLine::Ended),
         };
@@ -297,7 +298,7 @@ impl Container<'_> {
         let mut went_on = self.ignored_failures(&failures);
         // The failure that ended the script was not ignored.
         went_on.retain(|failure| Some(failure.line) != line.as_ref().map(|(at, _)| *at));
-        Ok(Run {
+        Ok(ScriptRun {
             end,
             millis,
             line,
@@ -327,7 +328,7 @@ impl Container<'_> {
     }
 
     /// Returns the commands that failed without ending the script.
-    fn ignored_failures(&self, failures: &[Failure]) -> Vec<WentOn> {
+    fn ignored_failures(&self, failures: &[FailedCommand]) -> Vec<WentOn> {
         let mut ignored = Vec::new();
         for failure in failures {
             let Some(part) = self.scripts.part(&failure.part) else {
@@ -349,7 +350,7 @@ impl Container<'_> {
         &self,
         last: LastLine,
         output: &[String],
-        failures: &[Failure],
+        failures: &[FailedCommand],
     ) -> Result<Option<(usize, String)>, DockerError> {
         let prefix = if last == LastLine::Ended {
             "failed."
@@ -405,7 +406,7 @@ impl Container<'_> {
         }
     }
 
-    async fn calls(&self) -> Result<Vec<log::Call>, DockerError> {
+    async fn calls(&self) -> Result<Vec<log::ShimCall>, DockerError> {
         Ok(log::read(&self.read_state("log").await?))
     }
 
@@ -447,12 +448,12 @@ impl Container<'_> {
     }
 }
 
-fn shim_links() -> Vec<Member> {
+fn shim_links() -> Vec<ArchiveMember> {
     let names = REPLACED.iter().chain(WRAPPED);
     let paths = names.map(|name| format!("/rehearse/shims/{name}"));
     paths
         .chain(replaced_programs())
-        .map(|path| Member::link(path, "/rehearse/shim"))
+        .map(|path| ArchiveMember::link(path, "/rehearse/shim"))
         .collect()
 }
 

@@ -11,29 +11,29 @@ use crate::scripts::from_container;
 const LINKS_MAX: usize = 40;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct Disk {
+pub(crate) struct MachineDisk {
     /// By absolute path.
-    pub entries: BTreeMap<String, Entry>,
+    pub entries: BTreeMap<String, DiskEntry>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Entry {
+pub(crate) struct DiskEntry {
     pub mode: u32,
     pub user: u64,
     pub group: u64,
-    pub content: Content,
+    pub content: DiskFileContent,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Content {
+pub(crate) enum DiskFileContent {
     Folder,
     Link(String),
     /// Empty if the file is not text.
     Text(String),
 }
 
-impl Entry {
-    pub fn new(mode: u32, owner: u64, content: Content) -> Self {
+impl DiskEntry {
+    pub fn new(mode: u32, owner: u64, content: DiskFileContent) -> Self {
         Self {
             mode,
             user: owner,
@@ -43,26 +43,26 @@ impl Entry {
     }
 }
 
-impl Disk {
+impl MachineDisk {
     pub fn read(tar: &[u8]) -> io::Result<Self> {
         let mut disk = Self::default();
         for entry in tar::Archive::new(tar).entries()? {
             let mut entry = entry?;
             let target = entry.link_name()?.unwrap_or_default().display().to_string();
             let content = match entry.header().entry_type() {
-                tar::EntryType::Directory => Content::Folder,
-                tar::EntryType::Symlink => Content::Link(target),
-                tar::EntryType::Link => Content::Link(format!("/{target}")),
+                tar::EntryType::Directory => DiskFileContent::Folder,
+                tar::EntryType::Symlink => DiskFileContent::Link(target),
+                tar::EntryType::Link => DiskFileContent::Link(format!("/{target}")),
                 _ => {
                     let mut bytes = Vec::new();
                     entry.read_to_end(&mut bytes)?;
-                    Content::Text(from_container(
+                    DiskFileContent::Text(from_container(
                         &String::from_utf8(bytes).unwrap_or_default(),
                     ))
                 }
             };
             let (header, path) = (entry.header(), entry.path()?.display().to_string());
-            let mut file = Entry::new(header.mode()? & 0o1777, header.uid()?, content);
+            let mut file = DiskEntry::new(header.mode()? & 0o1777, header.uid()?, content);
             file.group = header.gid()?;
             disk.entries
                 .insert(format!("/{}", path.trim_matches('/')), file);
@@ -79,7 +79,7 @@ impl Disk {
             match (name, self.entries.get(&next).map(|entry| &entry.content)) {
                 ("" | ".", _) => {}
                 ("..", _) => found.truncate(parent(&found).len()),
-                (_, Some(Content::Link(target))) if links < LINKS_MAX => {
+                (_, Some(DiskFileContent::Link(target))) if links < LINKS_MAX => {
                     links += 1;
                     rest.extend(target.rsplit('/'));
                     if target.starts_with('/') {
@@ -92,25 +92,25 @@ impl Disk {
         found
     }
 
-    pub fn get(&self, path: &str) -> Option<&Entry> {
+    pub fn get(&self, path: &str) -> Option<&DiskEntry> {
         self.entries.get(&self.resolve(path))
     }
 
     /// Adds or replaces a file.
     pub fn write(&mut self, path: &str, mode: u32, owner: u64, text: impl Into<String>) {
-        let file = Entry::new(mode, owner, Content::Text(text.into()));
+        let file = DiskEntry::new(mode, owner, DiskFileContent::Text(text.into()));
         self.entries.insert(path.to_owned(), file);
     }
 
     /// Adds a folder, unless the path exists.
     pub fn add_folder(&mut self, path: &str, owner: u64) {
-        let folder = Entry::new(0o755, owner, Content::Folder);
+        let folder = DiskEntry::new(0o755, owner, DiskFileContent::Folder);
         self.entries.entry(path.to_owned()).or_insert(folder);
     }
 
     pub fn text(&self, path: &str) -> Option<&str> {
         match &self.get(path)?.content {
-            Content::Text(text) => Some(text),
+            DiskFileContent::Text(text) => Some(text),
             _ => None,
         }
     }
@@ -146,9 +146,9 @@ impl Disk {
         let mut tar = tar::Builder::new(Vec::new());
         for (path, entry) in &self.entries {
             let (kind, data) = match &entry.content {
-                Content::Folder => (tar::EntryType::Directory, ""),
-                Content::Link(_) => (tar::EntryType::Symlink, ""),
-                Content::Text(text) => (tar::EntryType::Regular, text.as_str()),
+                DiskFileContent::Folder => (tar::EntryType::Directory, ""),
+                DiskFileContent::Link(_) => (tar::EntryType::Symlink, ""),
+                DiskFileContent::Text(text) => (tar::EntryType::Regular, text.as_str()),
             };
             let (mut header, path) = (tar::Header::new_gnu(), path.trim_start_matches('/'));
             header.set_entry_type(kind);
@@ -157,7 +157,7 @@ impl Disk {
             header.set_gid(entry.group);
             header.set_size(data.len() as u64);
             drop(match &entry.content {
-                Content::Link(target) => tar.append_link(&mut header, path, target),
+                DiskFileContent::Link(target) => tar.append_link(&mut header, path, target),
                 _ => tar.append_data(&mut header, path, data.as_bytes()),
             });
         }

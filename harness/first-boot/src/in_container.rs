@@ -2,7 +2,7 @@
 
 use regex::regex;
 
-use super::Booted;
+use super::BootedMachine;
 
 /// Returns the command line of the agent of `program` if a command starts one in a container. Paths in it are
 /// converted to paths on the machine.
@@ -53,7 +53,7 @@ fn volumes(options: &[String]) -> Vec<(&str, &str)> {
 }
 
 /// Returns the command lines of the agents of `program` that the scripts start in containers.
-pub(super) fn agent_commands(booted: &Booted, program: &str) -> Vec<Vec<String>> {
+pub(super) fn agent_commands(booted: &BootedMachine, program: &str) -> Vec<Vec<String>> {
     let calls = booted.calls.iter().filter(|call| call.run == 1);
     let commands = calls.map(|call| [std::slice::from_ref(&call.program), &call.words].concat());
     commands
@@ -62,7 +62,7 @@ pub(super) fn agent_commands(booted: &Booted, program: &str) -> Vec<Vec<String>>
 }
 
 /// Returns whether the scripts start a Compose file with the image of `program`.
-pub(super) fn is_started_by_compose(booted: &Booted, program: &str) -> bool {
+pub(super) fn is_started_by_compose(booted: &BootedMachine, program: &str) -> bool {
     let compose_image = regex!(r#"(?m)^\s*image:\s*["']?(?<image>[^\s"']+)"#);
     let starts = booted.calls.iter().any(|call| {
         call.has_word("up") && (call.program == "docker-compose" || call.has_word("compose"))

@@ -35,12 +35,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-use sha2::{Digest as _, Sha256};
-
 use rehearse_cluster::docker::DockerError;
 use rehearse_cluster::engine::EngineError;
-use rehearse_plan::aws::{Image, Secrets, Setup};
+use rehearse_plan::aws::{PackerImage, ProvisioningStep, TerraformSecrets};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
 pub use self::agent::{
     agent_files, consul_denies, consul_joins, is_only_installed, starts_agent, starts_agent_of,
@@ -48,7 +47,7 @@ pub use self::agent::{
 pub use self::attempts::{IMAGE_CONFIGURES, RUNS_AS, boot};
 pub use self::compat::*;
 pub use self::files::BootFile;
-pub use self::log::{Call, Kind};
+pub use self::log::{ShimCall, ShimCallKind};
 pub use self::scripts::{installs_nomad, nothing_to_run};
 pub use self::subjects::subjects;
 pub use self::text::{ended, outcome, render};
@@ -56,14 +55,14 @@ pub use self::usual::{usual_configuration, usual_configuration_of_both};
 
 /// Returns the missing programs, users and files that made the user data fail.
 #[must_use]
-pub fn all_missing(booted: &Booted) -> BTreeSet<String> {
+pub fn all_missing(booted: &BootedMachine) -> BTreeSet<String> {
     booted.all_missing()
 }
 
 /// Returns files of the Nomad agent that the user data reads or changes, but that do not exist. The machine's own image
 /// must contain them.
 #[must_use]
-pub fn missing_agent_files(booted: &Booted) -> BTreeSet<String> {
+pub fn missing_agent_files(booted: &BootedMachine) -> BTreeSet<String> {
     let mut names = booted.first.lacking.clone();
     names.extend(booted.first.missing_users_and_files());
     names.retain(|name| name.starts_with('/') && name.contains("nomad"));
@@ -91,13 +90,13 @@ pub struct BootOptions {
 
 /// A machine whose user data can be run.
 #[derive(Clone, Debug)]
-pub struct Subject {
+pub struct BootableMachine {
     pub name: String,
     /// Its name in the output. It is longer than `name` if other machines have the same name.
     pub label: String,
     pub user_data: String,
     /// Values that must not be printed.
-    pub secrets: Secrets,
+    pub secrets: TerraformSecrets,
     /// Its architecture, as Debian calls it.
     pub arch: String,
     /// Its AWS region.
@@ -107,16 +106,16 @@ pub struct Subject {
     /// The answers of the shims, by their path below `/rehearse`.
     pub answers: BTreeMap<String, String>,
     /// Other changes to the machine, e.g. by provisioners.
-    pub setup: Vec<Setup>,
+    pub setup: Vec<ProvisioningStep>,
     /// The Packer template of its image, if it is near the configuration.
-    pub image: Option<Arc<Image>>,
+    pub image: Option<Arc<PackerImage>>,
     /// Whether it runs an agent according to the configuration.
     pub is_agent: bool,
     /// Whether its image certainly contains only an operating system.
     pub is_stock: bool,
 }
 
-impl Subject {
+impl BootableMachine {
     /// Returns a hash that only changes if the result of running the machine's user data could change.
     #[must_use]
     pub fn fingerprint(&self, options: &BootOptions) -> String {
@@ -162,16 +161,16 @@ pub enum BootError {
 
 /// What the user data of one machine did: how its runs ended, its files and its calls.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Booted {
+pub struct BootedMachine {
     /// The machine's name.
     pub machine: String,
-    pub first: Run,
+    pub first: ScriptRun,
     /// The result of the second run.
     pub again: Again,
     /// The machine's files after the first run.
     pub files: Vec<BootFile>,
     /// What would have been installed, started or requested, in both runs.
-    pub calls: Vec<Call>,
+    pub calls: Vec<ShimCall>,
     /// Parts of the user data that are not supported here.
     pub unread: Vec<String>,
     /// Notes on what may differ on the real machine.
@@ -180,9 +179,9 @@ pub struct Booted {
 
 /// The result of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Run {
+pub struct ScriptRun {
     /// How it ended.
-    pub end: End,
+    pub end: ScriptEnd,
     /// How long it took, in milliseconds.
     pub millis: u64,
     /// The last executed line of the user data, from 1, and its text.
@@ -211,7 +210,7 @@ pub struct WentOn {
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum End {
+pub enum ScriptEnd {
     /// It ended before the time limit, with this exit code.
     Exited(i64),
     /// It exceeded the time limit of this many seconds.
@@ -232,12 +231,12 @@ pub enum Again {
         /// Services that it restarts.
         restarts: Vec<String>,
     },
-    Fails(Run),
+    Fails(ScriptRun),
     /// The first run failed, or a second one was not requested.
     NotTried,
 }
 
-impl Booted {
+impl BootedMachine {
     /// Returns whether a run failed.
     #[must_use]
     pub fn fails(&self) -> bool {
@@ -247,11 +246,11 @@ impl Booted {
     /// Returns whether the first run succeeded.
     #[must_use]
     pub fn is_well(&self) -> bool {
-        self.first.end == End::Exited(0)
+        self.first.end == ScriptEnd::Exited(0)
     }
 }
 
-impl Run {
+impl ScriptRun {
     fn missing_users_and_files(&self) -> impl Iterator<Item = String> {
         let lines = self.said.iter();
         lines.filter_map(|line| missing::user_or_file(line))
@@ -264,9 +263,9 @@ impl Run {
     }
 }
 
-impl Booted {
+impl BootedMachine {
     /// Removes secrets from all texts.
-    fn hide(&mut self, secrets: &Secrets) {
+    fn hide(&mut self, secrets: &TerraformSecrets) {
         let mut texts = Vec::from_iter(self.first.texts().chain(&mut self.notes));
         texts.extend(self.calls.iter_mut().flat_map(|call| &mut call.words));
         match &mut self.again {
@@ -302,7 +301,7 @@ impl Booted {
     }
 
     /// Returns the calls of one kind in the first run.
-    fn calls_of(&self, kind: Kind) -> impl Iterator<Item = &Call> {
+    fn calls_of(&self, kind: ShimCallKind) -> impl Iterator<Item = &ShimCall> {
         let calls = self.calls.iter();
         calls.filter(move |call| call.run == 1 && call.kind == kind)
     }
@@ -327,7 +326,7 @@ impl Booted {
             runs.push(run);
         }
         let programs = runs.iter().flat_map(|run| run.lacking.iter().cloned());
-        let failed = runs.iter().filter(|run| run.end != End::Exited(0));
+        let failed = runs.iter().filter(|run| run.end != ScriptEnd::Exited(0));
         let others = failed.flat_map(|run| run.missing_users_and_files());
         programs.chain(others).collect()
     }
@@ -389,15 +388,15 @@ mod tests {
 
     #[test]
     fn a_second_run_that_fails_is_a_failure() {
-        let run = |code| Run {
-            end: End::Exited(code),
+        let run = |code| ScriptRun {
+            end: ScriptEnd::Exited(code),
             millis: 0,
             line: None,
             went_on: Vec::new(),
             said: Vec::new(),
             lacking: BTreeSet::new(),
         };
-        let booted = |first, again| Booted {
+        let booted = |first, again| BootedMachine {
             machine: String::new(),
             first: run(first),
             again,
@@ -420,8 +419,8 @@ mod tests {
             "jq: command not found (it is not in the image)",
             "curl: (6) host not found",
         ];
-        let run = |line: &str| Run {
-            end: End::Exited(127),
+        let run = |line: &str| ScriptRun {
+            end: ScriptEnd::Exited(127),
             millis: 0,
             line: Some((3, line.to_owned())),
             went_on: Vec::new(),
@@ -438,7 +437,7 @@ mod tests {
                 .collect(),
         };
         let line = format!("nomad operator gossip keyring install {key}");
-        let mut booted = Booted {
+        let mut booted = BootedMachine {
             machine: String::new(),
             first: run(&line),
             again: Again::Fails(run(&line)),
@@ -449,7 +448,7 @@ mod tests {
             unread: Vec::new(),
             notes: Vec::new(),
         };
-        booted.hide(&Secrets::default().and_of(&format!("encrypt = \"{key}\"\n")));
+        booted.hide(&TerraformSecrets::default().and_of(&format!("encrypt = \"{key}\"\n")));
         booted.add_missing_notes();
         let json = serde_json::to_string(&booted).unwrap();
         assert!(!json.contains(key), "{json}");

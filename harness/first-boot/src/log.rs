@@ -12,7 +12,7 @@ const RECORD: char = '\u{1e}';
 /// The purpose of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Kind {
+pub enum ShimCallKind {
     /// A package manager would install or download something.
     Install,
     /// Something would be downloaded.
@@ -39,11 +39,11 @@ pub enum Kind {
 
 /// A call of a program that a shim replaced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Call {
+pub struct ShimCall {
     /// The number of the run, from 1.
     pub run: usize,
     /// Its purpose.
-    pub kind: Kind,
+    pub kind: ShimCallKind,
     pub program: String,
     /// Its arguments.
     pub words: Vec<String>,
@@ -51,7 +51,7 @@ pub struct Call {
     pub times: usize,
 }
 
-impl Call {
+impl ShimCall {
     pub(crate) fn has_word(&self, wanted: &str) -> bool {
         self.words.iter().any(|word| word == wanted)
     }
@@ -73,11 +73,14 @@ impl Call {
 }
 
 /// Parses the log. If the time limit ended the script, an incomplete last record is ignored.
-pub(super) fn read(text: &str) -> Vec<Call> {
-    let mut calls: Vec<Call> = Vec::new();
+pub(super) fn read(text: &str) -> Vec<ShimCall> {
+    let mut calls: Vec<ShimCall> = Vec::new();
     for new in text.split_terminator(RECORD).filter_map(parse_record) {
         // The order only matters for calls that change something, not for waiting and requests.
-        let is_poll = matches!(new.kind, Kind::Wait | Kind::Agent | Kind::Download);
+        let is_poll = matches!(
+            new.kind,
+            ShimCallKind::Wait | ShimCallKind::Agent | ShimCallKind::Download
+        );
         let lookback = if is_poll { calls.len() } else { 1 };
         match calls
             .iter_mut()
@@ -92,17 +95,17 @@ pub(super) fn read(text: &str) -> Vec<Call> {
     calls
 }
 
-fn is_same(call: &Call, other: &Call) -> bool {
+fn is_same(call: &ShimCall, other: &ShimCall) -> bool {
     (call.run, call.kind, &call.program, &call.words)
         == (other.run, other.kind, &other.program, &other.words)
 }
 
-fn parse_record(record: &str) -> Option<Call> {
+fn parse_record(record: &str) -> Option<ShimCall> {
     // Each field ends with the separator.
     let mut fields = record.strip_suffix(FIELD).unwrap_or(record).split(FIELD);
     let run = fields.next()?.trim().parse().ok()?;
-    let kind = serde_json::from_value(fields.next()?.into()).unwrap_or(Kind::Machine);
-    Some(Call {
+    let kind = serde_json::from_value(fields.next()?.into()).unwrap_or(ShimCallKind::Machine);
+    Some(ShimCall {
         run,
         kind,
         program: fields.next()?.to_owned(),
@@ -120,7 +123,7 @@ mod tests {
         let text = "1\u{1f}service\u{1f}systemctl\u{1f}restart\u{1f}nomad\u{1e}2\u{1f}cloud\u{1f}aws\u{1f}a b\nc\u{1e}3\u{1f}wa";
         let calls = read(text);
         assert_eq!(calls.len(), 2, "a truncated record is ignored");
-        assert_eq!((calls[0].run, calls[0].kind), (1, Kind::Service));
+        assert_eq!((calls[0].run, calls[0].kind), (1, ShimCallKind::Service));
         assert_eq!(calls[0].line(), "systemctl restart nomad");
         assert_eq!(calls[1].words, ["a b\nc"]);
         assert_eq!(calls[1].line(), "aws a b c");
@@ -132,7 +135,10 @@ mod tests {
         let iteration = record("agent", "status") + &record("wait", "5");
         let calls = read(&iteration.repeat(1000));
         let counts: Vec<_> = calls.iter().map(|call| (call.kind, call.times)).collect();
-        assert_eq!(counts, [(Kind::Agent, 1000), (Kind::Wait, 1000)]);
+        assert_eq!(
+            counts,
+            [(ShimCallKind::Agent, 1000), (ShimCallKind::Wait, 1000)]
+        );
         let service = record("service", "stop") + &record("service", "start");
         assert_eq!(read(&service.repeat(2)).len(), 4);
         assert_eq!(

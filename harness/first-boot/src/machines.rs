@@ -4,12 +4,14 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use futures::StreamExt as _;
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_hcl::value::Cause;
 use rehearse_plan::aws::AwsCluster;
 use serde::Serialize;
 
-use crate::{BootError, BootOptions, Booted, Subject, boot, nothing_to_run, subjects};
+use crate::{
+    BootError, BootOptions, BootableMachine, BootedMachine, boot, nothing_to_run, subjects,
+};
 
 /// Number of machines whose user data runs at the same time.
 pub(crate) const PARALLEL: usize = 3;
@@ -20,7 +22,7 @@ pub(crate) const PARALLEL: usize = 3;
 pub struct BootedMachines {
     /// The image in which the user data ran.
     pub image: String,
-    pub booted: Vec<Booted>,
+    pub booted: Vec<BootedMachine>,
     /// Machines whose user data was not run, with the reason.
     pub not_run: Vec<String>,
     /// Values in the user data that only AWS knows.
@@ -36,9 +38,9 @@ pub struct BootedMachines {
 pub async fn boot_machines(
     cluster: &AwsCluster,
     dir: &Path,
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     options: &BootOptions,
-    show: impl Fn(&Booted),
+    show: impl Fn(&BootedMachine),
 ) -> Result<BootedMachines, BootError> {
     let (subjects, mut not_run) = subjects(cluster, dir);
     let (mut to_run, mut ignored) = (Vec::new(), Vec::new());
@@ -59,7 +61,7 @@ pub async fn boot_machines(
         show(&machine);
         booted.push(machine);
     }
-    let fails = !ignored.is_empty() || booted.is_empty() || booted.iter().any(Booted::fails);
+    let fails = !ignored.is_empty() || booted.is_empty() || booted.iter().any(BootedMachine::fails);
     not_run.extend(ignored);
     let made_up = made_up(cluster);
     Ok(BootedMachines {
@@ -73,8 +75,8 @@ pub async fn boot_machines(
 }
 
 /// Merges machines with the same user data into one, with all their names.
-fn merge_equal(subjects: Vec<(usize, Subject)>) -> Vec<Subject> {
-    let mut different: Vec<Subject> = Vec::new();
+fn merge_equal(subjects: Vec<(usize, BootableMachine)>) -> Vec<BootableMachine> {
+    let mut different: Vec<BootableMachine> = Vec::new();
     for (_, subject) in subjects {
         let same = different.iter_mut().find(|other| {
             other.user_data == subject.user_data
@@ -126,15 +128,15 @@ pub(crate) fn made_up_note(made_up: &[Cause]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
-    fn subjects_of(text: &str) -> (Vec<(usize, Subject)>, Vec<String>) {
+    fn subjects_of(text: &str) -> (Vec<(usize, BootableMachine)>, Vec<String>) {
         let scratch = tempfile::tempdir().unwrap();
         let dir = scratch.path();
         std::fs::write(dir.join("main.tf"), text).unwrap();
-        let configuration = read(dir, &Inputs::default()).unwrap();
+        let configuration = read(dir, &VariableInputs::default()).unwrap();
         subjects(&AwsCluster::of(&configuration, dir), dir)
     }
 

@@ -29,7 +29,7 @@ pub(super) fn user_or_file(line: &str) -> Option<String> {
 
 /// Why a program that only works on files has failed.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum FileError {
+pub(super) enum FileCommandError {
     /// This user, group or file does not exist.
     Missing(String),
     /// More files on the machine would not help.
@@ -43,7 +43,7 @@ static FILE_ERROR: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns what a message says, if it comes from the shell or from such a program in this command.
-pub(super) fn file_error(message: &str, command: &str) -> Option<FileError> {
+pub(super) fn file_error(message: &str, command: &str) -> Option<FileCommandError> {
     let of_any_machine = regex!(
         r"nomad.* exists|Is a directory|omitting directory|are the same file|-e expression|--help'"
     );
@@ -56,7 +56,7 @@ pub(super) fn file_error(message: &str, command: &str) -> Option<FileError> {
         && found.name("program").is_none()
     {
         let is_started = command.starts_with(start.rsplit(' ').next()?);
-        return is_started.then_some(FileError::Other);
+        return is_started.then_some(FileCommandError::Other);
     }
     // The message may be that of an earlier command, whose failure the script expects.
     let subject = match found.name("program").or(found.name("misused")) {
@@ -67,27 +67,27 @@ pub(super) fn file_error(message: &str, command: &str) -> Option<FileError> {
         return None;
     }
     match missing {
-        Some(name) => Some(FileError::Missing(name)),
+        Some(name) => Some(FileCommandError::Missing(name)),
         None => of_any_machine
             .is_match(&message)
-            .then_some(FileError::Other),
+            .then_some(FileCommandError::Other),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{FileError, file_error, program};
+    use super::{FileCommandError, file_error, program};
 
     #[test]
     fn an_error_about_a_file_counts_only_for_its_own_command() {
         let message = "mkdir: cannot create directory ‘/srv/a/b’: No such file or directory";
-        let missing = FileError::Missing("/srv/a/b".to_owned());
+        let missing = FileCommandError::Missing("/srv/a/b".to_owned());
         assert_eq!(file_error(message, "mkdir $DIR"), Some(missing));
         assert_eq!(file_error(message, "pgrep nomad"), None);
         let message = "/usr/bin/ln: failed to create symbolic link '/nomad': File exists";
         assert_eq!(
             file_error(message, "ln -s /b /nomad"),
-            Some(FileError::Other)
+            Some(FileCommandError::Other)
         );
         let message =
             "/rehearse/parts/00.bash: line 9: /dev/tcp/localhost/4646: Connection refused";

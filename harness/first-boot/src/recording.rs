@@ -3,15 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::local::Unready;
+use rehearse_cluster::local::NotReadyError;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::EngineInfo;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::Booted;
+use crate::BootedMachine;
 use crate::container::BootedWithDisk;
-use crate::disk::Disk;
+use crate::disk::MachineDisk;
 
 /// What a boot has seen. It contains the machines' files with their secrets.
 #[derive(Default, Serialize, Deserialize)]
@@ -48,27 +48,27 @@ pub struct FailedStart {
     /// The version that the configuration installs, if it is another one.
     pub(crate) wanted_version: Option<String>,
     pub(crate) region: String,
-    pub(crate) symptom: Symptom,
+    pub(crate) symptom: BootSymptom,
 }
 
 impl FailedStart {
     #[must_use]
     pub fn is_end_of_consul(&self) -> bool {
-        matches!(self.symptom, Symptom::ConsulEnded { .. })
+        matches!(self.symptom, BootSymptom::ConsulEnded { .. })
     }
 }
 
 #[derive(Serialize, Deserialize)]
-pub(crate) enum Symptom {
+pub(crate) enum BootSymptom {
     NomadEnded { agent: AgentName, log: String },
     ConsulEnded { name: String, log: String },
-    NotReady(NoCluster),
+    NotReady(UnformedCluster),
 }
 
 /// What was seen of agents that ran until the time was over.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct NoCluster {
-    pub unready: Unready,
+pub(crate) struct UnformedCluster {
+    pub unready: NotReadyError,
     /// The first agent that did not meet a condition.
     pub agent: Option<AgentName>,
     pub closed_ports: Vec<String>,
@@ -79,10 +79,10 @@ pub(crate) struct NoCluster {
 /// A [`BootedWithDisk`], with the fields that the JSON of `plan --run` leaves out.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StoredBootedWithDisk {
-    booted: Booted,
+    booted: BootedMachine,
     lacking: BTreeSet<String>,
     texts: BTreeMap<String, String>,
-    disk: Disk,
+    disk: MachineDisk,
 }
 
 impl From<BootedWithDisk> for StoredBootedWithDisk {

@@ -4,9 +4,9 @@ use std::sync::LazyLock;
 
 use regex::{Regex, regex};
 use rehearse_nomad::escape;
-use rehearse_plan::aws::parts::{Part, cloud_configs, parts};
-use rehearse_plan::aws::{Setup, steps, words_of};
-use rehearse_shell::{Words, file_name, interpreter};
+use rehearse_plan::aws::parts::{UserDataPart, cloud_configs, parts};
+use rehearse_plan::aws::{ProvisioningStep, steps, words_of};
+use rehearse_shell::{ScriptWords, file_name, interpreter};
 
 /// Folders of the kernel, and the copies that `boot.sh` makes of them. The container must not change the kernel, and
 /// has no network interface.
@@ -119,21 +119,25 @@ pub(super) struct BootScripts {
 impl BootScripts {
     /// Combines the steps that create the machine's image, files from provisioners, user data, and
     /// scripts from provisioners.
-    pub(super) fn new(image: &[Setup], user_data: &str, provisioners: &[Setup]) -> Self {
+    pub(super) fn new(
+        image: &[ProvisioningStep],
+        user_data: &str,
+        provisioners: &[ProvisioningStep],
+    ) -> Self {
         let reboot_pattern = regex!(r"\bmode\W+reboot");
         let mut all = Self::default();
-        let (scripts, files): (Vec<&Setup>, Vec<&Setup>) = provisioners
+        let (scripts, files): (Vec<&ProvisioningStep>, Vec<&ProvisioningStep>) = provisioners
             .iter()
-            .partition(|setup| matches!(setup, Setup::Script(_)));
+            .partition(|setup| matches!(setup, ProvisioningStep::Script(_)));
         let restart = image
             .first()
-            .map(|_| Setup::Script(include_str!("image-built.sh").to_owned()));
+            .map(|_| ProvisioningStep::Script(include_str!("image-built.sh").to_owned()));
         for setup in image.iter().chain(&restart).chain(files) {
             all.add_setup(setup);
         }
         let hooks = parts(user_data)
             .into_iter()
-            .filter(|(part, _)| matches!(part, Part::Hook(_)))
+            .filter(|(part, _)| matches!(part, UserDataPart::Hook(_)))
             .count();
         for (index, step) in steps(user_data).into_iter().enumerate() {
             let stage = if index < hooks || step.name == "bootcmd" {
@@ -150,7 +154,7 @@ impl BootScripts {
             .any(|key| key == "power_state")
             && reboot_pattern.is_match(words_of(user_data).as_str())
         {
-            all.add_setup(&Setup::Script("reboot\n".to_owned()));
+            all.add_setup(&ProvisioningStep::Script("reboot\n".to_owned()));
         }
         for setup in scripts {
             all.add_setup(setup);
@@ -163,12 +167,12 @@ impl BootScripts {
         self.parts.iter().find(|script| script.name == name)
     }
 
-    fn add_setup(&mut self, setup: &Setup) {
+    fn add_setup(&mut self, setup: &ProvisioningStep) {
         let number = self.parts.len();
         let folder = format!("/rehearse/put/{number}");
         let script = match setup {
-            Setup::Script(text) => text.clone(),
-            Setup::File { name, text, to } => {
+            ProvisioningStep::Script(text) => text.clone(),
+            ProvisioningStep::File { name, text, to } => {
                 self.files
                     .push((format!("put/{number}/{name}"), text.clone()));
                 let to = escape::shell(to);
@@ -177,7 +181,7 @@ impl BootScripts {
                     "to={to}\n{EXPAND_HOME}case $to in */) mkdir -p \"$to\" ;; *) mkdir -p \"$(dirname \"$to\")\" ;; esac\ncp {from} \"$to\"\n"
                 )
             }
-            Setup::Files { files, to } => {
+            ProvisioningStep::Files { files, to } => {
                 for (path, text) in files.clone() {
                     self.files.push((format!("put/{number}/{path}"), text));
                 }
@@ -206,7 +210,7 @@ pub(super) fn unread_part(user_data: &str) -> Option<String> {
     parts(user_data)
         .into_iter()
         .find_map(|(part, _)| match part {
-            Part::Unread(what) => Some(what),
+            UserDataPart::Unread(what) => Some(what),
             _ => None,
         })
 }
@@ -255,7 +259,7 @@ pub(crate) fn written_scripts(user_data: &str) -> Vec<String> {
 }
 
 /// Returns whether a script may send a request to Nomad, or lets it make certificates.
-pub(crate) fn asks_nomad(words: &Words) -> bool {
+pub(crate) fn asks_nomad(words: &ScriptWords) -> bool {
     static REQUEST: LazyLock<Regex> = LazyLock::new(|| {
         let commands = "acl|agent-info|job|namespace|node|operator|run|server|status|tls|var";
         Regex::new(&format!(r"[:/]4646|\bnomad ({commands})\b")).expect("a valid pattern")

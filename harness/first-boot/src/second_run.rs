@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use super::Again;
 use super::files::Files;
-use super::log::{self, Kind};
+use super::log::{self, ShimCallKind};
 
 /// Returns what the second run changed or restarted.
-pub(super) fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -> Again {
+pub(super) fn compare_runs(first: &Files, second: &Files, calls: &[log::ShimCall]) -> Again {
     let paths: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
     let files: Vec<String> = paths
         .into_iter()
@@ -18,9 +18,11 @@ pub(super) fn compare_runs(first: &Files, second: &Files, calls: &[log::Call]) -
         .iter()
         .filter(|call| {
             let restarts = call.has_word("restart") || call.has_word("stop");
-            call.run == 2 && (call.kind == Kind::Start || (call.kind == Kind::Service && restarts))
+            call.run == 2
+                && (call.kind == ShimCallKind::Start
+                    || (call.kind == ShimCallKind::Service && restarts))
         })
-        .map(log::Call::line)
+        .map(log::ShimCall::line)
         .collect();
     if files.is_empty() && restarts.is_empty() {
         Again::Harmless

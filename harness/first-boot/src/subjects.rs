@@ -9,17 +9,18 @@ use rehearse_nomad::spec::{
     Arch, PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Role, member_address, public_address,
 };
 use rehearse_plan::aws::{
-    AwsCluster, GROUP_TAG, Image, Machine, PublicAddress, image_downloads, render_templates,
+    AwsCluster, GROUP_TAG, PackerImage, PlannedMachine, PublicAddress, image_downloads,
+    render_templates,
 };
 use rehearse_tools::cloud::Machine as CloudMachine;
 
-use super::Subject;
+use super::BootableMachine;
 use crate::as_written::{distro_of, sh_and_awk};
 
 /// Returns the machines whose user data is completely known, with their positions, and why the others are omitted.
 /// `dir` is the configuration's folder. The Packer templates of images are searched there and in its parents.
 #[must_use]
-pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, Subject)>, Vec<String>) {
+pub fn subjects(cluster: &AwsCluster, dir: &Path) -> (Vec<(usize, BootableMachine)>, Vec<String>) {
     let (subjects, skipped) = subjects_and_skipped(cluster, dir);
     let lines = skipped.into_iter().map(|(_, line)| line);
     (subjects, lines.collect())
@@ -31,13 +32,13 @@ type Skipped = (String, String);
 pub(crate) fn subjects_and_skipped(
     cluster: &AwsCluster,
     dir: &Path,
-) -> (Vec<(usize, Subject)>, Vec<Skipped>) {
-    let images = Image::find_near(dir);
+) -> (Vec<(usize, BootableMachine)>, Vec<Skipped>) {
+    let images = PackerImage::find_near(dir);
     let cluster_answers = Answers::new(cluster, &image_downloads(&images, dir));
     let mut subjects = Vec::new();
     let mut skipped = Vec::new();
     for (at, machine) in cluster.machines.iter().enumerate() {
-        let image = Image::of(&images, machine);
+        let image = PackerImage::of(&images, machine);
         let address = &machine.address;
         let user_data = match user_data(machine, image.is_some()) {
             Ok(user_data) => user_data,
@@ -51,7 +52,7 @@ pub(crate) fn subjects_and_skipped(
             "programs".to_owned(),
             sh_and_awk(machine, image.as_deref()).to_owned(),
         );
-        let subject = Subject {
+        let subject = BootableMachine {
             name: machine.label().clone(),
             label: label(cluster, machine),
             user_data: rendered(&user_data, machine, &answers),
@@ -70,7 +71,11 @@ pub(crate) fn subjects_and_skipped(
     (subjects, skipped)
 }
 
-fn rendered(user_data: &str, machine: &Machine, answers: &BTreeMap<String, String>) -> String {
+fn rendered(
+    user_data: &str,
+    machine: &PlannedMachine,
+    answers: &BTreeMap<String, String>,
+) -> String {
     let mut metadata = BTreeMap::new();
     for (path, text) in answers {
         if let Some(path) = path.strip_prefix("metadata/meta-data/") {
@@ -81,12 +86,12 @@ fn rendered(user_data: &str, machine: &Machine, answers: &BTreeMap<String, Strin
 }
 
 /// Returns the machine's address up to the first index or key.
-fn block_address(machine: &Machine) -> &str {
+fn block_address(machine: &PlannedMachine) -> &str {
     machine.address.split('[').next().unwrap_or_default()
 }
 
 /// Returns the machine's name, followed by its address if others have the same name.
-fn label(cluster: &AwsCluster, machine: &Machine) -> String {
+fn label(cluster: &AwsCluster, machine: &PlannedMachine) -> String {
     let (name, all) = (machine.label(), cluster.machines.iter());
     match all.filter(|other| other.label() == name).count() {
         1 => name.clone(),
@@ -95,7 +100,7 @@ fn label(cluster: &AwsCluster, machine: &Machine) -> String {
 }
 
 /// Returns the user data to run. It may be empty if the machine's image or its provisioners may do all the setup.
-fn user_data(machine: &Machine, has_template: bool) -> Result<String, String> {
+fn user_data(machine: &PlannedMachine, has_template: bool) -> Result<String, String> {
     let data = &machine.user_data;
     let why = match (&data.stood_in, &data.text) {
         (Some(text), _) => return Ok(text.clone()),
@@ -180,18 +185,18 @@ impl<'a> Answers<'a> {
     }
 
     /// Returns the machine's region, or that of the configuration.
-    fn region<'m>(&'m self, machine: &'m Machine) -> &'m str {
+    fn region<'m>(&'m self, machine: &'m PlannedMachine) -> &'m str {
         machine.region.known().unwrap_or(&self.region)
     }
 
-    fn host(&self, machine: &Machine) -> Ipv4Addr {
+    fn host(&self, machine: &PlannedMachine) -> Ipv4Addr {
         let host = self.cluster.hosts.get(&machine.address);
         let host = host.map_or(PLACEHOLDER_ADDRESS, String::as_str);
         host.parse().unwrap_or(Ipv4Addr::LOCALHOST)
     }
 
     /// Returns the data for a machine's metadata service.
-    fn describe(&self, machine: &Machine) -> CloudMachine {
+    fn describe(&self, machine: &PlannedMachine) -> CloudMachine {
         CloudMachine {
             name: machine.label().clone(),
             address: self.host(machine),
@@ -212,7 +217,7 @@ impl<'a> Answers<'a> {
         }
     }
 
-    fn answers(&self, machine: &Machine) -> BTreeMap<String, String> {
+    fn answers(&self, machine: &PlannedMachine) -> BTreeMap<String, String> {
         let mut answers = self.shared.clone();
         let cloud_machine = self.describe(machine);
         let id = cloud_machine.id();
@@ -235,7 +240,7 @@ impl<'a> Answers<'a> {
         let peers: usize = machines
             .iter()
             .filter(|other| block_address(other) == block_address(machine))
-            .map(Machine::assumed_count)
+            .map(PlannedMachine::assumed_count)
             .sum();
         answers.insert("own/count".to_owned(), peers.to_string());
         if let Some(position) = machines
@@ -262,12 +267,12 @@ impl<'a> Answers<'a> {
     }
 }
 
-fn public_of(machine: &Machine, private: Ipv4Addr) -> Option<Ipv4Addr> {
+fn public_of(machine: &PlannedMachine, private: Ipv4Addr) -> Option<Ipv4Addr> {
     (machine.equipment().public_address != PublicAddress::Absent).then(|| public_address(private))
 }
 
 /// Adds the machine's permissions and disks.
-fn add_equipment(machine: &Machine, answers: &mut BTreeMap<String, String>) {
+fn add_equipment(machine: &PlannedMachine, answers: &mut BTreeMap<String, String>) {
     let equipment = machine.equipment();
     match equipment.grants {
         Some(Ok(grants)) => answers.insert("own/grants".to_owned(), grants),

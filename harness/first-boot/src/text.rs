@@ -2,22 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use super::{Again, Booted, Call, End, Kind, Run};
+use rehearse_nomad::escape::EscapedLines;
+
+use super::{Again, BootedMachine, ScriptEnd, ScriptRun, ShimCall, ShimCallKind};
 use crate::container::waited_seconds;
-use rehearse_nomad::escape::Lines;
 
 /// The maximum number of calls of each kind that are listed. The others are only counted.
 const CALLS_SHOWN: usize = 8;
 
 /// Returns the result as text.
 #[must_use]
-pub fn render(booted: &Booted) -> String {
-    let mut text = Lines::default();
+pub fn render(booted: &BootedMachine) -> String {
+    let mut text = EscapedLines::default();
     write(booted, &mut text).expect("writing to memory does not fail");
     text.into_text()
 }
 
-fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
+fn write(booted: &BootedMachine, text: &mut EscapedLines) -> std::fmt::Result {
     writeln!(
         text,
         "{}: user data {}",
@@ -52,7 +53,7 @@ fn write(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     Ok(())
 }
 
-fn write_files(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
+fn write_files(booted: &BootedMachine, text: &mut EscapedLines) -> std::fmt::Result {
     if booted.files.is_empty() {
         return Ok(());
     }
@@ -77,14 +78,14 @@ fn write_files(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
     Ok(())
 }
 
-fn write_calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
-    let mut kinds: BTreeMap<Kind, Vec<&Call>> = BTreeMap::new();
+fn write_calls(booted: &BootedMachine, text: &mut EscapedLines) -> std::fmt::Result {
+    let mut kinds: BTreeMap<ShimCallKind, Vec<&ShimCall>> = BTreeMap::new();
     for call in booted.calls.iter().filter(|call| call.run == 1) {
         kinds.entry(call.kind).or_default().push(call);
     }
     for (kind, calls) in kinds {
         writeln!(text, "  {}", heading(kind))?;
-        if kind == Kind::Wait {
+        if kind == ShimCallKind::Wait {
             let (mut times, mut seconds) = (0, 0.0);
             for call in calls {
                 times += call.times;
@@ -105,26 +106,26 @@ fn write_calls(booted: &Booted, text: &mut Lines) -> std::fmt::Result {
 
 /// Returns how a run ended, and how long it took.
 #[must_use]
-pub fn ended(run: &Run) -> String {
+pub fn ended(run: &ScriptRun) -> String {
     let took = run.millis as f64 / 1000.0;
     outcome_and_duration(run, &format!(" after {took:.1} s"))
 }
 
 /// Returns how a run ended, without its duration, so that equal failures of several machines can be combined.
 #[must_use]
-pub fn outcome(run: &Run) -> String {
+pub fn outcome(run: &ScriptRun) -> String {
     outcome_and_duration(run, "")
 }
 
 /// Returns how a run ended. `took` is a text about its duration, or empty.
-fn outcome_and_duration(run: &Run, took: &str) -> String {
+fn outcome_and_duration(run: &ScriptRun, took: &str) -> String {
     let location = run.line.as_ref().map_or_else(String::new, |(line, text)| {
         format!(" in line {line}: `{text}`")
     });
     match run.end {
-        End::Exited(0) => format!("succeeded{took}"),
-        End::Exited(code) => format!("failed with exit code {code}{took}{location}"),
-        End::OverTime(limit) => format!("did not end within {limit} s{location}"),
+        ScriptEnd::Exited(0) => format!("succeeded{took}"),
+        ScriptEnd::Exited(code) => format!("failed with exit code {code}{took}{location}"),
+        ScriptEnd::OverTime(limit) => format!("did not end within {limit} s{location}"),
     }
 }
 
@@ -146,18 +147,18 @@ fn second_run(again: &Again) -> String {
     }
 }
 
-fn heading(kind: Kind) -> &'static str {
+fn heading(kind: ShimCallKind) -> &'static str {
     match kind {
-        Kind::Install => "would install",
-        Kind::Download => "would download",
-        Kind::Unpack => "would unpack",
-        Kind::Verify => "would verify",
-        Kind::Account => "would create or change accounts",
-        Kind::Service => "would call the service manager",
-        Kind::Start => "would start, without the service manager",
-        Kind::Cloud => "would call AWS (secrets are placeholders here)",
-        Kind::Agent => "would call the agent, which does not run here",
-        Kind::Wait => "would wait",
-        Kind::Machine => "would read or change the machine's settings",
+        ShimCallKind::Install => "would install",
+        ShimCallKind::Download => "would download",
+        ShimCallKind::Unpack => "would unpack",
+        ShimCallKind::Verify => "would verify",
+        ShimCallKind::Account => "would create or change accounts",
+        ShimCallKind::Service => "would call the service manager",
+        ShimCallKind::Start => "would start, without the service manager",
+        ShimCallKind::Cloud => "would call AWS (secrets are placeholders here)",
+        ShimCallKind::Agent => "would call the agent, which does not run here",
+        ShimCallKind::Wait => "would wait",
+        ShimCallKind::Machine => "would read or change the machine's settings",
     }
 }

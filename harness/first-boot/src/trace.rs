@@ -88,12 +88,12 @@ pub(super) fn lacks_variable(output: &[String]) -> bool {
 pub(super) fn ends_trace(line: &str) -> bool {
     // A command after which the trace has no lines, or none with numbers.
     let ends_trace_pattern = regex!(r"\bPS4=|\bset \+(?:[a-z]*x|o xtrace)");
-    ends_trace_pattern.is_match(rehearse_shell::Words::of_script(line).as_str())
+    ends_trace_pattern.is_match(rehearse_shell::ScriptWords::of_script(line).as_str())
 }
 
 /// A failed command, as `trace.sh` records it.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Failure {
+pub(super) struct FailedCommand {
     /// The file name of the script.
     pub(super) part: String,
     /// The line of that script, from 1.
@@ -103,14 +103,14 @@ pub(super) struct Failure {
 }
 
 /// Parses the records that `trace.sh` writes, one `PART:LINE:CODE` per line.
-pub(super) fn failures(records: &str) -> Vec<Failure> {
+pub(super) fn failures(records: &str) -> Vec<FailedCommand> {
     records.lines().filter_map(parse_failure).collect()
 }
 
-fn parse_failure(record: &str) -> Option<Failure> {
+fn parse_failure(record: &str) -> Option<FailedCommand> {
     let (part, rest) = record.split_once(':')?;
     let (line, code) = rest.split_once(':')?;
-    Some(Failure {
+    Some(FailedCommand {
         part: part.to_owned(),
         line: line.parse().ok()?,
         code: code.parse().ok()?,
@@ -118,7 +118,7 @@ fn parse_failure(record: &str) -> Option<Failure> {
 }
 
 /// Returns the line of the last failed command of a part.
-pub(super) fn last_failure(failures: &[Failure], part: &str) -> Option<usize> {
+pub(super) fn last_failure(failures: &[FailedCommand], part: &str) -> Option<usize> {
     let failure = failures.iter().rfind(|failure| failure.part == part)?;
     Some(failure.line)
 }

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::Role;
 
-use super::{Booted, Subject};
+use super::{BootableMachine, BootedMachine};
 
 /// Returns the agent's configuration files that the user data changes, but that neither the user data nor the image
 /// used here provides. There are none if another file enables the agent.
-pub(super) fn missing_files(booted: &Booted) -> BTreeSet<String> {
+pub(super) fn missing_files(booted: &BootedMachine) -> BTreeSet<String> {
     let files = super::agent_files(booted);
     if crate::agent::enables_anything(&files) {
         return BTreeSet::new();
@@ -20,7 +20,7 @@ pub(super) fn missing_files(booted: &Booted) -> BTreeSet<String> {
 }
 
 /// Returns the same machine with these files in its image.
-pub(super) fn with_files(subject: &Subject, paths: &BTreeSet<String>) -> Subject {
+pub(super) fn with_files(subject: &BootableMachine, paths: &BTreeSet<String>) -> BootableMachine {
     let mut subject = subject.clone();
     for path in paths {
         let text = configuration(path, &subject);
@@ -30,7 +30,7 @@ pub(super) fn with_files(subject: &Subject, paths: &BTreeSet<String>) -> Subject
 }
 
 /// Returns the usual content of a file. The file's name determines the role, or else the machine's name.
-fn configuration(path: &str, subject: &Subject) -> String {
+fn configuration(path: &str, subject: &BootableMachine) -> String {
     let names_client = |text: &str| ["client", "worker"].iter().any(|word| text.contains(word));
     let file = path.rsplit('/').next().unwrap_or_default();
     let is_client =
@@ -69,17 +69,17 @@ pub fn usual_configuration(role: Role, servers: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_plan::aws::Secrets;
+    use rehearse_plan::aws::TerraformSecrets;
 
     use super::*;
 
     #[test]
     fn the_name_of_a_file_determines_its_role() {
-        let subject = Subject {
+        let subject = BootableMachine {
             name: "node-1".to_owned(),
             label: "node-1".to_owned(),
             user_data: String::new(),
-            secrets: Secrets::default(),
+            secrets: TerraformSecrets::default(),
             arch: "amd64".to_owned(),
             region: "us-east-1".to_owned(),
             zone: "us-east-1a".to_owned(),

@@ -4,19 +4,33 @@
 
 use rehearse_nomad::spec::AgentName;
 
-use crate::cluster::{LeverError, Machines};
+use crate::cluster::{LiveMachines, MachineError};
 
-impl Machines {
-    /// The old name of [`Machines::record_drain`].
+impl LiveMachines {
+    /// The old name of [`LiveMachines::record_drain`].
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn node_goes(&self, agent: &AgentName, draining: bool) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn node_goes(&self, agent: &AgentName, draining: bool) -> Result<(), MachineError> {
         self.record_drain(agent, draining).await
     }
 }
 
+pub(crate) mod in_aws {
+    #[doc(hidden)]
+    pub use crate::aws::{
+        AwsClient as Aws, AwsRetryPolicy as Patience, Ec2Instance as Instance,
+        SsmInvocation as Invocation,
+    };
+}
+
 pub(crate) mod in_cluster {
+    #[doc(hidden)]
+    pub use crate::cluster::{
+        ApiCredentialFiles as Access, AwsClusterDescription as Attachment, AwsTimeouts as Waits,
+        LiveMachines as Machines, MachineChange as Done, MachineDiscovery as Discovery,
+        MachineError as LeverError, MachineJournal as Journal, MachineJournalEntry as Entry,
+    };
     #[doc(hidden)]
     pub use rehearse_nomad::journal::JournalError;
 }

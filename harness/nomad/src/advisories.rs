@@ -8,6 +8,8 @@
 use rehearse_jobspec::jobspec::releases::NEWEST;
 use semver::Version;
 
+pub use crate::compat::in_advisories::*;
+
 /// Major, minor and patch.
 type Triple = (u64, u64, u64);
 
@@ -16,7 +18,7 @@ const ENTERPRISE: &str = "ent";
 
 /// How serious it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum AdvisoryKind {
     /// HashiCorp has withdrawn the release.
     Withdrawn,
     /// Servers lose state, crash or stop working.
@@ -31,7 +33,7 @@ pub enum Kind {
 #[derive(Debug)]
 pub struct Advisory {
     /// How serious it is.
-    pub kind: Kind,
+    pub kind: AdvisoryKind,
     /// What happens.
     pub what: &'static str,
     /// The first release with the problem.
@@ -42,7 +44,7 @@ pub struct Advisory {
     enterprise: &'static [Triple],
 }
 
-const fn fault(kind: Kind, first: Triple, fixed: Triple, what: &'static str) -> Advisory {
+const fn fault(kind: AdvisoryKind, first: Triple, fixed: Triple, what: &'static str) -> Advisory {
     Advisory {
         kind,
         what,
@@ -60,7 +62,7 @@ const fn cve(
     what: &'static str,
 ) -> Advisory {
     Advisory {
-        kind: Kind::Cve(number),
+        kind: AdvisoryKind::Cve(number),
         what,
         first,
         fixed,
@@ -72,7 +74,7 @@ const fn cve(
 /// an Enterprise build of 1.11 has it.
 #[doc(hidden)]
 pub const CRASH_ON_PURGE: Advisory = fault(
-    Kind::Broken,
+    AdvisoryKind::Broken,
     (1, 11, 2),
     (2, 0, 0),
     "purging a job while it is being scheduled can crash the leader",
@@ -82,7 +84,7 @@ pub const CRASH_ON_PURGE: Advisory = fault(
 /// request 26401).
 #[doc(hidden)]
 pub const CRASH_ON_OOM_SCORE: Advisory = fault(
-    Kind::Faulty,
+    AdvisoryKind::Faulty,
     (1, 9, 2),
     (1, 10, 4),
     "a client that is not root starts no `raw_exec` task if it may not reset `oom_score_adj`, as in a desktop session",
@@ -91,51 +93,51 @@ pub const CRASH_ON_OOM_SCORE: Advisory = fault(
 /// All known problems. Vulnerabilities are ordered by severity, the worst first.
 const ADVISORIES: &[Advisory] = &[
     fault(
-        Kind::Broken,
+        AdvisoryKind::Broken,
         (1, 2, 0),
         (1, 2, 2),
         "a system job with a constraint on the node class crashes the servers",
     ),
     fault(
-        Kind::Broken,
+        AdvisoryKind::Broken,
         (1, 4, 0),
         (1, 4, 1),
         "servers older than 1.4 crash during the upgrade when a server with 1.4.0 becomes the leader",
     ),
     fault(
-        Kind::Faulty,
+        AdvisoryKind::Faulty,
         (1, 5, 4),
         (1, 5, 5),
         "jobs that are older than the upgrade lose the logs of rescheduled allocations",
     ),
     fault(
-        Kind::Broken,
+        AdvisoryKind::Broken,
         (1, 7, 0),
         (1, 7, 1),
         "keys are not copied to the other servers, and workload identities are rejected after a change of leader",
     ),
     fault(
-        Kind::Broken,
+        AdvisoryKind::Broken,
         (1, 7, 0),
         (1, 7, 2),
         "the scheduler crashes on nodes without reservable CPU cores",
     ),
     fault(
-        Kind::Withdrawn,
+        AdvisoryKind::Withdrawn,
         (1, 9, 2),
         (1, 9, 3),
         "servers can lose the cluster's whole state when they are upgraded to it",
     ),
     CRASH_ON_OOM_SCORE,
     fault(
-        Kind::Broken,
+        AdvisoryKind::Broken,
         (1, 11, 0),
         (1, 11, 2),
         "deploying a system job can crash the leader",
     ),
     CRASH_ON_PURGE,
     fault(
-        Kind::Faulty,
+        AdvisoryKind::Faulty,
         (2, 0, 1),
         (2, 0, 2),
         "requests for the node pool `all` are rejected, and the UI's pages for clients and topology do not open",
@@ -239,7 +241,7 @@ impl Advisory {
     #[must_use]
     pub fn named(&self) -> String {
         match self.kind {
-            Kind::Cve(number) => format!("{} ({number})", self.what),
+            AdvisoryKind::Cve(number) => format!("{} ({number})", self.what),
             _ => self.what.to_owned(),
         }
     }
@@ -282,7 +284,7 @@ pub fn is_enterprise(version: &Version) -> bool {
 }
 
 /// Returns the problems of a release whose kind is accepted by `of`.
-pub fn of(version: &Version, of: impl Fn(Kind) -> bool) -> Vec<&'static Advisory> {
+pub fn of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Vec<&'static Advisory> {
     let known = ADVISORIES.iter().filter(|advisory| of(advisory.kind));
     let known = known.filter(|advisory| advisory.fixed_after(version).is_some());
     known.collect()
@@ -290,7 +292,7 @@ pub fn of(version: &Version, of: impl Fn(Kind) -> bool) -> Vec<&'static Advisory
 
 /// Returns the first later release without any problem of these kinds.
 #[must_use]
-pub fn instead_of(version: &Version, of: impl Fn(Kind) -> bool) -> Version {
+pub fn instead_of(version: &Version, of: impl Fn(AdvisoryKind) -> bool) -> Version {
     let mut instead = version.clone();
     // This ends, because each step leads to a later release.
     loop {
@@ -307,8 +309,8 @@ pub fn instead_of(version: &Version, of: impl Fn(Kind) -> bool) -> Version {
 
 /// Returns whether it is a vulnerability.
 #[must_use]
-pub fn is_cve(kind: Kind) -> bool {
-    matches!(kind, Kind::Cve(_))
+pub fn is_cve(kind: AdvisoryKind) -> bool {
+    matches!(kind, AdvisoryKind::Cve(_))
 }
 
 /// Returns the beginning of a note if a version is newer than all known ones. The caller adds what follows from it.
@@ -389,7 +391,7 @@ mod tests {
     #[test]
     fn a_vulnerability_is_fixed_separately_in_each_minor_version() {
         let has = |text: &str, number| {
-            let found = of(&version(text), |kind| kind == Kind::Cve(number));
+            let found = of(&version(text), |kind| kind == AdvisoryKind::Cve(number));
             !found.is_empty()
         };
         for (number, affected, free) in [

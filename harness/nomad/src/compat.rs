@@ -12,7 +12,14 @@ impl Capability {
     }
 }
 
+pub(crate) mod in_advisories {
+    #[doc(hidden)]
+    pub use crate::advisories::AdvisoryKind as Kind;
+}
+
 pub(crate) mod in_agent_config {
+    #[doc(hidden)]
+    pub use crate::agent_config::ServerSecrets as Secrets;
     #[doc(hidden)]
     pub use crate::agent_config::{ReportedConfig as Told, parse_agent_self as told};
 }
@@ -20,6 +27,44 @@ pub(crate) mod in_agent_config {
 pub(crate) mod in_client {
     #[doc(hidden)]
     pub use crate::client::SharedAddress as Place;
+}
+
+pub(crate) mod in_directory {
+    #[doc(hidden)]
+    pub use crate::directory::{AgentDirectory as Directory, AgentWithApi as Entry};
+}
+
+pub(crate) mod in_emulation {
+    #[doc(hidden)]
+    pub use crate::emulation::{
+        BrokenEmulation as NotWorking, EmulationFailure as Fault, EmulationProbeEnd as End,
+        EmulationSpeed as Rates, WorkingEmulation as Working,
+    };
+}
+
+pub(crate) mod in_escape {
+    #[doc(hidden)]
+    pub use crate::escape::EscapedLines as Lines;
+}
+
+pub(crate) mod in_journal {
+    #[doc(hidden)]
+    pub use crate::journal::{JournalFile as Journal, NumberedJournalEntry as Numbered};
+}
+
+pub(crate) mod in_owner {
+    #[doc(hidden)]
+    pub use crate::owner::OwnerProcess as Owner;
+}
+
+pub(crate) mod in_poll {
+    #[doc(hidden)]
+    pub use crate::poll::PollOutcome as Look;
+}
+
+pub(crate) mod in_slowness {
+    #[doc(hidden)]
+    pub use crate::slowness::EmulationSlowdown as Slowness;
 }
 
 pub(crate) mod in_spec {
@@ -35,7 +80,27 @@ pub(crate) mod in_spelling {
     pub use rehearse_hcl::nearest;
 }
 
+pub(crate) mod in_spent {
+    #[doc(hidden)]
+    pub use crate::spent::TimeSpent as Spent;
+}
+
 pub(crate) mod in_target {
     #[doc(hidden)]
     pub use crate::target::{CertificateKind as Paper, ExecOutput as Said};
+}
+
+pub(crate) mod in_timeline {
+    #[doc(hidden)]
+    pub use crate::timeline::{
+        AgentStatePeriod as Stretch, AgentStatePeriods as Stretches,
+        ReportedAgentState as Standing, RequestBucket as Slice, RequestSample as Sample,
+        RequestSeries as Series, TimelineEvent as Event, TimelineEventKind as Kind,
+        TimelineListener as Listener, TimelineRecorder as Recorder,
+    };
+}
+
+pub(crate) mod in_tls {
+    #[doc(hidden)]
+    pub use crate::tls::{CertificateAndKey as Pair, CertificateAuthority as Authority};
 }

@@ -7,6 +7,8 @@
 
 use std::fmt::Write as _;
 
+pub use crate::compat::in_escape::*;
+
 /// Returns whether a character is invisible or changes how others are shown: control characters, and
 /// characters that change the direction of writing, have no width, or end a line.
 fn is_hidden(letter: char) -> bool {
@@ -71,9 +73,9 @@ pub fn joined(texts: &[String]) -> String {
 
 /// Collects lines of text. Each `writeln!` adds one, and the text in it cannot end the line.
 #[derive(Debug, Default)]
-pub struct Lines(String);
+pub struct EscapedLines(String);
 
-impl Lines {
+impl EscapedLines {
     /// Adds a line. This is for `writeln!`; only the line end at the end of `text` is used as one.
     ///
     /// # Errors

@@ -8,7 +8,7 @@ use serde_json::Value;
 /// What a finding means.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Kind {
+pub enum RunFindingKind {
     /// Why the run has not passed.
     Cause,
     /// A mistake that fails a run. The first one becomes its cause.
@@ -64,10 +64,10 @@ pub enum Kind {
     Note,
 }
 
-impl Kind {
+impl RunFindingKind {
     /// Returns a finding of this kind.
-    pub fn with(self, text: impl Into<String>) -> Finding {
-        Finding {
+    pub fn with(self, text: impl Into<String>) -> RunFinding {
+        RunFinding {
             kind: self,
             subjects: Vec::new(),
             places: Vec::new(),
@@ -77,9 +77,9 @@ impl Kind {
     }
 
     /// Returns a finding of this kind that lists jobs.
-    pub fn listing(self, jobs: &[String]) -> Finding {
-        let subjects = jobs.iter().cloned().map(Subject::Job);
-        subjects.fold(self.with(jobs.join(", ")), Finding::about)
+    pub fn listing(self, jobs: &[String]) -> RunFinding {
+        let subjects = jobs.iter().cloned().map(RunFindingSubject::Job);
+        subjects.fold(self.with(jobs.join(", ")), RunFinding::about)
     }
 
     /// Returns what is printed before a text of this kind.
@@ -124,7 +124,7 @@ impl Kind {
 /// What a finding is about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Subject {
+pub enum RunFindingSubject {
     Job(String),
     /// An agent, or a resource of Terraform.
     Machine(String),
@@ -141,14 +141,14 @@ pub enum Subject {
 
 /// A place in the user's files.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct FileLocation {
     pub file: String,
     /// It starts at 1.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub line: Option<usize>,
 }
 
-impl Place {
+impl FileLocation {
     /// Is printed as the place of a job that has no file.
     pub const NO_FILE: &str = "in the registered job";
 
@@ -165,7 +165,7 @@ impl Place {
     }
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for FileLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.line {
             Some(line) => write!(f, "{}:{line}", self.file),
@@ -175,13 +175,13 @@ impl fmt::Display for Place {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Finding {
-    pub kind: Kind,
+pub struct RunFinding {
+    pub kind: RunFindingKind,
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub subjects: Vec<Subject>,
+    pub subjects: Vec<RunFindingSubject>,
     /// In the order in which the text names them.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub places: Vec<Place>,
+    pub places: Vec<FileLocation>,
     /// The whole message for people, with the places and the remedy.
     pub text: String,
     /// What the user can do about it.
@@ -189,9 +189,9 @@ pub struct Finding {
     pub remedy: Option<String>,
 }
 
-impl Finding {
+impl RunFinding {
     #[must_use]
-    pub fn about(mut self, subject: Subject) -> Self {
+    pub fn about(mut self, subject: RunFindingSubject) -> Self {
         self.subjects.push(subject);
         self
     }
@@ -199,7 +199,7 @@ impl Finding {
     /// Returns the jobs that it is about.
     pub fn jobs(&self) -> impl Iterator<Item = &str> {
         self.subjects.iter().filter_map(|subject| match subject {
-            Subject::Job(job) => Some(job.as_str()),
+            RunFindingSubject::Job(job) => Some(job.as_str()),
             _ => None,
         })
     }
@@ -212,13 +212,13 @@ impl Finding {
     #[must_use]
     pub fn of_job(self, job: &str) -> Self {
         self.after(format_args!("job `{job}`: "))
-            .about(Subject::Job(job.to_owned()))
+            .about(RunFindingSubject::Job(job.to_owned()))
     }
 
     /// Adds a place that the text names, as `FILE:LINE` or `FILE`.
     #[must_use]
     pub fn at(mut self, place: impl ToString) -> Self {
-        let place = Place::parse(&place.to_string());
+        let place = FileLocation::parse(&place.to_string());
         let new = place.filter(|place| !self.places.contains(place));
         self.places.extend(new);
         self
@@ -257,10 +257,10 @@ impl Finding {
 }
 
 /// Shows it with the word for its kind.
-impl fmt::Display for Finding {
+impl fmt::Display for RunFinding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.kind.prefix())?;
-        if let (Kind::Line, [place]) = (self.kind, self.places.as_slice()) {
+        if let (RunFindingKind::Line, [place]) = (self.kind, self.places.as_slice()) {
             write!(f, "{place} | ")?;
         }
         f.write_str(&self.text)
@@ -268,11 +268,11 @@ impl fmt::Display for Finding {
 }
 
 /// Writes findings as the `notes` of a report. The cause is left out, because it is the report's `reason`.
-pub fn to_notes<'f>(findings: impl IntoIterator<Item = &'f Finding>) -> Vec<String> {
-    let (mut notes, mut previous) = (Vec::<String>::new(), Kind::Note);
+pub fn to_notes<'f>(findings: impl IntoIterator<Item = &'f RunFinding>) -> Vec<String> {
+    let (mut notes, mut previous) = (Vec::<String>::new(), RunFindingKind::Note);
     for finding in findings {
         match notes.last_mut() {
-            _ if finding.kind == Kind::Cause => {}
+            _ if finding.kind == RunFindingKind::Cause => {}
             Some(note) if finding.kind.continues(previous) => {
                 *note += &format!("; {}", finding.text)
             }

@@ -15,15 +15,17 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+pub use crate::compat::in_journal::*;
+
 /// A change that can be recorded in a journal.
-pub trait Numbered: Clone + Serialize + DeserializeOwned {
+pub trait NumberedJournalEntry: Clone + Serialize + DeserializeOwned {
     /// Returns its number in the journal, from 1.
     fn number(&self) -> u64;
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-enum Line<E> {
+enum JournalLine<E> {
     Fault(E),
     Healed(u64),
 }
@@ -61,21 +63,21 @@ pub enum JournalError {
 
 /// The journal of one cluster. No other process can write it at the same time.
 #[derive(Debug)]
-pub struct Journal<E> {
+pub struct JournalFile<E> {
     path: PathBuf,
     file: File,
     open: BTreeMap<u64, E>,
     last: u64,
 }
 
-impl<E> Drop for Journal<E> {
+impl<E> Drop for JournalFile<E> {
     fn drop(&mut self) {
         // A program that another thread is just starting has a copy of the file, which would keep the lock.
         drop(self.file.unlock());
     }
 }
 
-impl<E: Numbered> Journal<E> {
+impl<E: NumberedJournalEntry> JournalFile<E> {
     /// Opens the journal, and creates it if necessary.
     ///
     /// # Errors
@@ -143,7 +145,7 @@ impl<E: Numbered> Journal<E> {
     /// [`JournalError`]. The change must not be made then.
     pub fn about_to(&mut self, entry: impl FnOnce(u64) -> E) -> Result<u64, JournalError> {
         let entry = entry(self.last + 1);
-        self.write(&Line::Fault(entry.clone()))?;
+        self.write(&JournalLine::Fault(entry.clone()))?;
         self.last = entry.number();
         self.open.insert(self.last, entry);
         Ok(self.last)
@@ -163,13 +165,13 @@ impl<E: Numbered> Journal<E> {
                 .and_then(|()| self.file.sync_all())
                 .map_err(disk("write", &self.path))?;
         } else {
-            self.write(&Line::Healed(number))?;
+            self.write(&JournalLine::Healed(number))?;
         }
         self.open.remove(&number);
         Ok(())
     }
 
-    fn write(&mut self, line: &Line<E>) -> Result<(), JournalError> {
+    fn write(&mut self, line: &JournalLine<E>) -> Result<(), JournalError> {
         let mut text = serde_json::to_string(line).expect("a line is JSON");
         text.push('\n');
         let before = self.file.metadata().map_err(disk("write", &self.path))?;
@@ -191,7 +193,7 @@ impl<E: Numbered> Journal<E> {
 ///
 /// # Errors
 /// [`JournalError`].
-pub fn look<E: Numbered>(path: &Path) -> Result<Vec<E>, JournalError> {
+pub fn look<E: NumberedJournalEntry>(path: &Path) -> Result<Vec<E>, JournalError> {
     match fs::read_to_string(path) {
         Ok(text) => read(&text, path).map(|(open, ..)| open.into_values().rev().collect()),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Vec::new()),
@@ -219,7 +221,7 @@ type Read<E> = (BTreeMap<u64, E>, u64, usize);
 
 /// Parses the lines. Returns the changes that are not undone, the last number, and the length of all
 /// complete lines in bytes.
-fn read<E: Numbered>(text: &str, path: &Path) -> Result<Read<E>, JournalError> {
+fn read<E: NumberedJournalEntry>(text: &str, path: &Path) -> Result<Read<E>, JournalError> {
     let whole = text.rfind('\n').map_or(0, |end| end + 1);
     let mut open = BTreeMap::new();
     let mut last = 0;
@@ -230,12 +232,12 @@ fn read<E: Numbered>(text: &str, path: &Path) -> Result<Read<E>, JournalError> {
             reason: error.to_string(),
         })?;
         match line {
-            Line::Fault(entry) => {
+            JournalLine::Fault(entry) => {
                 let entry: E = entry;
                 last = entry.number();
                 open.insert(last, entry);
             }
-            Line::Healed(number) => {
+            JournalLine::Healed(number) => {
                 open.remove(&number);
             }
         }
@@ -254,7 +256,7 @@ mod tests {
         let file = File::create(&path).unwrap();
         file.lock().unwrap();
         let _inherited = file.try_clone().unwrap();
-        drop(Journal::<()> {
+        drop(JournalFile::<()> {
             path: path.clone(),
             file,
             open: BTreeMap::new(),

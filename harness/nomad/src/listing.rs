@@ -9,7 +9,7 @@ const NAMED_MAX: usize = 5;
 
 /// Whether subfolders are listed, too.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Depth {
+pub enum ListingDepth {
     Top,
     All,
 }
@@ -26,7 +26,7 @@ pub fn is_ignored(path: &Path) -> bool {
 ///
 /// # Errors
 /// The folder that cannot be read, and why.
-pub fn files(folder: &Path, depth: Depth) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
+pub fn files(folder: &Path, depth: ListingDepth) -> Result<Vec<PathBuf>, (PathBuf, io::Error)> {
     let failed = |error| (folder.to_owned(), error);
     let mut found = Vec::new();
     for entry in folder.read_dir().map_err(failed)? {
@@ -37,7 +37,7 @@ pub fn files(folder: &Path, depth: Depth) -> Result<Vec<PathBuf>, (PathBuf, io::
         }
         if !entry.file_type().map_err(failed)?.is_dir() {
             found.push(path);
-        } else if depth == Depth::All {
+        } else if depth == ListingDepth::All {
             found.extend(files(&path, depth)?);
         }
     }
@@ -47,7 +47,7 @@ pub fn files(folder: &Path, depth: Depth) -> Result<Vec<PathBuf>, (PathBuf, io::
 
 /// Why a file is not read, although the user may expect it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Reason {
+pub enum UnreadFileReason {
     Unreadable,
     LinkedFolder,
     NoResource,
@@ -59,10 +59,10 @@ pub enum Reason {
 
 /// Returns one line for each reason why files of a folder are left out. `judge` returns `None` for a file that is
 /// read, or that is not worth naming.
-pub fn left_out(folder: &Path, judge: impl Fn(&Path) -> Option<Reason>) -> Vec<String> {
-    match files(folder, Depth::All) {
+pub fn left_out(folder: &Path, judge: impl Fn(&Path) -> Option<UnreadFileReason>) -> Vec<String> {
+    match files(folder, ListingDepth::All) {
         Ok(files) => left_out_of(files, judge),
-        Err((path, _)) if folder.is_dir() => vec![line(Reason::Unreadable, &[path])],
+        Err((path, _)) if folder.is_dir() => vec![line(UnreadFileReason::Unreadable, &[path])],
         Err(_) => Vec::new(),
     }
 }
@@ -70,11 +70,11 @@ pub fn left_out(folder: &Path, judge: impl Fn(&Path) -> Option<Reason>) -> Vec<S
 /// Like [`left_out`], for files that are listed already.
 pub fn left_out_of(
     files: Vec<PathBuf>,
-    mut judge: impl FnMut(&Path) -> Option<Reason>,
+    mut judge: impl FnMut(&Path) -> Option<UnreadFileReason>,
 ) -> Vec<String> {
-    let mut paths: BTreeMap<Reason, Vec<PathBuf>> = BTreeMap::new();
+    let mut paths: BTreeMap<UnreadFileReason, Vec<PathBuf>> = BTreeMap::new();
     for path in files {
-        let link = path.is_dir().then_some(Reason::LinkedFolder);
+        let link = path.is_dir().then_some(UnreadFileReason::LinkedFolder);
         if let Some(reason) = link.or_else(|| judge(&path)) {
             paths.entry(reason).or_default().push(path);
         }
@@ -83,15 +83,17 @@ pub fn left_out_of(
     lines.collect()
 }
 
-fn line(reason: Reason, paths: &[PathBuf]) -> String {
+fn line(reason: UnreadFileReason, paths: &[PathBuf]) -> String {
     let why = match reason {
-        Reason::Unreadable => "warning: left out what cannot be read",
-        Reason::LinkedFolder => "note: left out links to directories",
-        Reason::NoResource => "warning: left out jobs that no `nomad_job` resource uses",
-        Reason::InSubfolder => "warning: left out scenarios in subfolders",
-        Reason::WrongEnding => "warning: left out scenarios that do not end in `.scenario.hcl`",
-        Reason::Jinja => "warning: left out Jinja templates, which you must render first",
-        Reason::NoJob => "note: left out files without a job",
+        UnreadFileReason::Unreadable => "warning: left out what cannot be read",
+        UnreadFileReason::LinkedFolder => "note: left out links to directories",
+        UnreadFileReason::NoResource => "warning: left out jobs that no `nomad_job` resource uses",
+        UnreadFileReason::InSubfolder => "warning: left out scenarios in subfolders",
+        UnreadFileReason::WrongEnding => {
+            "warning: left out scenarios that do not end in `.scenario.hcl`"
+        }
+        UnreadFileReason::Jinja => "warning: left out Jinja templates, which you must render first",
+        UnreadFileReason::NoJob => "note: left out files without a job",
     };
     let named = paths.iter().take(NAMED_MAX);
     let mut names: Vec<_> = named.map(|path| format!("`{}`", path.display())).collect();

@@ -6,13 +6,15 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+pub use crate::compat::in_owner::*;
+
 /// After this time, an incomplete object can be removed even if it cannot be checked whether its
 /// process is running. `rehearse up` never takes longer, even with emulation.
 const HALF_MADE_MAX: Duration = Duration::from_secs(3600);
 
 /// A process, identified by machine, boot, ID and start time.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Owner {
+pub struct OwnerProcess {
     /// The ID of the machine.
     machine: String,
     /// The ID of the boot.
@@ -23,7 +25,7 @@ pub struct Owner {
     started: u64,
 }
 
-impl Owner {
+impl OwnerProcess {
     /// Returns this process.
     #[must_use]
     pub fn this() -> Self {
@@ -98,7 +100,7 @@ pub fn now_secs() -> u64 {
         .as_secs()
 }
 
-impl fmt::Display for Owner {
+impl fmt::Display for OwnerProcess {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
@@ -113,7 +115,7 @@ impl fmt::Display for Owner {
 #[error("`{0}` does not identify a process (expected MACHINE/BOOT/PID/START)")]
 pub struct OwnerError(String);
 
-impl FromStr for Owner {
+impl FromStr for OwnerProcess {
     type Err = OwnerError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
@@ -179,21 +181,21 @@ mod tests {
 
     #[test]
     fn this_process_is_running_and_can_be_parsed_again() {
-        let this = Owner::this();
+        let this = OwnerProcess::this();
         assert_eq!(this.lives(), Some(true));
-        assert_eq!(this.to_string().parse::<Owner>(), Ok(this));
-        assert!("a/b/c".parse::<Owner>().is_err());
+        assert_eq!(this.to_string().parse::<OwnerProcess>(), Ok(this));
+        assert!("a/b/c".parse::<OwnerProcess>().is_err());
     }
 
     #[test]
     fn another_process_with_the_same_id_is_not_the_owner() {
-        let mut other = Owner::this();
+        let mut other = OwnerProcess::this();
         other.started += 1;
         assert_eq!(other.lives(), Some(false));
-        let mut before = Owner::this();
+        let mut before = OwnerProcess::this();
         before.boot = "earlier".to_owned();
         assert_eq!(before.lives(), Some(false));
-        let mut elsewhere = Owner::this();
+        let mut elsewhere = OwnerProcess::this();
         elsewhere.machine = "elsewhere".to_owned();
         assert_eq!(elsewhere.lives(), None, "only that machine can find out");
     }
@@ -201,7 +203,7 @@ mod tests {
     #[test]
     fn a_process_that_has_ended_is_not_running() {
         let mut child = std::process::Command::new("true").spawn().unwrap();
-        let owner = Owner::of_process(child.id());
+        let owner = OwnerProcess::of_process(child.id());
         assert!(child.wait().unwrap().success());
         assert_eq!(owner.lives(), Some(false));
     }

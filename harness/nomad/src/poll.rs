@@ -7,9 +7,11 @@ use std::time::{Duration, Instant};
 use crate::client::ApiError;
 use crate::spent;
 
+pub use crate::compat::in_poll::*;
+
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Look<T> {
+pub enum PollOutcome<T> {
     /// The condition is met.
     Done(T),
     /// The condition is not met yet. The text describes the current state.
@@ -20,9 +22,9 @@ pub enum Look<T> {
     Never(String),
 }
 
-impl<T> Look<T> {
+impl<T> PollOutcome<T> {
     /// Converts an error of the API: `Silent` if the call may succeed later, otherwise `Never`.
-    /// [`Directory::ask`](crate::directory::Directory::ask) has already waited for servers that refuse the token.
+    /// [`AgentDirectory::ask`](crate::directory::AgentDirectory::ask) has already waited for servers that refuse the token.
     #[must_use]
     pub fn failed(error: &ApiError) -> Self {
         if error.is_retryable() {
@@ -114,7 +116,7 @@ pub async fn eventually<T, F, Fut>(
 ) -> Result<T, PollError>
 where
     F: FnMut() -> Fut,
-    Fut: Future<Output = Look<T>>,
+    Fut: Future<Output = PollOutcome<T>>,
 {
     let start = Instant::now();
     let mut last_seen = NO_CHECK_DONE.to_owned();
@@ -124,9 +126,11 @@ where
         loop {
             let began = Instant::now();
             match probe().await {
-                Look::Done(found) => return Ok(found),
-                Look::NotYet(seen) | Look::Silent(seen) => (last_seen, unmet_until) = (seen, began),
-                Look::Never(seen) => {
+                PollOutcome::Done(found) => return Ok(found),
+                PollOutcome::NotYet(seen) | PollOutcome::Silent(seen) => {
+                    (last_seen, unmet_until) = (seen, began)
+                }
+                PollOutcome::Never(seen) => {
                     return Err(PollError::Hopeless {
                         what: what.to_owned(),
                         after: since(start),
@@ -263,7 +267,7 @@ mod tests {
         let outcome = eventually::<(), _, _>(20 * TICK, TICK, "three leaders", || {
             looks += 1;
             let seen = looks;
-            async move { Look::NotYet(format!("look {seen}")) }
+            async move { PollOutcome::NotYet(format!("look {seen}")) }
         })
         .await;
         let error = outcome.expect_err("nothing was found");
@@ -282,9 +286,9 @@ mod tests {
             async move {
                 rest(tick).await;
                 if done {
-                    Look::Done(())
+                    PollOutcome::Done(())
                 } else {
-                    Look::NotYet(String::new())
+                    PollOutcome::NotYet(String::new())
                 }
             }
         });
@@ -320,7 +324,7 @@ mod tests {
     async fn waiting_ends_if_the_condition_can_no_longer_be_met() {
         let outcome =
             eventually::<(), _, _>(Duration::from_secs(60), TICK, "a deployment", || async {
-                Look::Never("it failed".to_owned())
+                PollOutcome::Never("it failed".to_owned())
             })
             .await;
         assert!(matches!(outcome, Err(PollError::Hopeless { .. })));

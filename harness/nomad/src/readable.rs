@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::client::ApiError;
-use crate::finding::Finding;
+use crate::finding::RunFinding;
 use crate::secrets::RunSecrets;
 use crate::spec::{AgentName, Arch, Role};
 use crate::target::EngineInfo;
@@ -13,19 +13,19 @@ use crate::target::EngineInfo;
 pub const AGENTS_AT_ONCE: usize = 128;
 
 #[async_trait]
-pub trait Readable: Sync {
-    fn outline(&self) -> &Outline;
+pub trait ReadOnlyCluster: Sync {
+    fn outline(&self) -> &ClusterOutline;
 
     /// Reads `/v1/PATH` from the servers of a region; `None` is the first one.
     async fn get(&self, region: Option<&str>, path: &str) -> Result<Value, ApiError>;
 
-    /// Reads `/v1/agent/self` from the agent with this index in [`Outline::agents`].
+    /// Reads `/v1/agent/self` from the agent with this index in [`ClusterOutline::agents`].
     async fn agent_self(&self, index: usize) -> Result<Value, String>;
 }
 
 /// What is known about a cluster before its settings are read.
 #[derive(Clone)]
-pub struct Outline {
+pub struct ClusterOutline {
     pub name: String,
     pub engine: EngineInfo,
     /// The servers come first.
@@ -33,7 +33,7 @@ pub struct Outline {
     /// Nomad's names of the nodes that are down. They are not among the agents.
     pub down: Vec<String>,
     /// What `compare` must know: the machines' names, and the original settings.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<RunFinding>,
     /// The tokens with which it is read.
     pub secrets: RunSecrets,
 }

@@ -9,21 +9,23 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::in_slowness::*;
+
 /// The maximum. A cluster that is even slower cannot be used for tests.
 const FACTOR_MAX: u32 = 20;
 
 /// The factor in comparison with a machine of the agents' own architecture; 1 without emulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Slowness(u32);
+pub struct EmulationSlowdown(u32);
 
-impl Default for Slowness {
+impl Default for EmulationSlowdown {
     fn default() -> Self {
         Self(1)
     }
 }
 
-impl Slowness {
+impl EmulationSlowdown {
     /// Creates the factor from a measured ratio, rounded up to 1 to 20.
     #[must_use]
     pub fn of_ratio(ratio: f64) -> Self {
@@ -50,7 +52,7 @@ impl Slowness {
     }
 }
 
-impl fmt::Display for Slowness {
+impl fmt::Display for EmulationSlowdown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.0)
     }
@@ -62,7 +64,7 @@ mod tests {
 
     #[test]
     fn a_ratio_is_rounded_up_and_limited() {
-        let times = |ratio| Slowness::of_ratio(ratio).to_string();
+        let times = |ratio| EmulationSlowdown::of_ratio(ratio).to_string();
         assert_eq!(times(0.8), "1");
         assert_eq!(times(1.0), "1");
         assert_eq!(times(7.1), "8");
@@ -72,7 +74,7 @@ mod tests {
 
     #[test]
     fn limits_are_multiplied() {
-        let eight = Slowness::of_ratio(7.4);
+        let eight = EmulationSlowdown::of_ratio(7.4);
         assert_eq!(
             eight.allowed(Duration::from_secs(15)),
             Duration::from_secs(120)

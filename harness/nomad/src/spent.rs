@@ -16,6 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::timeline::millis;
 
+pub use crate::compat::in_spent::*;
+
 tokio::task_local! {
     static RECORDS: RefCell<Records>;
 }
@@ -29,7 +31,7 @@ struct Records {
 
 /// How the time of a run was spent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Spent {
+pub struct TimeSpent {
     /// Waiting for Nomad, in milliseconds. This is a lower limit.
     pub nomad_ms: f64,
     /// Pauses that the scenario requested, in milliseconds.
@@ -38,7 +40,7 @@ pub struct Spent {
     pub harness_ms: f64,
 }
 
-impl Spent {
+impl TimeSpent {
     /// Returns the harness's own time in percent of the time for Nomad; `None` if there were no waits.
     #[must_use]
     pub fn overhead_percent(&self) -> Option<f64> {
@@ -46,7 +48,7 @@ impl Spent {
     }
 }
 
-impl std::iter::Sum for Spent {
+impl std::iter::Sum for TimeSpent {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, spent| Self {
             nomad_ms: sum.nomad_ms + spent.nomad_ms,
@@ -78,16 +80,16 @@ pub fn held(from: Instant, to: Instant) {
 
 /// Returns how the time of a run was spent so far; `None` outside of [`accounted`].
 #[must_use]
-pub fn so_far(took_ms: f64) -> Option<Spent> {
+pub fn so_far(took_ms: f64) -> Option<TimeSpent> {
     RECORDS
         .try_with(|records| sum_up(&records.borrow(), took_ms))
         .ok()
 }
 
-fn sum_up(records: &Records, took_ms: f64) -> Spent {
+fn sum_up(records: &Records, took_ms: f64) -> TimeSpent {
     let nomad_ms = covered(records.nomad.iter().copied());
     let both = covered(records.nomad.iter().chain(&records.held).copied());
-    Spent {
+    TimeSpent {
         nomad_ms,
         held_ms: both - nomad_ms,
         harness_ms: (took_ms - both).max(0.0),
@@ -124,14 +126,14 @@ mod tests {
             held: vec![(at(100), at(600))],
         };
         let spent = sum_up(&records, 1000.0);
-        let expected = Spent {
+        let expected = TimeSpent {
             nomad_ms: 400.0,
             held_ms: 300.0,
             harness_ms: 300.0,
         };
         assert_eq!(spent, expected);
         assert_eq!(spent.overhead_percent(), Some(75.0));
-        assert_eq!(Spent::default().overhead_percent(), None);
+        assert_eq!(TimeSpent::default().overhead_percent(), None);
     }
 
     #[tokio::test]

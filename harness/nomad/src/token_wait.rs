@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::client::{Api, ApiError};
 use crate::poll;
-use crate::slowness::Slowness;
+use crate::slowness::EmulationSlowdown;
 
 /// How long a server that knows a leader may refuse a valid token.
 const WITHIN: Duration = Duration::from_secs(10);
@@ -21,14 +21,14 @@ const INTERVAL: Duration = Duration::from_millis(100);
 /// Repeats calls whose token is refused. Clones share what they have found out.
 #[derive(Clone, Debug, Default)]
 pub struct TokenWait {
-    slowness: Slowness,
+    slowness: EmulationSlowdown,
     /// Whether the whole time has passed since a call last succeeded. Later calls then fail at once.
     is_wrong: Arc<AtomicBool>,
 }
 
 impl TokenWait {
     #[must_use]
-    pub fn new(slowness: Slowness) -> Self {
+    pub fn new(slowness: EmulationSlowdown) -> Self {
         Self {
             slowness,
             is_wrong: Arc::default(),
@@ -87,7 +87,7 @@ impl TokenWait {
 mod tests {
     use super::*;
     use crate::client::Call;
-    use crate::poll::Look;
+    use crate::poll::PollOutcome;
 
     /// Calls a server that refuses the token for some seconds. Returns the result, and the seconds that it took.
     async fn call(
@@ -124,8 +124,8 @@ mod tests {
             let (result, seconds) = call(&wait, u64::MAX, Some("a")).await;
             assert_eq!(seconds, expected);
             assert!(matches!(
-                Look::<()>::failed(&result.unwrap_err()),
-                Look::Never(_)
+                PollOutcome::<()>::failed(&result.unwrap_err()),
+                PollOutcome::Never(_)
             ));
         }
         // E.g. after a snapshot has brought the token back, and then a server restarts.

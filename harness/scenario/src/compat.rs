@@ -25,8 +25,18 @@ impl Verdict {
     }
 }
 
+pub(crate) mod in_compare {
+    #[doc(hidden)]
+    pub use crate::compare::ComparisonSide as Side;
+}
+
 pub(crate) mod in_compare_config {
     use crate::compare::config::SourcedValue;
+    #[doc(hidden)]
+    pub use crate::compare::config::{
+        ComparedAgentConfig as Agent, ComparedSetting as Setting, ConfigDifference as Difference,
+        ConfigFileComparison as Configurations,
+    };
 
     /// The old name of [`SourcedValue`].
     #[deprecated(note = "use `SourcedValue`")]
@@ -34,6 +44,12 @@ pub(crate) mod in_compare_config {
 }
 
 pub(crate) mod in_grammar {
+    #[doc(hidden)]
+    pub use crate::grammar::{
+        ArgumentPresence as Need, ArgumentSyntax as Arg, ArgumentType as Type,
+        ArgumentValue as Value, Keyword as Word, KeywordArguments as Args,
+        MeasurementDefinition as Number, ScenarioJobText as JobText,
+    };
     #[doc(hidden)]
     pub use rehearse_hcl::nearest;
     #[doc(hidden)]
@@ -49,8 +65,13 @@ pub(crate) mod in_job_adapt {
 
     use crate::job::adapt::provided::{self, read_variable, record_and_grant, write_variable};
     use crate::job::adapt::{
-        ClusterFeatures, Difference, FittedJob, ParsedJob, Variables, create_given_variables,
-        fit_to_each_other, items,
+        ClusterFeatures, FittedJob, JobDifference, NomadVariables, ParsedJob,
+        create_given_variables, fit_to_each_other, items,
+    };
+    #[doc(hidden)]
+    pub use crate::job::adapt::{
+        ClusterShape as Shape, JobDifference as Difference, NomadVariables as Variables,
+        PreparedJobFile as Prepared, TaskImage as Image, TaskImageLogin as Login,
     };
 
     /// A job that the cluster can run.
@@ -59,11 +80,11 @@ pub(crate) mod in_job_adapt {
         /// The job in the API's format.
         pub job: Value,
         /// The differences from its file.
-        pub differences: Vec<Difference>,
+        pub differences: Vec<JobDifference>,
         /// Tasks that are replaced by the built-in workload, e.g. `web.server`.
         pub stand_ins: Vec<String>,
         /// Nomad variables that its templates need, with values for those that do not exist.
-        pub variables: Variables,
+        pub variables: NomadVariables,
     }
 
     impl ParsedJob {
@@ -114,7 +135,7 @@ pub(crate) mod in_job_adapt {
     pub async fn create_variables(
         api: &Api,
         adapted: &mut AdaptedJob,
-        given: &Variables,
+        given: &NomadVariables,
     ) -> Result<(), ApiError> {
         let mut created = BTreeSet::new();
         for (path, read) in &adapted.variables {
@@ -135,6 +156,21 @@ pub(crate) mod in_job_adapt {
     }
 }
 
+pub(crate) mod in_job_test {
+    #[doc(hidden)]
+    pub use crate::job_test::ScenarioJob as OwnJob;
+}
+
+pub(crate) mod in_pick {
+    #[doc(hidden)]
+    pub use crate::pick::AgentSelector as Pick;
+}
+
+pub(crate) mod in_probe {
+    #[doc(hidden)]
+    pub use crate::probe::HttpCheck as Request;
+}
+
 pub(crate) mod in_probe_service {
     #[doc(hidden)]
     pub use crate::probe::service::AllocAddress as Place;
@@ -145,7 +181,7 @@ pub(crate) mod in_report {
 
     use rehearse_nomad::timeline::Timeline;
 
-    use crate::job_test::report::{AppTable, JobOutcomes};
+    use crate::job_test::report::{JobOutcomes, JobTestTable};
     use crate::report::{FullReport, Report, html, junit, markdown, text};
 
     fn full<'r>(reports: impl IntoIterator<Item = &'r Report>) -> Vec<FullReport> {
@@ -169,7 +205,7 @@ pub(crate) mod in_report {
     pub fn to_markdown(reports: &[Report]) -> String {
         let reports = full(reports);
         let outcomes = JobOutcomes::of(&reports);
-        let job_table = AppTable::new(&outcomes, &reports).map(|table| table.markdown());
+        let job_table = JobTestTable::new(&outcomes, &reports).map(|table| table.markdown());
         markdown::markdown_summary(&reports, job_table.as_deref())
     }
 
@@ -186,7 +222,7 @@ pub(crate) mod in_report {
         let reports = full(reports);
         let runs = Vec::from_iter(reports.iter().zip(addresses));
         let outcomes = JobOutcomes::of(&reports);
-        let job_table = AppTable::new(&outcomes, &reports).map(|table| table.render(&runs));
+        let job_table = JobTestTable::new(&outcomes, &reports).map(|table| table.render(&runs));
         html::index_page(&runs, job_table.as_ref())
     }
 }
@@ -199,16 +235,18 @@ pub(crate) mod in_runner {
     use rehearse_nomad::target::Target;
 
     use super::in_step_journal::change;
+    #[doc(hidden)]
+    pub use crate::runner::{ReportFolder as Folder, ReportFolderError as FolderError};
     use crate::runner::{UndoScope, undo_leftovers};
-    use crate::step::journal::Change;
+    use crate::step::journal::JournalChange;
 
     /// The result.
     #[derive(Clone, Debug, Default, PartialEq, Eq)]
     pub struct Undone {
         /// The changes that were undone.
-        pub undone: Vec<Change>,
+        pub undone: Vec<JournalChange>,
         /// The changes that could not be undone.
-        pub left: Vec<Change>,
+        pub left: Vec<JournalChange>,
         /// The reasons.
         pub notes: Vec<String>,
     }
@@ -230,6 +268,24 @@ pub(crate) mod in_runner {
     }
 }
 
+pub(crate) mod in_scenario {
+    #[doc(hidden)]
+    pub use crate::scenario::{
+        RealIncident as Incident, ScenarioProblem as Problem, ScenarioSource as Script,
+        ScenarioVariable as Variable,
+    };
+}
+
+pub(crate) mod in_shrink {
+    #[doc(hidden)]
+    pub use crate::shrink::ShrinkableScript as Steps;
+}
+
+pub(crate) mod in_soak {
+    #[doc(hidden)]
+    pub use crate::soak::SoakPlan as Plan;
+}
+
 pub(crate) mod in_step {
     #[doc(hidden)]
     pub use crate::step::StepPosition as Place;
@@ -237,7 +293,14 @@ pub(crate) mod in_step {
     use rehearse_nomad::spec::AgentName;
 
     use crate::fault::Fault;
-    use crate::step::{ActiveFault, Ledger};
+    use crate::step::{ActiveFault, ActiveFaults};
+    #[doc(hidden)]
+    pub use crate::step::{
+        ActiveFaults as Ledger, ApiCallStep as Call, ArgumentDependency as Choice,
+        BlockLabel as Object, BlockLabelKind as Label, CheckPhase as Phase,
+        ClientCertificateChoice as Certificate, JobToRemove as Left, ParsedStepBlock as Statement,
+        StepContext as Scene, StepSyntax as Form,
+    };
 
     /// A fault on an agent.
     #[derive(Clone, Debug, PartialEq, Eq)]
@@ -248,7 +311,7 @@ pub(crate) mod in_step {
         pub agent: AgentName,
     }
 
-    impl Ledger {
+    impl ActiveFaults {
         /// Records a fault that is about to be injected.
         pub fn enter(&self, fault: Fault, agent: &AgentName) {
             self.add(fault.into(), agent);
@@ -277,20 +340,22 @@ pub(crate) mod in_step_journal {
 
     use std::path::Path;
 
-    use rehearse_nomad::journal::{JournalError, Numbered};
+    use rehearse_nomad::journal::{JournalError, NumberedJournalEntry};
     use serde::{Deserialize, Serialize};
 
-    use crate::step::journal::{Change, Journal, RunChange, RunEntry, left_by_dead_runs};
+    use crate::step::journal::{JournalChange, RunChange, RunEntry, RunJournal, left_by_dead_runs};
+    #[doc(hidden)]
+    pub use crate::step::journal::{JournalChange as Change, RunJournal as Journal};
 
-    pub(super) fn change(change: RunChange) -> Option<Change> {
+    pub(super) fn change(change: RunChange) -> Option<JournalChange> {
         match change {
             RunChange::Inject { fault, agent } => {
                 let fault = fault.released()?;
-                Some(Change::Inject { fault, agent })
+                Some(JournalChange::Inject { fault, agent })
             }
             RunChange::SubmitTo {
                 id, region, before, ..
-            } => Some(Change::Submit { id, region, before }),
+            } => Some(JournalChange::Submit { id, region, before }),
             RunChange::Other(change) => Some(change),
         }
     }
@@ -309,16 +374,16 @@ pub(crate) mod in_step_journal {
         pub at: String,
         /// The change.
         #[serde(flatten)]
-        pub change: Change,
+        pub change: JournalChange,
     }
 
-    impl Numbered for Entry {
+    impl NumberedJournalEntry for Entry {
         fn number(&self) -> u64 {
             self.number
         }
     }
 
-    impl Journal {
+    impl RunJournal {
         /// Returns the changes that are not undone yet, the newest first.
         #[must_use]
         pub fn not_undone(&self) -> Vec<Entry> {
@@ -334,4 +399,11 @@ pub(crate) mod in_step_journal {
         let left = left_by_dead_runs(path)?;
         Ok(left.into_iter().filter_map(entry).collect())
     }
+}
+
+pub(crate) mod in_workload {
+    #[doc(hidden)]
+    pub use crate::workload::{
+        HttpLoad as Load, RunningWorkload as Running, WorkloadOutcome as Outcome,
+    };
 }

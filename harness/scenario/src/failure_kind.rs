@@ -1,7 +1,7 @@
 //! The ways in which a run can fail, and which of them a busy machine can explain.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum FailureKind {
+pub(crate) enum StepFailureKind {
     /// Something did not happen in time, or was not there yet.
     TooLate,
     /// An agent or a task did not answer.
@@ -24,7 +24,7 @@ pub(crate) enum FailureKind {
     NothingChanged,
 }
 
-impl FailureKind {
+impl StepFailureKind {
     /// Returns whether the same run could have passed on a calm machine.
     pub(crate) fn load_can_explain(self) -> bool {
         match self {

@@ -9,7 +9,7 @@ pub const PAGE: &str = "report.html";
 /// A run's files cannot be written.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write `{}`", path.display())]
-pub struct FolderError {
+pub struct ReportFolderError {
     /// The file or folder.
     pub(crate) path: PathBuf,
     #[source]
@@ -19,8 +19,8 @@ pub struct FolderError {
 /// Writes a file completely or not at all. Creates its folder if necessary.
 ///
 /// # Errors
-/// [`FolderError`].
-pub fn write_whole(path: &Path, text: &str) -> Result<(), FolderError> {
+/// [`ReportFolderError`].
+pub fn write_whole(path: &Path, text: &str) -> Result<(), ReportFolderError> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let partial = path.with_file_name(format!(".{name}.half"));
     let written = std::fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))
@@ -29,7 +29,7 @@ pub fn write_whole(path: &Path, text: &str) -> Result<(), FolderError> {
     written.map_err(|source| {
         // An incomplete file is useless.
         let _gone = std::fs::remove_file(&partial);
-        FolderError {
+        ReportFolderError {
             path: path.to_owned(),
             source,
         }

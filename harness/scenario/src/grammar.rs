@@ -13,24 +13,24 @@ use serde_json::Value as Json;
 pub use crate::compat::in_grammar::*;
 
 /// A word of the language: a probe, a workload, or a way to choose agents.
-pub struct Word<T: 'static> {
+pub struct Keyword<T: 'static> {
     pub name: &'static str,
     /// What it means, in one sentence.
     pub about: &'static str,
     /// Its arguments.
-    pub args: &'static [Arg],
+    pub args: &'static [ArgumentSyntax],
     /// The measurements that it provides for later steps.
-    pub takes: &'static [Number],
+    pub takes: &'static [MeasurementDefinition],
     /// Creates the value. The arguments were already checked.
-    pub build: fn(&Args) -> T,
+    pub build: fn(&KeywordArguments) -> T,
 }
 
-impl<T> Word<T> {
+impl<T> Keyword<T> {
     /// Returns a word without arguments.
     pub(crate) const fn plain(
         name: &'static str,
         about: &'static str,
-        build: fn(&Args) -> T,
+        build: fn(&KeywordArguments) -> T,
     ) -> Self {
         Self {
             name,
@@ -42,16 +42,16 @@ impl<T> Word<T> {
     }
 
     /// Returns the word without its value, so that words of different tables fit into one list.
-    pub(crate) fn syntax(&self) -> Word<()> {
-        Word {
+    pub(crate) fn syntax(&self) -> Keyword<()> {
+        Keyword {
             args: self.args,
-            ..Word::plain(self.name, self.about, |_| ())
+            ..Keyword::plain(self.name, self.about, |_| ())
         }
     }
 }
 
 /// A measurement of a workload.
-pub struct Number {
+pub struct MeasurementDefinition {
     /// Its name, e.g. `leaderless_ms`. The last part is the unit.
     pub name: &'static str,
     /// Its description.
@@ -59,35 +59,35 @@ pub struct Number {
 }
 
 /// An argument.
-pub struct Arg {
+pub struct ArgumentSyntax {
     pub name: &'static str,
     /// The type of its value.
-    pub of: Type,
+    pub of: ArgumentType,
     /// Whether it is required.
-    pub need: Need,
+    pub need: ArgumentPresence,
     /// Its description, in one line.
     pub about: &'static str,
 }
 
-impl Arg {
+impl ArgumentSyntax {
     /// Creates a required argument.
     #[must_use]
-    pub const fn required(name: &'static str, of: Type, about: &'static str) -> Self {
+    pub const fn required(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
         Self {
             name,
             of,
-            need: Need::Required,
+            need: ArgumentPresence::Required,
             about,
         }
     }
 
     /// Creates an optional argument.
     #[must_use]
-    pub const fn optional(name: &'static str, of: Type, about: &'static str) -> Self {
+    pub const fn optional(name: &'static str, of: ArgumentType, about: &'static str) -> Self {
         Self {
             name,
             of,
-            need: Need::Optional,
+            need: ArgumentPresence::Optional,
             about,
         }
     }
@@ -95,7 +95,7 @@ impl Arg {
 
 /// Whether an argument is required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub enum ArgumentPresence {
     Required,
     /// It is optional. Its `about` describes the default.
     Optional,
@@ -103,7 +103,7 @@ pub enum Need {
 
 /// The type of an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Type {
+pub enum ArgumentType {
     /// A duration with its unit, e.g. `"15s"`.
     Duration,
     /// An integer, at least 0.
@@ -145,7 +145,7 @@ pub enum Type {
     NewMeasure,
 }
 
-impl fmt::Display for Type {
+impl fmt::Display for ArgumentType {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Duration => "a duration, e.g. `\"15s\"`",
@@ -177,7 +177,7 @@ impl fmt::Display for Type {
 
 /// A job's text that was found and checked.
 #[derive(Clone, Debug, PartialEq)]
-pub struct JobText {
+pub struct ScenarioJobText {
     /// The job's name in steps: the file's name without its ending.
     pub name: String,
     /// The job's ID.
@@ -188,7 +188,7 @@ pub struct JobText {
 
 /// The value of an argument.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Value {
+pub enum ArgumentValue {
     Duration(Duration),
     /// For `Count` and `Rate`.
     Count(u64),
@@ -198,9 +198,9 @@ pub enum Value {
     Text(String),
     Flag(bool),
     /// For `JobFile`.
-    Job(JobText),
+    Job(ScenarioJobText),
     /// For `Agents`: a word of the table of choices, with its arguments.
-    Word(&'static str, Args),
+    Word(&'static str, KeywordArguments),
     /// For `Texts`, and for the names of agents.
     Texts(BTreeMap<String, String>),
     Words(Vec<String>),
@@ -211,7 +211,7 @@ pub enum Value {
 /// The checked arguments of one word. Reading an argument that is not in the word's table, or that has
 /// another type, is a bug. The tests create every word once to find such bugs.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Args(BTreeMap<&'static str, Value>);
+pub struct KeywordArguments(BTreeMap<&'static str, ArgumentValue>);
 
 macro_rules! getters {
     ($($get:ident, $opt:ident, $variant:ident, $of:ty, $what:literal;)*) => {$(
@@ -219,7 +219,7 @@ macro_rules! getters {
         #[must_use]
         pub fn $opt(&self, name: &str) -> Option<$of> {
             match self.0.get(name) {
-                Some(Value::$variant(value)) => Some(value.clone()),
+                Some(ArgumentValue::$variant(value)) => Some(value.clone()),
                 _ => None,
             }
         }
@@ -236,9 +236,9 @@ macro_rules! getters {
     )*};
 }
 
-impl Args {
+impl KeywordArguments {
     /// Adds an argument.
-    pub fn put(&mut self, name: &'static str, value: Value) {
+    pub fn put(&mut self, name: &'static str, value: ArgumentValue) {
         self.0.insert(name, value);
     }
 
@@ -253,7 +253,7 @@ impl Args {
         self.opt_flag(name) == Some(true)
     }
 
-    /// Returns the variant that a [`Type::Choice`] names; `None` if it is missing.
+    /// Returns the variant that a [`ArgumentType::Choice`] names; `None` if it is missing.
     pub(crate) fn opt_choice<T: DeserializeOwned>(&self, name: &str) -> Option<T> {
         serde_json::from_value(Json::String(self.opt_text(name)?)).ok()
     }
@@ -279,16 +279,16 @@ impl Args {
     /// # Panics
     /// If it is missing. The parser makes sure that this cannot happen.
     #[must_use]
-    pub fn word(&self, name: &str) -> (&'static str, &Args) {
+    pub fn word(&self, name: &str) -> (&'static str, &KeywordArguments) {
         self.opt_word(name)
             .unwrap_or_else(|| panic!("`{name}` is required, and checked before"))
     }
 
     /// Returns a choice of agents; `None` if it is missing.
     #[must_use]
-    pub fn opt_word(&self, name: &str) -> Option<(&'static str, &Args)> {
+    pub fn opt_word(&self, name: &str) -> Option<(&'static str, &KeywordArguments)> {
         match self.0.get(name) {
-            Some(Value::Word(word, args)) => Some((word, args)),
+            Some(ArgumentValue::Word(word, args)) => Some((word, args)),
             _ => None,
         }
     }
@@ -299,7 +299,7 @@ impl Args {
         number, opt_number, Number, f64, "a limit";
         text, opt_text, Text, String, "a text";
         flag, opt_flag, Flag, bool, "a flag";
-        job_text, opt_job_text, Job, JobText, "a job's text";
+        job_text, opt_job_text, Job, ScenarioJobText, "a job's text";
         texts, opt_texts, Texts, BTreeMap<String, String>, "an object of texts";
         words, opt_words, Words, Vec<String>, "a list of strings";
         json, opt_json, Json, Json, "any value";

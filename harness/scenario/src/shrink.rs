@@ -8,12 +8,14 @@ use crate::report::{FullReport, Report, Verdict};
 use crate::scenario::{self, ScriptError};
 use crate::step::{FORMS, disturbs_cluster};
 
+pub use crate::compat::in_shrink::*;
+
 /// The name in `begins` and `ends` for everything that `start` starts and `stop` stops.
 const WORKLOADS: &str = "workloads";
 
 /// A script whose steps can be removed.
 #[derive(Clone, Debug)]
-pub struct Steps {
+pub struct ShrinkableScript {
     text: String,
     all: Vec<ScriptStep>,
 }
@@ -42,7 +44,7 @@ struct ScriptStep {
     settles: bool,
 }
 
-impl Steps {
+impl ShrinkableScript {
     /// Parses the steps of a script.
     ///
     /// # Errors
@@ -156,7 +158,7 @@ impl Steps {
     /// Returns selections that may break a rule again, the cheapest first: the last round and the job's whole life, each
     /// with that job alone and with all jobs; and everything, because a step such as `submit` names no job.
     #[must_use]
-    pub fn guesses_for(&self, broken: &BrokenRule) -> Vec<Vec<usize>> {
+    pub fn guesses_for(&self, broken: &SettledFailure) -> Vec<Vec<usize>> {
         let whole = Vec::from_iter(0..self.count().min(broken.step + 1));
         let first_of = |job: &str| {
             self.all
@@ -273,14 +275,14 @@ impl Steps {
 
 /// The failure of `expect "settled"` that a shorter scenario must still have.
 #[derive(Clone)]
-pub struct BrokenRule {
+pub struct SettledFailure {
     pub job: String,
     /// The index of the step that found it.
     pub step: usize,
     pub signature: String,
 }
 
-impl BrokenRule {
+impl SettledFailure {
     /// Returns a run's first one that is like no known bug, or else its first one.
     #[must_use]
     pub fn of(report: &FullReport) -> Option<Self> {
@@ -358,7 +360,7 @@ mod tests {
 
     use super::*;
     use crate::fault::Fault;
-    use crate::pick::Pick;
+    use crate::pick::AgentSelector;
     use crate::probe::Condition;
     use crate::step::Step;
 
@@ -386,7 +388,7 @@ mod tests {
 
     #[test]
     fn removing_a_step_also_removes_its_comment() {
-        let steps = Steps::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
         assert_eq!(steps.count(), 4);
         assert_eq!(steps.script_with(&[0, 1, 2, 3]), SCRIPT);
         let small = steps.script_with(&[0, 3]);
@@ -402,19 +404,19 @@ mod tests {
 
     #[test]
     fn the_first_guess_is_the_failing_step_with_the_faults_before_it() {
-        let steps = Steps::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
         assert_eq!(steps.first_guesses(3), [vec![1, 2, 3], vec![0, 1, 2, 3]]);
         assert_eq!(steps.first_guesses(0), [[0], [0]]);
     }
 
     #[test]
     fn the_second_guess_has_the_workloads() {
-        let plan = crate::soak::Plan {
+        let plan = crate::soak::SoakPlan {
             seed: 7,
             lasting: std::time::Duration::from_secs(9),
             without: std::collections::BTreeSet::new(),
         };
-        let steps = Steps::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
+        let steps = ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
         let [few, more] = steps.first_guesses(20);
         assert!(!steps.script_with(&few).contains("start"));
         let more = steps.script_with(&more);
@@ -436,8 +438,8 @@ mod tests {
             &idle, &db, &web, settle, &web, settle, drain, settle, heal, &db, settle, &web,
         ]
         .join("\n");
-        let steps = Steps::of("a", &format!("scenario \"a\" {{\n{body}\n}}\n")).unwrap();
-        let broken = BrokenRule {
+        let steps = ShrinkableScript::of("a", &format!("scenario \"a\" {{\n{body}\n}}\n")).unwrap();
+        let broken = SettledFailure {
             job: "web".into(),
             step: 10,
             signature: String::new(),
@@ -460,12 +462,14 @@ mod tests {
           stop_job { job = "web" }
           expect "settled" {}
         }"#;
-        let broken = BrokenRule {
+        let broken = SettledFailure {
             job: "web".into(),
             step: 2,
             signature: String::new(),
         };
-        let guesses = Steps::of("a", text).unwrap().guesses_for(&broken);
+        let guesses = ShrinkableScript::of("a", text)
+            .unwrap()
+            .guesses_for(&broken);
         assert_eq!(guesses, [vec![1, 2], vec![0, 1, 2]]);
     }
 
@@ -481,7 +485,7 @@ mod tests {
 
     #[test]
     fn no_step_is_checked_during_a_fault_that_was_healed_before_it() {
-        let steps = Steps::of("a", SCRIPT).unwrap();
+        let steps = ShrinkableScript::of("a", SCRIPT).unwrap();
         assert_eq!(steps.valid_steps(&[0, 1, 2, 3]).unwrap(), [0, 1, 2, 3]);
         assert_eq!(steps.valid_steps(&[0, 1, 3]), None, "nothing heals it");
         assert_eq!(
@@ -505,8 +509,8 @@ mod tests {
             match step {
                 Step::Inject { fault, on } if [Fault::Kill, Fault::Stop].contains(&fault) => {
                     match on {
-                        Pick::Leader => took_over = true,
-                        Pick::Any(Role::Client) => away = true,
+                        AgentSelector::Leader => took_over = true,
+                        AgentSelector::Any(Role::Client) => away = true,
                         _ => {}
                     }
                 }
@@ -531,12 +535,12 @@ mod tests {
             if failed == 2 {
                 break;
             }
-            let plan = crate::soak::Plan {
+            let plan = crate::soak::SoakPlan {
                 seed,
                 lasting: std::time::Duration::from_secs(45),
                 without: std::collections::BTreeSet::new(),
             };
-            let steps = Steps::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
+            let steps = ShrinkableScript::of("soak", &crate::soak::script(&plan).unwrap()).unwrap();
             let fails = |kept: &[usize]| {
                 let fair = steps.valid_steps(kept);
                 fair.is_some_and(|fair| refuses_clients_after_a_failover(&steps.script_with(&fair)))

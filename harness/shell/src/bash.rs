@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
 
-use super::Script;
+use super::ShellScript;
 
 /// macOS has version 3, which refuses scripts that work on Linux.
 static HAS_BASH: LazyLock<bool> = LazyLock::new(|| {
@@ -13,7 +13,7 @@ static HAS_BASH: LazyLock<bool> = LazyLock::new(|| {
 });
 
 #[derive(Debug, PartialEq, Eq)]
-pub enum Syntax {
+pub enum BashSyntaxCheck {
     Accepted,
     /// The line from 1, and the message of bash.
     Refused(usize, String),
@@ -30,18 +30,18 @@ fn bash() -> Command {
     command
 }
 
-impl Syntax {
+impl BashSyntaxCheck {
     pub fn of(script: &str) -> Self {
         ask(script).unwrap_or(Self::Unknown)
     }
 }
 
-fn ask(script: &str) -> Option<Syntax> {
+fn ask(script: &str) -> Option<BashSyntaxCheck> {
     if !*HAS_BASH {
         return None;
     }
     // The shell never reads what follows `exit`, such as an archive.
-    let script = &script[..Script::shared(script).end.unwrap_or(script.len())];
+    let script = &script[..ShellScript::shared(script).end.unwrap_or(script.len())];
     // With `-n`, a script cannot switch on `extglob` itself.
     let mut child = bash()
         .args(["-O", "extglob", "-n"])
@@ -58,10 +58,13 @@ fn ask(script: &str) -> Option<Syntax> {
     })?;
     // After a mistake inside `[[ ]]`, its exit code is 0.
     if output.stderr.is_empty() {
-        return output.status.success().then_some(Syntax::Accepted);
+        return output.status.success().then_some(BashSyntaxCheck::Accepted);
     }
     let said = String::from_utf8_lossy(&output.stderr);
     let error = said.lines().find(|line| !line.contains(": warning: "))?;
     let (line, message) = error.split_once("line ")?.1.split_once(": ")?;
-    Some(Syntax::Refused(line.parse().ok()?, message.to_owned()))
+    Some(BashSyntaxCheck::Refused(
+        line.parse().ok()?,
+        message.to_owned(),
+    ))
 }

@@ -1,6 +1,6 @@
 //! Tells commands that may install something from those that only remove, query or hold it.
 
-use super::Command;
+use super::ShellCommand;
 
 /// Programs that neither install nor run what their arguments name.
 const ONLY_NAMING: &[&str] = &[
@@ -65,7 +65,7 @@ fn is_dry_run(word: &str) -> bool {
     DRY_RUNS.contains(&word) || word.strip_prefix('-').is_some_and(has_simulate)
 }
 
-impl Command {
+impl ShellCommand {
     /// Returns whether it only removes, queries or holds what it names.
     pub fn only_names(&self) -> bool {
         let program = self.program();

@@ -17,15 +17,15 @@ mod words;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-pub use self::bash::Syntax;
+pub use self::bash::BashSyntaxCheck;
 pub use self::syntax::Mistake;
 use self::tokens::is_in_name;
-pub use self::words::{Words, without_comment};
+pub use self::words::{ScriptWords, without_comment};
 
 pub const SHELLS: &[&str] = &["sh", "bash", "ash", "dash", "ksh", "zsh"];
 
 #[derive(Default)]
-pub struct Script {
+pub struct ShellScript {
     /// In the order of the text, also those in functions, `$(...)` and `sh -c`. Without those that never run.
     pub pipelines: Vec<Pipeline>,
     /// The variables that it sets.
@@ -44,7 +44,7 @@ pub struct Script {
 /// One command, or several with `|` between them.
 #[derive(Clone)]
 pub struct Pipeline {
-    pub commands: Vec<Command>,
+    pub commands: Vec<ShellCommand>,
     /// From 1.
     pub line: usize,
     /// As it is written, in one line.
@@ -86,7 +86,7 @@ pub enum OnFailure {
 
 /// Its words have no quotes, and variables with one value are replaced.
 #[derive(Clone, Default)]
-pub struct Command {
+pub struct ShellCommand {
     /// Assignments, `sudo` and the like.
     prefix: Vec<String>,
     /// The program and its arguments.
@@ -130,8 +130,8 @@ pub fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-impl Script {
-    pub fn commands(&self) -> impl Iterator<Item = &Command> {
+impl ShellScript {
+    pub fn commands(&self) -> impl Iterator<Item = &ShellCommand> {
         self.pipelines
             .iter()
             .flat_map(|pipeline| &pipeline.commands)
@@ -143,7 +143,7 @@ impl Script {
         let commands = all
             .filter(|pipeline| !pipeline.is_message())
             .flat_map(|pipeline| &pipeline.commands);
-        Vec::from_iter(commands.map(Command::line)).join("\n")
+        Vec::from_iter(commands.map(ShellCommand::line)).join("\n")
     }
 }
 
@@ -154,7 +154,7 @@ impl Pipeline {
     }
 
     fn is_message(&self) -> bool {
-        !self.context.is_substituted && self.commands.iter().all(Command::only_logs)
+        !self.context.is_substituted && self.commands.iter().all(ShellCommand::only_logs)
     }
 
     /// Returns whether one of its words may mean a file. If one of the two folders is unknown, only the names count.
@@ -188,7 +188,7 @@ fn absolute(folder: Option<&str>, path: &str) -> String {
     }
 }
 
-impl Command {
+impl ShellCommand {
     /// Returns the program without its folder.
     pub fn program(&self) -> &str {
         self.words.first().map_or("", |word| file_name(word))

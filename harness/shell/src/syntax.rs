@@ -27,11 +27,11 @@ pub(super) struct Link {
 }
 
 pub(super) struct Stage {
-    pub node: Node,
+    pub node: SyntaxNode,
     pub redirects: Vec<Redirect>,
 }
 
-pub(super) enum Node {
+pub(super) enum SyntaxNode {
     Simple(Vec<Word>),
     Group(List),
     Subshell(List),
@@ -212,15 +212,15 @@ impl<'a> Parser<'a> {
         Stage { node, redirects }
     }
 
-    fn compound(&mut self) -> Option<Node> {
+    fn compound(&mut self) -> Option<SyntaxNode> {
         Some(if self.keyword("{") {
-            Node::Group(self.list_until("}"))
+            SyntaxNode::Group(self.list_until("}"))
         } else if self.rest().starts_with("((") {
-            Node::Simple(vec![self.arithmetic()])
+            SyntaxNode::Simple(vec![self.arithmetic()])
         } else if self.take("(") {
-            Node::Subshell(self.list_until(")"))
+            SyntaxNode::Subshell(self.list_until(")"))
         } else if self.is_at_keyword("[[") {
-            Node::Simple(self.test_words())
+            SyntaxNode::Simple(self.test_words())
         } else if self.keyword("if") {
             self.branches()
         } else if self.keyword("case") {
@@ -228,7 +228,7 @@ impl<'a> Parser<'a> {
         } else if self.keyword("for") || self.keyword("select") {
             self.for_loop()
         } else if self.keyword("while") || self.keyword("until") {
-            Node::While {
+            SyntaxNode::While {
                 condition: self.list_until("do"),
                 body: self.list_until("done"),
             }
@@ -240,7 +240,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    fn simple(&mut self, redirects: &mut Vec<Redirect>) -> Node {
+    fn simple(&mut self, redirects: &mut Vec<Redirect>) -> SyntaxNode {
         let mut words = Vec::new();
         loop {
             if let Some(redirect) = self.redirect() {
@@ -258,21 +258,21 @@ impl<'a> Parser<'a> {
         if has_parenthesis || (words.is_empty() && redirects.is_empty()) {
             self.fail_here();
         }
-        Node::Simple(words)
+        SyntaxNode::Simple(words)
     }
 
     /// Reads what follows the name of a function.
-    fn function(&mut self, name: &Word) -> Node {
+    fn function(&mut self, name: &Word) -> SyntaxNode {
         self.skip_blanks();
         if self.take("(") {
             self.skip_blanks();
             self.expect(")", self.at);
         }
         self.skip_lines();
-        Node::Function(name.text(), Box::new(self.deeper(Self::stage)))
+        SyntaxNode::Function(name.text(), Box::new(self.deeper(Self::stage)))
     }
 
-    fn branches(&mut self) -> Node {
+    fn branches(&mut self) -> SyntaxNode {
         let start = self.at;
         let mut branches = vec![(self.list_until("then"), self.list())];
         while self.keyword("elif") {
@@ -282,10 +282,10 @@ impl<'a> Parser<'a> {
             branches.push((List::default(), self.list()));
         }
         self.expect("fi", start);
-        Node::If(branches)
+        SyntaxNode::If(branches)
     }
 
-    fn case(&mut self) -> Node {
+    fn case(&mut self) -> SyntaxNode {
         let start = self.at;
         let value = self.word().unwrap_or_default();
         self.skip_lines();
@@ -305,14 +305,14 @@ impl<'a> Parser<'a> {
             self.skip_lines();
         }
         self.expect("esac", start);
-        Node::Case {
+        SyntaxNode::Case {
             value,
             arms,
             falls_through,
         }
     }
 
-    fn for_loop(&mut self) -> Node {
+    fn for_loop(&mut self) -> SyntaxNode {
         let start = self.at;
         let variable = self.word().unwrap_or_else(|| self.arithmetic());
         self.skip_lines();
@@ -329,7 +329,7 @@ impl<'a> Parser<'a> {
             self.expect("do", start);
             self.list_until("done")
         };
-        Node::For {
+        SyntaxNode::For {
             variable,
             values,
             body,

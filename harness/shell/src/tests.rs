@@ -1,7 +1,7 @@
-use super::{Mistake, Script, Words};
+use super::{Mistake, ScriptWords, ShellScript};
 
 fn programs(text: &str) -> String {
-    let script = Script::read(text);
+    let script = ShellScript::read(text);
     assert_eq!(script.mistake, None, "{text}");
     let programs: Vec<&str> = script.commands().map(|command| command.program()).collect();
     programs.join(" ").trim().to_owned()
@@ -54,7 +54,7 @@ fn variables_that_are_assigned_one_constant_are_known() {
         ("cat $file", "cat /etc/nomad.d/a.hcl /b.hcl"),
         ("${CONFIGDIR:-/x}", "${CONFIGDIR:-/x}"),
     ] {
-        let expanded = Script::read(&format!("{}\n{text}", script.join("\n"))).expanded();
+        let expanded = ShellScript::read(&format!("{}\n{text}", script.join("\n"))).expanded();
         assert_eq!(expanded.lines().last(), Some(expected));
     }
 }
@@ -66,7 +66,7 @@ fn a_mistake_has_the_line_of_what_stays_open_and_earlier_commands_are_kept() {
         ("b '", "'"),
         ("b <<END\n  END", "END"),
     ] {
-        let script = Script::read(&format!("a\n{text}\nc\n"));
+        let script = ShellScript::read(&format!("a\n{text}\nc\n"));
         assert_eq!(
             script.mistake,
             Some((2, Mistake::Missing(missing.to_owned())))
@@ -85,17 +85,17 @@ const TOKENS: [&str; 36] = [
 #[test]
 fn no_text_makes_it_panic_or_hang() {
     for first in TOKENS {
-        Script::read(&first.repeat(2000));
+        ShellScript::read(&first.repeat(2000));
         for second in TOKENS {
             for third in TOKENS {
-                Words::of_script(&[first, second, third].concat());
+                ScriptWords::of_script(&[first, second, third].concat());
             }
         }
     }
-    Script::read(&"sh -c $(".repeat(50));
+    ShellScript::read(&"sh -c $(".repeat(50));
     let doubling: Vec<String> = (0..100).map(|n| format!("a{}=$a{n}$a{n}", n + 1)).collect();
     assert!(
-        Script::read(&format!("a0=x;{}", doubling.join(";")))
+        ShellScript::read(&format!("a0=x;{}", doubling.join(";")))
             .expanded()
             .len()
             < 10_000
@@ -120,13 +120,17 @@ fn a_printed_text_only_counts_if_something_reads_it() {
         ("f() { echo x; }; a=$(f)", true),
         ("a )\nx", true),
     ] {
-        assert_eq!(Words::of_script(text).mention(&["x"]), counts, "{text}");
+        assert_eq!(
+            ScriptWords::of_script(text).mention(&["x"]),
+            counts,
+            "{text}"
+        );
     }
 }
 
 #[test]
 fn an_option_is_a_whole_word() {
-    let has = |text| Words::of_script(text).have_option(&["servers"]);
+    let has = |text| ScriptWords::of_script(text).have_option(&["servers"]);
     for text in [
         "a '-servers' b",
         "a --servers=b",

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::syntax::{Link, List, Node};
+use super::syntax::{Link, List, SyntaxNode};
 use super::tokens::{Piece, Word};
 
 /// Longer values count as unknown, because each assignment can double the length.
@@ -101,7 +101,7 @@ impl Variables {
         let [stage] = link.stages.as_slice() else {
             return None;
         };
-        let Node::Simple(words) = &stage.node else {
+        let SyntaxNode::Simple(words) = &stage.node else {
             return None;
         };
         if !stage.redirects.is_empty() {

@@ -4,12 +4,12 @@ use std::cell::RefCell;
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
 
-use super::syntax::{Document, Link, List, Node, Parser, Redirect, Stage};
+use super::syntax::{Document, Link, List, Parser, Redirect, Stage, SyntaxNode};
 use super::tokens::{Piece, Word, is_in_name};
 use super::values::{Variables, or};
 use super::{
-    Command, Context, HereDocument, OnFailure, Output, Pipeline, SHELLS, Script, absolute,
-    file_name,
+    Context, HereDocument, OnFailure, Output, Pipeline, SHELLS, ShellCommand, ShellScript,
+    absolute, file_name,
 };
 
 /// How many shells inside each other are followed.
@@ -18,7 +18,7 @@ const PATH_MAX: usize = 4096;
 /// Programs that run their arguments.
 pub(super) const WRAPPERS: [&str; 4] = ["sudo", "env", "exec", "nohup"];
 
-impl Script {
+impl ShellScript {
     pub fn read(text: &str) -> Self {
         read(text, 0)
     }
@@ -27,7 +27,7 @@ impl Script {
     pub fn shared(text: &str) -> Rc<Self> {
         const KEPT_MAX: usize = 64;
         thread_local! {
-            static PARSED: RefCell<HashMap<String, Rc<Script>>> = RefCell::default();
+            static PARSED: RefCell<HashMap<String, Rc<ShellScript>>> = RefCell::default();
         }
         PARSED.with_borrow_mut(|parsed| {
             if parsed.len() > KEPT_MAX {
@@ -39,7 +39,7 @@ impl Script {
     }
 }
 
-fn read(text: &str, outer_shells: usize) -> Script {
+fn read(text: &str, outer_shells: usize) -> ShellScript {
     let mut parser = Parser::new(text);
     let mut list = parser.script();
     let mut end = None;
@@ -58,7 +58,7 @@ fn read(text: &str, outer_shells: usize) -> Script {
     // The first round only finds the variables that have one value, and the functions whose output is used.
     walk.subshell(&list, Context::default());
     walk.never_called = never_called(&walk.script, text);
-    (walk.knows_variables, walk.script) = (true, Script::default());
+    (walk.knows_variables, walk.script) = (true, ShellScript::default());
     walk.list(&list, Context::default());
     walk.script.mistake = parser
         .mistake
@@ -75,7 +75,7 @@ fn read(text: &str, outer_shells: usize) -> Script {
 fn is_exit(chain: &[Link]) -> bool {
     if let [link] = chain
         && let [stage] = &link.stages[..]
-        && let Node::Simple(words) = &stage.node
+        && let SyntaxNode::Simple(words) = &stage.node
     {
         return words.first().is_some_and(|word| word.text() == "exit");
     }
@@ -83,7 +83,7 @@ fn is_exit(chain: &[Link]) -> bool {
 }
 
 /// Returns the functions that only their definition and comments name. A script may also compute a function's name.
-fn never_called(script: &Script, text: &str) -> BTreeSet<String> {
+fn never_called(script: &ShellScript, text: &str) -> BTreeSet<String> {
     let may_call_any = script.commands().any(|command| {
         let program = command.program();
         program.contains('$') && program != "$@" || ["eval", "source", "."].contains(&program)
@@ -120,7 +120,7 @@ struct Walk<'a> {
     never_called: BTreeSet<String>,
     folder: Option<String>,
     umask: Option<u32>,
-    script: Script,
+    script: ShellScript,
 }
 
 impl Context {
@@ -186,7 +186,7 @@ impl Walk<'_> {
         self.script.pipelines[first..]
             .iter()
             .flat_map(|pipeline| &pipeline.commands)
-            .any(Command::tests_existence)
+            .any(ShellCommand::tests_existence)
     }
 
     fn text_of(&self, link: &Link) -> String {
@@ -212,7 +212,7 @@ impl Walk<'_> {
             if inner.is_captured || inner.is_substituted {
                 self.captured.insert(command.program().to_owned());
             }
-            if !matches!(stage.node, Node::Simple(_)) {
+            if !matches!(stage.node, SyntaxNode::Simple(_)) {
                 if !self.share_output(&command, first) {
                     continue;
                 }
@@ -236,10 +236,10 @@ impl Walk<'_> {
     }
 
     /// Looks ahead. The command is empty unless it is a simple one without redirections.
-    fn last_command(&self, link: &Link) -> Command {
-        let mut command = Command::default();
+    fn last_command(&self, link: &Link) -> ShellCommand {
+        let mut command = ShellCommand::default();
         if let Some(stage) = link.stages.last()
-            && let (Node::Simple(words), []) = (&stage.node, stage.redirects.as_slice())
+            && let (SyntaxNode::Simple(words), []) = (&stage.node, stage.redirects.as_slice())
         {
             command.words = Vec::from_iter(words.iter().map(|word| self.variables.expand(word)));
         }
@@ -247,7 +247,7 @@ impl Walk<'_> {
     }
 
     /// Gives the output of a block to each `cat` in it. Returns whether other commands may write to it, too.
-    fn share_output(&mut self, block: &Command, first: usize) -> bool {
+    fn share_output(&mut self, block: &ShellCommand, first: usize) -> bool {
         let inner = &mut self.script.pipelines[first..];
         let mut has_others = inner.len() > 1;
         for command in inner
@@ -263,17 +263,17 @@ impl Walk<'_> {
         has_others && block.output.is_some()
     }
 
-    fn node(&mut self, node: &Node, command: &mut Command, mut context: Context) {
+    fn node(&mut self, node: &SyntaxNode, command: &mut ShellCommand, mut context: Context) {
         match node {
-            Node::Simple(words) => {
+            SyntaxNode::Simple(words) => {
                 command.prefix = self.words(words, context);
                 command.words = command.prefix.split_off(prefix_length(&command.prefix));
                 self.follow(command, context);
             }
-            Node::Group(list) => self.list(list, context),
-            Node::Subshell(list) => self.subshell(list, context),
-            Node::If(branches) => self.branches(branches, context),
-            Node::Case {
+            SyntaxNode::Group(list) => self.list(list, context),
+            SyntaxNode::Subshell(list) => self.subshell(list, context),
+            SyntaxNode::If(branches) => self.branches(branches, context),
+            SyntaxNode::Case {
                 value,
                 arms,
                 falls_through,
@@ -290,7 +290,7 @@ impl Walk<'_> {
                     self.branch(body, truth, &mut is_decided, context);
                 }
             }
-            Node::For {
+            SyntaxNode::For {
                 variable,
                 values,
                 body,
@@ -306,15 +306,15 @@ impl Walk<'_> {
                 self.script.loop_values.push(values);
                 self.list(body, context.uncertain());
             }
-            Node::While { condition, body } => {
+            SyntaxNode::While { condition, body } => {
                 let mut awaited = context.uncertain().handled();
                 awaited.is_awaited = true;
                 self.list(condition, awaited);
                 self.list(body, context.uncertain());
             }
-            Node::Function(name, body) => {
+            SyntaxNode::Function(name, body) => {
                 self.script.functions.insert(name.clone());
-                if let Node::Group(list) = &body.node
+                if let SyntaxNode::Group(list) = &body.node
                     && self.never_called.contains(name)
                 {
                     return self.drop_branch(list);
@@ -402,8 +402,8 @@ impl Walk<'_> {
         all
     }
 
-    fn redirections(&mut self, stage: &Stage, context: Context) -> Command {
-        let mut command = Command::default();
+    fn redirections(&mut self, stage: &Stage, context: Context) -> ShellCommand {
+        let mut command = ShellCommand::default();
         for redirect in &stage.redirects {
             match redirect {
                 Redirect::Output { path, appends } => {
@@ -427,7 +427,7 @@ impl Walk<'_> {
     }
 
     /// Follows what a command changes in its shell.
-    fn follow(&mut self, command: &Command, context: Context) {
+    fn follow(&mut self, command: &ShellCommand, context: Context) {
         let operand = command.operands().next();
         match command.program() {
             "" => self.assign(&command.prefix, context),
@@ -471,7 +471,7 @@ impl Walk<'_> {
     }
 
     /// Adds the commands that a shell gets with `-c` or as a here-document.
-    fn inner_shell(&mut self, command: &mut Command, line: usize, context: Context) {
+    fn inner_shell(&mut self, command: &mut ShellCommand, line: usize, context: Context) {
         // The text of `$(...)` is also in the words around it, so each level would read it again.
         if !self.knows_variables
             || context.is_substituted

@@ -1,6 +1,6 @@
 //! The words of scripts and files that have an effect. Search these, and never the text as it is written.
 
-use super::{Script, is_in_name, is_shell_script};
+use super::{ShellScript, is_in_name, is_shell_script};
 
 /// How many scripts that write scripts are followed.
 const DEPTH_MAX: usize = 3;
@@ -8,12 +8,12 @@ const DEPTH_MAX: usize = 3;
 /// One line for each command, without quotes, and one for each line of a file. There are no comments and no messages,
 /// and one space is between two words.
 #[derive(Clone, Default)]
-pub struct Words {
+pub struct ScriptWords {
     all: String,
     installing: String,
 }
 
-impl Words {
+impl ScriptWords {
     /// Includes the script's here-documents.
     pub fn of_script(text: &str) -> Self {
         let mut words = Self::default();
@@ -46,7 +46,7 @@ impl Words {
         parts.iter().any(|part| self.all.contains(part))
     }
 
-    /// Like [`Words::mention`], but only in the lines that name a topic.
+    /// Like [`ScriptWords::mention`], but only in the lines that name a topic.
     pub fn mention_with(&self, topic: &str, parts: &[&str]) -> bool {
         self.lines()
             .any(|line| line.contains(topic) && parts.iter().any(|part| line.contains(part)))
@@ -62,7 +62,7 @@ impl Words {
     }
 
     fn add_script(&mut self, text: &str, depth: usize) {
-        let script = Script::shared(text);
+        let script = ShellScript::shared(text);
         for pipeline in &script.pipelines {
             if pipeline.has_no_effect() {
                 continue;
@@ -129,7 +129,7 @@ fn push_line(text: &mut String, line: &str) {
     }
 }
 
-impl FromIterator<Self> for Words {
+impl FromIterator<Self> for ScriptWords {
     fn from_iter<T: IntoIterator<Item = Self>>(parts: T) -> Self {
         let (all, installing) = parts
             .into_iter()

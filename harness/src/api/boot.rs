@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Role;
 
 use super::test_host::{TestHost, for_test, print};
 use crate::runs::differences;
-use crate::up::{self, Started};
+use crate::up::{self, ReadyCluster};
 use crate::{Failure, Terraform};
 
 impl Terraform {
@@ -37,7 +37,7 @@ impl Terraform {
     async fn start_for_test(&self, builder: ClusterBuilder) -> Result<Cluster, Failure> {
         let test = TestHost::new(builder.into_setup()?);
         refuse_own_agents(&test.setup.request)?;
-        let Started { cluster, coverage } = Box::pin(up::start(
+        let ReadyCluster { cluster, coverage } = Box::pin(up::start(
             test.setup.request.clone(),
             Some(self),
             None,

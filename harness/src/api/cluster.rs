@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
-use rehearse_cluster::local::{DockerCluster, StateRoot};
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::local::{LocalCluster, StateRoot};
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_cluster::{Agent, Cluster};
 use rehearse_nomad::poll::eventually;
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::pick::Pick;
+use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::probe::drained;
 use rehearse_scenario::runner::{self, UndoScope};
 
@@ -124,7 +124,7 @@ impl ClusterExt for Cluster {
         check_fault(self.target(), fault.into())
             .await
             .map_err(for_test)?;
-        let on = Pick::Named(vec![agent.name().clone()]);
+        let on = AgentSelector::Named(vec![agent.name().clone()]);
         let injected = runner::inject_and_keep(&with_journal(self).await?, fault.into(), &on).await;
         if matches!(fault, Fault::Isolate | Fault::Partition | Fault::Detach) {
             self.changes().isolated.insert(agent.name().clone());
@@ -161,7 +161,7 @@ impl ClusterExt for Cluster {
         cluster
             .wait_ready(
                 self.engine().slowness.allowed(READY_WITHIN),
-                &Progress::silent(),
+                &ProgressReporter::silent(),
             )
             .await?;
         runner::wait_until_healthy(&cluster)
@@ -187,10 +187,10 @@ impl ClusterExt for Cluster {
 }
 
 /// Opens the cluster as `rehearse inject` does. Its own value has no journal, which would rule out some scenarios.
-async fn with_journal(cluster: &Cluster) -> Result<DockerCluster, Failure> {
+async fn with_journal(cluster: &Cluster) -> Result<LocalCluster, Failure> {
     let root = StateRoot::new(&cluster.setup().environment.state_root);
     let mut opened =
-        DockerCluster::open(cluster.name(), &root, cluster.inner().docker().clone()).await?;
+        LocalCluster::open(cluster.name(), &root, cluster.inner().docker().clone()).await?;
     opened.keep_journal();
     Ok(opened)
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::compare::{Gate, Outcome, Side, Tolerances};
+use rehearse_scenario::compare::{ComparisonOutcome, ComparisonSide, Gate, Tolerances};
 use rehearse_scenario::report::Report;
 
 use super::test_host::print;
@@ -32,11 +32,11 @@ impl From<&str> for Results {
 }
 
 impl Results {
-    fn read(self) -> Result<Side, Failure> {
+    fn read(self) -> Result<ComparisonSide, Failure> {
         let folder = self.0.ok_or_else(|| {
             Failure::input("cannot compare a report that was not written to a directory")
         })?;
-        Side::read(&folder).map_err(Failure::input)
+        ComparisonSide::read(&folder).map_err(Failure::input)
     }
 }
 
@@ -51,7 +51,7 @@ pub fn compare(
     gate: Gate,
 ) -> Result<(), Failure> {
     let sides = [first.into().read()?, second.into().read()?];
-    let outcome = Outcome::of(&sides, &Tolerances::default(), Some(gate));
+    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), Some(gate));
     let text = outcome.to_text();
     if outcome.exit() != Exit::Passed {
         return Err(Failure::not_passed(Exit::Findings, text));

@@ -9,10 +9,10 @@ use std::time::Duration;
 use futures::TryFutureExt as _;
 use rehearse_cluster::Cluster;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::AgentState;
 use rehearse_scenario::guard::JobName;
@@ -119,10 +119,10 @@ impl Deployment<'_> {
         look: impl Fn() -> Looking,
     ) -> Result<T, Failure>
     where
-        Looking: Future<Output = Result<Look<T>, ApiError>>,
+        Looking: Future<Output = Result<PollOutcome<T>, ApiError>>,
     {
         let done = eventually(self.timeout, INTERVAL, what, || {
-            look().unwrap_or_else(|error| Look::failed(&error))
+            look().unwrap_or_else(|error| PollOutcome::failed(&error))
         });
         noting_load(done.map_err(failed)).await
     }
@@ -175,7 +175,7 @@ impl Deployment<'_> {
 
         let read_job = || async {
             let api = cluster.api().await?.in_namespace(self.namespace());
-            Ok(Look::Done(api.job_whole(self.id()).await?))
+            Ok(PollOutcome::Done(api.job_whole(self.id()).await?))
         };
         let ports = port_labels(&self.wait_for(&what, read_job).await?);
         if !ports.contains(port) {
@@ -218,7 +218,7 @@ impl Deployment<'_> {
 
     pub(super) async fn way_to(&self, at: (Ipv4Addr, u16)) -> Result<SocketAddr, Failure> {
         let mut forwarders = JoinSet::new();
-        let address = Directory::of(self.cluster.inner())
+        let address = AgentDirectory::of(self.cluster.inner())
             .open_way_to(at, &mut forwarders)
             .await;
         // The address may outlive this value. They end with the test's runtime.
@@ -228,13 +228,13 @@ impl Deployment<'_> {
 }
 
 /// Waits for a leader, and returns the agents of its region.
-pub(super) async fn servers(cluster: &Cluster) -> Result<Directory, ApiError> {
+pub(super) async fn servers(cluster: &Cluster) -> Result<AgentDirectory, ApiError> {
     cluster.leader().await?;
-    Ok(Directory::of(cluster.inner()).of_region(None))
+    Ok(AgentDirectory::of(cluster.inner()).of_region(None))
 }
 
 /// Waits for a leader, and returns the agents that run. The kernel of a frozen client would still accept connections.
-pub(super) async fn working_agents(cluster: &Cluster) -> Result<Directory, ApiError> {
+pub(super) async fn working_agents(cluster: &Cluster) -> Result<AgentDirectory, ApiError> {
     let all = servers(cluster).await?;
     let mut others = BTreeSet::new();
     for agent in cluster.agents() {

@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use rehearse_cluster::Agent;
-use rehearse_cluster::docker::Output;
+use rehearse_cluster::docker::ExecChunk;
 use rehearse_nomad::client::Stream;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::spelling::suggest;
@@ -187,14 +187,14 @@ impl Instance {
         };
 
         let (code, pieces) = ended?;
-        let merged = Output::text_of(&pieces);
+        let merged = ExecChunk::text_of(&pieces);
         let (stdout, stderr): (Vec<_>, Vec<_>) = pieces
             .iter()
-            .partition(|piece| matches!(piece, Output::Out(_)));
+            .partition(|piece| matches!(piece, ExecChunk::Out(_)));
         Ok(TaskOutput {
             code,
-            stdout: Output::text_of(stdout),
-            stderr: Output::text_of(stderr),
+            stdout: ExecChunk::text_of(stdout),
+            stderr: ExecChunk::text_of(stderr),
             problem: (code != 0).then(|| describe(format!("exited with {code}: {merged}"))),
             merged,
         })

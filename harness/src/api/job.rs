@@ -5,11 +5,11 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use rehearse_nomad::spelling::suggest;
-use rehearse_scenario::job::adapt::{ParsedJob, Variables};
+use rehearse_scenario::job::adapt::{NomadVariables, ParsedJob};
 
 use crate::Failure;
 use crate::deploy::launch::JobInputs;
-use crate::deploy::{Files, UserJob, ValuesFor, read_values};
+use crate::deploy::{UserJob, UserJobFiles, VariableRecipients, read_values};
 use crate::from::values::terraform_environment;
 
 pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(120);
@@ -38,7 +38,7 @@ pub struct Job {
     vars: BTreeMap<String, String>,
     var_files: Vec<PathBuf>,
     pub(super) timeout: Duration,
-    nomad_vars: Variables,
+    nomad_vars: NomadVariables,
     allows_stand_ins: bool,
     is_strict: bool,
     facts: Vec<String>,
@@ -56,7 +56,7 @@ impl Job {
             vars: BTreeMap::new(),
             var_files: Vec::new(),
             timeout: DEFAULT_TIMEOUT,
-            nomad_vars: Variables::new(),
+            nomad_vars: NomadVariables::new(),
             allows_stand_ins: false,
             is_strict: false,
             facts: Vec::new(),
@@ -169,7 +169,7 @@ impl Job {
             terraform_environment: terraform_environment(),
             ..JobInputs::default()
         };
-        let mut jobs = UserJob::read(&self.path, &given, ValuesFor::at(&self.path))?;
+        let mut jobs = UserJob::read(&self.path, &given, VariableRecipients::at(&self.path))?;
         self.assign_programs(&mut jobs);
         let declared = jobs
             .iter()
@@ -225,8 +225,8 @@ impl Job {
     }
 }
 
-pub(super) fn read_all(jobs: &[Job]) -> Result<Files, Failure> {
-    let mut files = Files::default();
+pub(super) fn read_all(jobs: &[Job]) -> Result<UserJobFiles, Failure> {
+    let mut files = UserJobFiles::default();
     for job in jobs {
         files.jobs.extend(job.read_into(&mut files.given)?);
     }

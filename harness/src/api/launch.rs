@@ -7,9 +7,9 @@ use rehearse_cluster::Cluster;
 use rehearse_cluster::cluster::disclose;
 use rehearse_nomad::client::types::{AllocStub, TaskState};
 use rehearse_nomad::client::{Api, ApiError, DEFAULT_NAMESPACE, cause};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::poll::{self, Look, PollError, eventually};
+use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::guard::JobName;
 use rehearse_scenario::job::adapt::FittedJob;
@@ -19,7 +19,7 @@ use super::deployment::{INTERVAL, failed, servers};
 use super::job::{Job, read_all};
 use super::test_host::{for_test, noting_load, print};
 use crate::deploy::launch::JobCluster;
-use crate::deploy::{Files, Jobs, allocations, exit_code, has_canaries};
+use crate::deploy::{JobsToStart, UserJobFiles, allocations, exit_code, has_canaries};
 use crate::{ClusterExt as _, Deployment, Failure, TaskOutput, secrets};
 
 /// With a box, this large future is compiled here, and not in each of the user's test programs.
@@ -40,7 +40,7 @@ async fn run(
     job: Job,
     replaces: Option<&JobName>,
 ) -> Result<Deployment<'static>, Failure> {
-    let mut jobs = Jobs {
+    let mut jobs = JobsToStart {
         files: read_all(std::slice::from_ref(&job))?,
         within: job.timeout,
     };
@@ -104,7 +104,7 @@ async fn run(
 }
 
 /// Hides the secrets of the cluster and of the jobs in errors and logs, and returns them.
-fn add_secrets(cluster: &Cluster, files: &Files) -> Result<RunSecrets, Failure> {
+fn add_secrets(cluster: &Cluster, files: &UserJobFiles) -> Result<RunSecrets, Failure> {
     let mut secrets = secrets::of_cluster(&cluster.setup().request);
     secrets.add_all(&files.secrets());
     cluster
@@ -121,13 +121,13 @@ fn record_origin(cluster: &Cluster, job: &FittedJob, file: &str) {
     cluster.changes().jobs.insert(here, origin);
 }
 
-async fn allocations_of(servers: &Directory, job: &str) -> Result<Vec<AllocStub>, ApiError> {
+async fn allocations_of(servers: &AgentDirectory, job: &str) -> Result<Vec<AllocStub>, ApiError> {
     let read = |api: Api| async move { api.job_allocations(job).await };
     servers.ask_leader(read).await
 }
 
 /// Ends when a new allocation has failed. Nomad would go on trying for minutes.
-async fn first_failure(servers: &Directory, job: &str, earlier: &[AllocStub]) -> String {
+async fn first_failure(servers: &AgentDirectory, job: &str, earlier: &[AllocStub]) -> String {
     loop {
         poll::rest(2 * INTERVAL).await;
         let mut new = allocations_of(servers, job).await.unwrap_or_default();
@@ -164,20 +164,25 @@ fn failure_of(alloc: &AllocStub) -> Option<String> {
 }
 
 /// Is done when a dispatched job has finished its work.
-async fn look_at_dispatched(servers: &Directory, id: &str) -> Result<Look<()>, ApiError> {
+async fn look_at_dispatched(
+    servers: &AgentDirectory,
+    id: &str,
+) -> Result<PollOutcome<()>, ApiError> {
     let read =
         |api: Api| async move { Ok((api.job_whole(id).await?, api.job_allocations(id).await?)) };
     let (job, allocs) = servers.ask_leader(read).await?;
     if let Some(why) = allocs.iter().find_map(failure_of) {
-        return Ok(Look::Never(why));
+        return Ok(PollOutcome::Never(why));
     }
 
     let status = text_or(&job, "Status", "unknown");
     if status != "dead" {
-        return Ok(Look::NotYet(format!("it is {status}")));
+        return Ok(PollOutcome::NotYet(format!("it is {status}")));
     }
     if allocs.is_empty() {
-        return Ok(Look::Never("it is dead, and had no allocation".to_owned()));
+        return Ok(PollOutcome::Never(
+            "it is dead, and had no allocation".to_owned(),
+        ));
     }
     allocations::look(servers, &job, &allocs, false).await
 }
@@ -226,20 +231,20 @@ impl Deployment<'_> {
         Ok(next)
     }
 
-    async fn finish_rollout(&self, version: u64) -> Result<Look<()>, ApiError> {
+    async fn finish_rollout(&self, version: u64) -> Result<PollOutcome<()>, ApiError> {
         let api = self.cluster.api().await?.in_namespace(self.namespace());
         let all = api.job_deployments(self.id()).await?;
         if let Some(rollout) = all.iter().find(|rollout| rollout.job_version == version) {
             match rollout.status.as_str() {
                 "successful" => {}
                 "failed" | "cancelled" => {
-                    return Ok(Look::Never(rollout.status_description.clone()));
+                    return Ok(PollOutcome::Never(rollout.status_description.clone()));
                 }
                 _ => {
                     if has_canaries(rollout) {
                         api.promote_deployment(&rollout.id).await?;
                     }
-                    return Ok(Look::NotYet(rollout.status_description.clone()));
+                    return Ok(PollOutcome::NotYet(rollout.status_description.clone()));
                 }
             }
         }
@@ -248,13 +253,13 @@ impl Deployment<'_> {
                 || alloc.client_status == "running"
                     && (alloc.job_version < version || alloc.is_told_to_stop())
             {
-                return Ok(Look::NotYet(format!(
+                return Ok(PollOutcome::NotYet(format!(
                     "`{}` of version {} is {}",
                     alloc.name, alloc.job_version, alloc.client_status
                 )));
             }
         }
-        Ok(Look::Done(()))
+        Ok(PollOutcome::Done(()))
     }
 
     /// Starts this parameterized job, waits until it has finished, and returns the [logs](Deployment::logs) of its tasks.
@@ -296,7 +301,7 @@ impl Deployment<'_> {
         let id = servers.ask_leader(dispatch).await.map_err(Failure::input)?;
         let ended = eventually(self.timeout, INTERVAL, &id, || async {
             let look = look_at_dispatched(&servers, &id).await;
-            look.unwrap_or_else(|error| Look::failed(&error))
+            look.unwrap_or_else(|error| PollOutcome::failed(&error))
         })
         .await;
 

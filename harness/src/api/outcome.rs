@@ -1,7 +1,7 @@
 //! What a rehearsal has found, as data.
 
 use rehearse_cluster::cluster::with_methods;
-use rehearse_nomad::finding::{self, Kind};
+use rehearse_nomad::finding::{self, RunFindingKind};
 use rehearse_scenario::report::{FullReport, Report};
 
 /// The result of a [`Rehearsal`](crate::Rehearsal) that had the expected verdict.
@@ -64,26 +64,26 @@ impl Outcome {
 }
 
 impl Finding {
-    fn of(scenario: &str, found: &finding::Finding) -> Self {
+    fn of(scenario: &str, found: &finding::RunFinding) -> Self {
         Self {
             scenario: scenario.to_owned(),
             kind: match found.kind {
-                Kind::Cause => FindingKind::Cause,
-                Kind::Problem => FindingKind::Problem,
-                Kind::Warning | Kind::Doubt => FindingKind::Warning,
-                Kind::Assumed | Kind::BootAssumed => FindingKind::Assumed,
-                Kind::Changed => FindingKind::Changed,
-                Kind::NotTested
-                | Kind::BootNotTested
-                | Kind::OnlyChecks
-                | Kind::Substitute
-                | Kind::Unproven => FindingKind::NotTested,
+                RunFindingKind::Cause => FindingKind::Cause,
+                RunFindingKind::Problem => FindingKind::Problem,
+                RunFindingKind::Warning | RunFindingKind::Doubt => FindingKind::Warning,
+                RunFindingKind::Assumed | RunFindingKind::BootAssumed => FindingKind::Assumed,
+                RunFindingKind::Changed => FindingKind::Changed,
+                RunFindingKind::NotTested
+                | RunFindingKind::BootNotTested
+                | RunFindingKind::OnlyChecks
+                | RunFindingKind::Substitute
+                | RunFindingKind::Unproven => FindingKind::NotTested,
                 _ => FindingKind::Note,
             },
             jobs: found.jobs().map(str::to_owned).collect(),
             places: found.places.iter().map(ToString::to_string).collect(),
             text: match found.kind {
-                Kind::Line | Kind::Output => found.text.clone(),
+                RunFindingKind::Line | RunFindingKind::Output => found.text.clone(),
                 _ => with_methods(&found.text),
             },
         }

@@ -5,24 +5,26 @@ use rehearse_cluster::cluster::disclose;
 use rehearse_cluster::local::folder_for_test;
 use rehearse_cluster::{Cluster, ClusterBuilder};
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::Kind;
-use rehearse_scenario::job_test::{Application, Mode, UserRequest};
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::report::{self, Report, Verdict};
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::JOB_TEMPLATE;
 
 use super::boot::refuse_own_agents;
 use super::job::{Job, read_all};
 use super::test_host::{TestHost, for_test, print};
-use crate::job_test::Watched;
-use crate::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, Selection};
+use crate::job_test::JobsUnderTest;
+use crate::runs::{
+    self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun, ScenarioSelection,
+};
 use crate::{Failure, Outcome, Terraform, secrets};
 
 /// A run of one scenario or of `app`, as with `rehearse run`. Its report is written to `target/rehearsals/`.
 #[derive(Clone)]
 #[must_use = "a rehearsal does nothing until it is run"]
 pub struct Rehearsal {
-    selection: Selection,
+    selection: ScenarioSelection,
     jobs: Vec<Job>,
     new_versions: Vec<Job>,
     requests: Vec<String>,
@@ -40,8 +42,8 @@ pub struct Rehearsal {
 /// What was read from the user's files, before a cluster is started.
 struct RehearsalInputs {
     runs: Vec<ScenarioRun>,
-    watched: Option<Watched>,
-    agent_files: Vec<AgentFiles>,
+    watched: Option<JobsUnderTest>,
+    agent_files: Vec<UserAgentConfig>,
 }
 
 impl Rehearsal {
@@ -49,9 +51,9 @@ impl Rehearsal {
     /// runs that test what the files of your jobs promise.
     pub fn new(scenario: impl Into<String>) -> Self {
         Self {
-            selection: Selection {
+            selection: ScenarioSelection {
                 patterns: vec![scenario.into()],
-                ..Selection::default()
+                ..ScenarioSelection::default()
             },
             jobs: Vec::new(),
             new_versions: Vec::new(),
@@ -204,7 +206,9 @@ impl Rehearsal {
         }
         let weak_boot = new.weak_boot();
         let (engine, mut test) = (test.setup.connect().await?, test);
-        test.setup.request.runtime = Some(rehearse_cluster::process::Runtime::of(engine.as_ref()));
+        test.setup.request.runtime = Some(rehearse_cluster::process::RuntimeChoice::of(
+            engine.as_ref(),
+        ));
         let clusters = ClusterSource::New { engine, new };
         let outcome = self.play(inputs, &clusters, &test).await?;
         match weak_boot {
@@ -281,7 +285,7 @@ impl Rehearsal {
         })
     }
 
-    fn read_jobs(&self, mode: Mode) -> Result<Option<Watched>, Failure> {
+    fn read_jobs(&self, mode: JobTestMode) -> Result<Option<JobsUnderTest>, Failure> {
         if self.requests.is_empty() && (!self.headers.is_empty() || self.expected_text.is_some()) {
             return Err(Failure::input(
                 "`header` and `expect_text` need a `request`",
@@ -300,10 +304,10 @@ impl Rehearsal {
         for job in &self.new_versions {
             next_versions.extend(job.read_into(&mut files.given)?);
         }
-        let mut tests = Application {
+        let mut tests = ScenarioJobs {
             aim: self.aim.clone(),
             check: self.check.clone(),
-            ..Application::default()
+            ..ScenarioJobs::default()
         };
         for url in &self.requests {
             let request = UserRequest::parse(url, &self.headers, self.expected_text.as_deref());
@@ -311,13 +315,13 @@ impl Rehearsal {
                 .requests
                 .push(request.map_err(|why| Failure::input(format!("request `{url}`: {why}")))?);
         }
-        Ok(Some(Watched {
+        Ok(Some(JobsUnderTest {
             files,
             next_versions,
             tests,
             must_run: !mode.is_app(),
             mode,
-            ..Watched::default()
+            ..JobsUnderTest::default()
         }))
     }
 
@@ -353,7 +357,11 @@ impl Rehearsal {
         let reports = reporter.finish(&outcome).reports;
         outcome?;
         let summary = report::terminal_summary(&reports, false);
-        for kind in [Kind::Assumed, Kind::BootAssumed, Kind::OnlyChecks] {
+        for kind in [
+            RunFindingKind::Assumed,
+            RunFindingKind::BootAssumed,
+            RunFindingKind::OnlyChecks,
+        ] {
             for finding in report::distinct(kind, &reports) {
                 disclose(&finding.to_string());
             }

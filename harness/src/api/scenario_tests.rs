@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use libtest_mimic::{Arguments, Failed, Trial};
-use rehearse_nomad::listing::{self, Depth};
+use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_scenario::scenario::{self, ENDING};
 
 use crate::Rehearsal;
@@ -47,7 +47,7 @@ pub fn run_scenario_tests(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> 
     let mut arguments = Arguments::from_args();
     // Scenarios measure times, which other clusters would change.
     arguments.test_threads.get_or_insert(1);
-    for line in scenario::left_out(folder, Depth::All) {
+    for line in scenario::left_out(folder, ListingDepth::All) {
         eprintln!("{line}");
     }
     let problem = match trials(folder, change) {
@@ -66,7 +66,7 @@ pub fn run_scenario_tests(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> 
 
 fn trials(folder: &Path, change: fn(Rehearsal) -> Rehearsal) -> io::Result<Vec<Trial>> {
     let mut found = Vec::new();
-    for path in listing::files(folder, Depth::All).map_err(|(_, error)| error)? {
+    for path in listing::files(folder, ListingDepth::All).map_err(|(_, error)| error)? {
         let relative = path.strip_prefix(folder).unwrap_or(&path).to_string_lossy();
         if let Some(name) = relative.strip_suffix(ENDING) {
             let (name, path) = (name.replace('/', "::"), path.display().to_string());

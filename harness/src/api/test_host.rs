@@ -1,24 +1,24 @@
 //! A test as the program that calls the library. The test runner shows its lines only if it fails.
 
-use rehearse_cluster::cluster::{Setup, with_methods};
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::cluster::{TestClusterSetup, with_methods};
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::Listener;
+use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::runner::{BusyWatch, TestInputs};
 
 use crate::Failure;
-use crate::host::{Host, Printer, test_inputs};
+use crate::host::{CallingProgram, Printer, test_inputs};
 
 #[derive(Clone)]
 pub(super) struct TestHost {
-    pub(super) setup: Setup,
+    pub(super) setup: TestClusterSetup,
     pub(super) inputs: TestInputs,
 }
 
 impl TestHost {
-    pub(super) fn new(setup: Setup) -> Self {
+    pub(super) fn new(setup: TestClusterSetup) -> Self {
         Self {
             setup,
             inputs: test_inputs(),
@@ -26,8 +26,8 @@ impl TestHost {
     }
 
     /// A signal ends a test at once. A handler would change that for the user's whole program.
-    pub(super) fn host(&self) -> Host<'_> {
-        Host {
+    pub(super) fn host(&self) -> CallingProgram<'_> {
+        CallingProgram {
             environment: &self.setup.environment,
             printer: self,
             interrupted: || Box::pin(std::future::pending()),
@@ -72,12 +72,12 @@ impl Printer for TestHost {
         print(line);
     }
 
-    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync> {
+    fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync> {
         Box::new(Box::new(self.setup.progress()))
     }
 
     /// The steps are in the report.
-    fn listener(&self, _: &str, cluster: &dyn Target) -> Option<Listener> {
+    fn listener(&self, _: &str, cluster: &dyn Target) -> Option<TimelineListener> {
         self.setup.announce(cluster);
         None
     }

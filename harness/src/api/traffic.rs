@@ -5,9 +5,9 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 use rehearse_cluster::Cluster;
-use rehearse_cluster::local::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_scenario::runner::BusyWatch;
-use rehearse_scenario::workload::{Requests, Running, route};
+use rehearse_scenario::workload::{RequestOrigin, RunningWorkload, route};
 use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 
@@ -18,7 +18,7 @@ use crate::{Deployment, Failure};
 /// Requests that are being sent. Dropping this ends them.
 #[must_use = "only `stop` says whether requests were lost"]
 pub struct Traffic {
-    running: Running,
+    running: RunningWorkload,
     machine: BusyWatch,
     cluster: Cluster,
 }
@@ -42,7 +42,9 @@ impl Deployment<'_> {
     /// If the job has no such port, or has it in several groups.
     pub async fn traffic(&self, port: &str, path: &str) -> Result<Traffic, Failure> {
         Ok(Traffic {
-            running: self.route(port, Requests::Get(path.to_owned())).await?,
+            running: self
+                .route(port, RequestOrigin::Get(path.to_owned()))
+                .await?,
             machine: BusyWatch::start(&test_inputs()),
             cluster: self.cluster()?.handle(),
         })
@@ -62,7 +64,7 @@ impl Deployment<'_> {
         let listener = in_background(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))).await?;
         let listener = listener.map_err(Failure::environment)?;
         let address = listener.local_addr().map_err(Failure::environment)?;
-        let running = self.route(port, Requests::From(listener)).await?;
+        let running = self.route(port, RequestOrigin::From(listener)).await?;
         let balancers = &mut self.cluster()?.changes().balancers;
         Ok(balancers
             .entry(key)
@@ -70,7 +72,7 @@ impl Deployment<'_> {
             .0)
     }
 
-    async fn route(&self, port: &str, requests: Requests) -> Result<Running, Failure> {
+    async fn route(&self, port: &str, requests: RequestOrigin) -> Result<RunningWorkload, Failure> {
         let cluster = self.cluster()?.handle();
         let job = self.name.clone();
         let port = port.to_owned();
@@ -78,8 +80,7 @@ impl Deployment<'_> {
             // The cluster's own connections belong to the test's runtime.
             let root = StateRoot::new(&cluster.setup().environment.state_root);
             let opened =
-                DockerCluster::open(cluster.name(), &root, cluster.setup().connect().await?)
-                    .await?;
+                LocalCluster::open(cluster.name(), &root, cluster.setup().connect().await?).await?;
             route(&opened, &job, &port, requests)
                 .await
                 .map_err(Failure::input)

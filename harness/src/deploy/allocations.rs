@@ -3,20 +3,20 @@
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_scenario::job::adapt::json::list;
-use rehearse_scenario::probe::health::{self, Checks, Health};
+use rehearse_scenario::probe::health::{self, AllocationCheckStatus, AllocationHealth};
 use serde_json::Value;
 
 /// Is done when all allocations of a service work, or all of a batch job have finished their work. `job` has all its
 /// fields. `is_deployed` says that a deployment has just succeeded, and so has waited for the checks that it should.
 pub(crate) async fn look(
-    servers: &Directory,
+    servers: &AgentDirectory,
     job: &Value,
     allocs: &[AllocStub],
     is_deployed: bool,
-) -> Result<Look<()>, ApiError> {
+) -> Result<PollOutcome<()>, ApiError> {
     let mut waiting = None;
     let mut with_unread_checks = Vec::new();
     for alloc in allocs {
@@ -24,24 +24,24 @@ pub(crate) async fn look(
             continue;
         }
         let is_main = |task: &str| is_main_task(job, &alloc.task_group, task);
-        match health::judge(alloc, is_main, is_batch(job), &Checks::Pass) {
-            Health::Works if is_batch(job) && !has_ended(alloc) => {
+        match health::judge(alloc, is_main, is_batch(job), &AllocationCheckStatus::Pass) {
+            AllocationHealth::Works if is_batch(job) && !has_ended(alloc) => {
                 waiting = Some(format!("`{}` is running", alloc.name));
             }
-            Health::Works if is_batch(job) || is_deployed => {}
-            Health::Works => with_unread_checks.push(alloc),
-            Health::Fails(why) | Health::Unknown(why) => {
+            AllocationHealth::Works if is_batch(job) || is_deployed => {}
+            AllocationHealth::Works => with_unread_checks.push(alloc),
+            AllocationHealth::Fails(why) | AllocationHealth::Unknown(why) => {
                 let seen = format!("`{}` {why}", alloc.name);
                 // Nomad replaces an allocation that it has stopped itself, e.g. for a drain.
                 if has_ended(alloc) && (!alloc.is_told_to_stop() || is_dead(servers, job).await?) {
-                    return Ok(Look::Never(seen));
+                    return Ok(PollOutcome::Never(seen));
                 }
                 waiting = Some(seen);
             }
         }
     }
     if let Some(seen) = waiting {
-        return Ok(Look::NotYet(seen));
+        return Ok(PollOutcome::NotYet(seen));
     }
 
     for alloc in with_unread_checks {
@@ -52,15 +52,17 @@ pub(crate) async fn look(
                 .find(|companion| companion.product == Product::Consul);
             health::read(&api, consul, &alloc.id).await
         };
-        if let Health::Fails(why) | Health::Unknown(why) = servers.ask_leader(read).await? {
-            return Ok(Look::NotYet(format!("`{}` {why}", alloc.name)));
+        if let AllocationHealth::Fails(why) | AllocationHealth::Unknown(why) =
+            servers.ask_leader(read).await?
+        {
+            return Ok(PollOutcome::NotYet(format!("`{}` {why}", alloc.name)));
         }
     }
-    Ok(Look::Done(()))
+    Ok(PollOutcome::Done(()))
 }
 
 /// Returns why a job does not work, if Nomad reports any trouble. That only explains a result, so an error is left out.
-pub(crate) async fn reasons(servers: &Directory, job: &str) -> Option<String> {
+pub(crate) async fn reasons(servers: &AgentDirectory, job: &str) -> Option<String> {
     let read = servers.ask_leader(|api| async move { api.reasons(job).await });
     let reasons: Vec<String> = read.await.ok()?.iter().map(ToString::to_string).collect();
     if reasons.is_empty() {
@@ -70,7 +72,7 @@ pub(crate) async fn reasons(servers: &Directory, job: &str) -> Option<String> {
 }
 
 /// Returns Vault, and the Consul agent on the machine of this server.
-pub(super) fn companions_beside(servers: &Directory, server: &Api) -> Vec<Companion> {
+pub(super) fn companions_beside(servers: &AgentDirectory, server: &Api) -> Vec<Companion> {
     let mut companions = servers.companions().to_vec();
     companions.retain(|companion| match &companion.machine {
         Some(machine) => servers
@@ -115,7 +117,7 @@ fn is_replaced(job: &Value, alloc: &AllocStub, all: &[AllocStub]) -> bool {
     })
 }
 
-async fn is_dead(servers: &Directory, job: &Value) -> Result<bool, ApiError> {
+async fn is_dead(servers: &AgentDirectory, job: &Value) -> Result<bool, ApiError> {
     let id = job["ID"].as_str().unwrap_or_default();
     match servers
         .ask_leader(|api| async move { api.job(id).await })

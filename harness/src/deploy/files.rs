@@ -12,11 +12,11 @@ use rehearse_nomad::listing::is_ignored;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
-use rehearse_plan::job_check::JobText;
-use rehearse_scenario::job::adapt::{self, ClusterFeatures, Shape};
+use rehearse_plan::job_check::JobSourceText;
+use rehearse_scenario::job::adapt::{self, ClusterFeatures, ClusterShape};
 
 use super::launch::{self, JobCluster, JobInputs};
-use super::{Candidate, UserJob, ValuesFor};
+use super::{FittedUserJob, UserJob, VariableRecipients};
 use crate::failure::Failure;
 
 /// Maximum number of jobs that are read or followed at the same time: each needs a connection to a server.
@@ -24,13 +24,13 @@ pub const PARALLEL: usize = 32;
 
 /// Job files, and the values of their variables.
 #[derive(Default)]
-pub struct Files {
+pub struct UserJobFiles {
     /// The jobs, in the order of the options.
     pub jobs: Vec<UserJob>,
     pub given: JobInputs,
 }
 
-impl Files {
+impl UserJobFiles {
     /// Returns the values that the jobs get.
     pub(crate) fn secrets(&self) -> RunSecrets {
         let mut secrets = self.given.secrets();
@@ -44,7 +44,7 @@ impl Files {
     pub fn find(patterns: &[String], given: JobInputs) -> Result<Self, Failure> {
         let mut jobs = Vec::new();
         for path in files(patterns)? {
-            for job in UserJob::read(&path, &given, ValuesFor::SeveralJobs)? {
+            for job in UserJob::read(&path, &given, VariableRecipients::SeveralJobs)? {
                 // A file may be named, and also be in a folder.
                 if !jobs.iter().any(|other: &UserJob| {
                     other.name() == job.name() && other.source.text == job.source.text
@@ -61,7 +61,7 @@ impl Files {
         let jobs = self.jobs.iter().map(|job| &job.source);
         paths
             .iter()
-            .flat_map(|path| JobText::left_out(path.as_ref(), jobs.clone()))
+            .flat_map(|path| JobSourceText::left_out(path.as_ref(), jobs.clone()))
             .collect()
     }
 
@@ -80,7 +80,7 @@ impl Files {
             .policies
             .retain(|[job, ..]| left_out.iter().all(|other| other.id != *job));
         production.volume_clients.retain(|volume, _| {
-            let uses_it = |job: &adapt::Profile| job.volumes.contains(volume);
+            let uses_it = |job: &adapt::JobProfile| job.volumes.contains(volume);
             kept.iter().any(uses_it) || !left_out.iter().any(uses_it)
         });
         others
@@ -89,7 +89,8 @@ impl Files {
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
     pub fn adapt_cluster(&self, request: &mut ClusterRequest) {
         let may_grow = request.fixed_count(Role::Client).is_none();
-        Shape::of_files(self.jobs.iter().map(|job| &job.file)).apply(&mut request.spec, may_grow);
+        ClusterShape::of_files(self.jobs.iter().map(|job| &job.file))
+            .apply(&mut request.spec, may_grow);
         if !request.companions.secrets.is_empty() {
             let jobs = Vec::from_iter(self.jobs.iter().filter_map(|job| job.file.to_json()));
             adapt::place_secrets(&mut request.companions.secrets, &jobs);
@@ -160,7 +161,7 @@ impl Files {
         &self,
         site: &JobCluster<'_>,
         next_versions: &[UserJob],
-    ) -> Result<Vec<Result<Candidate, Failure>>, Failure> {
+    ) -> Result<Vec<Result<FittedUserJob, Failure>>, Failure> {
         let mut offer = self.given.offer(site)?;
         Box::pin(launch::provide_files(site, self)).await?;
         let files: Vec<&UserJob> = self.jobs.iter().chain(next_versions).collect();
@@ -172,7 +173,7 @@ impl Files {
             .map(|file| launch::fitted(site, file, offer.clone()))
             .collect();
         let mut results: Vec<_> = stream::iter(fitting).buffered(PARALLEL).collect().await;
-        if results.iter().flatten().any(Candidate::has_containers)
+        if results.iter().flatten().any(FittedUserJob::has_containers)
             && let Some(why) = Box::pin(site.target.container_failure()).await
         {
             return Err(Failure::environment(format!(
@@ -218,7 +219,7 @@ impl Files {
     async fn provide(
         &self,
         site: &JobCluster<'_>,
-        candidate: &mut Candidate,
+        candidate: &mut FittedUserJob,
         offer: &ClusterFeatures,
     ) -> Result<(), Failure> {
         launch::provide(site, &mut candidate.fitted, offer).await?;
@@ -237,7 +238,7 @@ impl Files {
     fn fit_to_each_other(
         &self,
         files: &[&UserJob],
-        results: &mut [Result<Candidate, Failure>],
+        results: &mut [Result<FittedUserJob, Failure>],
         offer: &ClusterFeatures,
     ) -> Result<(), Failure> {
         let (mut first, mut next, mut lines) = (Vec::new(), Vec::new(), Vec::new());

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_scenario::job::adapt::{
-    self, ChangeKind, ClusterFeatures, Fact, FittedJob, JobChange, JobDiff, ParsedJob,
+    self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange, JobDiff, ParsedJob,
 };
-use rehearse_scenario::job_test::{Application, Lines, OwnJob};
+use rehearse_scenario::job_test::{JobSettingLocations, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;
@@ -16,15 +16,15 @@ use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
 
 #[derive(Clone)]
-pub struct Candidate {
+pub struct FittedUserJob {
     pub fitted: FittedJob,
-    pub(crate) lines: Lines,
+    pub(crate) lines: JobSettingLocations,
     /// The warnings of `job check`, and those about the change of `--since`.
-    pub(crate) remarks: Vec<Finding>,
+    pub(crate) remarks: Vec<RunFinding>,
 }
 
 /// Returns for each job what a run would find wrong before it starts, as far as that needs no cluster.
-pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
+pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
     let features = ClusterFeatures::default();
     let lines = Vec::from_iter(jobs.iter().map(UserJob::lines));
     let mut fitted = Vec::new();
@@ -44,7 +44,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
     );
     let mut flaws = Vec::new();
     for (fitted, lines) in fitted.into_iter().zip(lines) {
-        let job = Candidate {
+        let job = FittedUserJob {
             fitted,
             lines,
             remarks: Vec::new(),
@@ -54,14 +54,18 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<Finding>> {
             .chain(job.changes(ChangeKind::Warning));
         flaws.push(
             changes
-                .map(|change| Kind::Warning.with(&change.what).at(job.place(change)))
+                .map(|change| {
+                    RunFindingKind::Warning
+                        .with(&change.what)
+                        .at(job.place(change))
+                })
                 .collect(),
         );
     }
     flaws
 }
 
-impl Candidate {
+impl FittedUserJob {
     pub(crate) fn has_containers(&self) -> bool {
         adapt::has_containers(&self.fitted.written)
     }
@@ -70,7 +74,7 @@ impl Candidate {
         self.lines.outline.place(&change.spot)
     }
 
-    fn facts(&self) -> impl Iterator<Item = (&JobChange, &Fact)> {
+    fn facts(&self) -> impl Iterator<Item = (&JobChange, &Assumption)> {
         self.fitted
             .changes
             .all()
@@ -82,7 +86,7 @@ impl Candidate {
     }
 
     /// Returns the assumptions that the user has not confirmed, each at its first place.
-    pub fn assumptions(&self, given: &JobInputs) -> Vec<Finding> {
+    pub fn assumptions(&self, given: &JobInputs) -> Vec<RunFinding> {
         let (mut named, mut findings) = (Vec::new(), Vec::new());
         for (change, fact) in self.facts() {
             if !fact.is_confirmed_by(&given.production.facts) && !named.contains(&fact) {
@@ -104,7 +108,7 @@ impl Candidate {
         for (spot, fact) in self.fitted.new_assumptions(old, diff) {
             if !fact.is_confirmed_by(&given.production.facts) {
                 let mut warning = fact.finding(diff.place_near(&spot));
-                warning.kind = Kind::Warning;
+                warning.kind = RunFindingKind::Warning;
                 self.remarks.push(warning.after("the change assumes that "));
             }
         }
@@ -113,7 +117,7 @@ impl Candidate {
     /// A value that was made up for a variable is not the user's mistake.
     fn is_about_made_up_value(&self, mistake: &JobChange) -> bool {
         self.facts().any(|(_, fact)| match fact {
-            Fact::JobVariable(name, value) => {
+            Assumption::JobVariable(name, value) => {
                 mistake.quotes(value) && self.lines.outline.uses_variable(&mistake.spot, name)
             }
             _ => false,
@@ -125,15 +129,18 @@ impl Candidate {
         all.filter(move |change| change.kind == kind && !self.is_about_made_up_value(change))
     }
 
-    fn finding(&self, kind: Kind, change: &JobChange) -> Finding {
+    fn finding(&self, kind: RunFindingKind, change: &JobChange) -> RunFinding {
         kind.with(&change.what)
             .naming(self.place(change))
             .at_all(&change.other_place)
     }
 
-    pub fn mistakes(&self) -> Vec<Finding> {
+    pub fn mistakes(&self) -> Vec<RunFinding> {
         self.changes(ChangeKind::Mistake)
-            .map(|change| self.finding(Kind::Problem, change).of_job(self.fitted.id()))
+            .map(|change| {
+                self.finding(RunFindingKind::Problem, change)
+                    .of_job(self.fitted.id())
+            })
             .collect()
     }
 
@@ -142,19 +149,19 @@ impl Candidate {
         self.lines.substitutes = self.fitted.substitutes(&self.lines.outline);
     }
 
-    pub fn warnings(&self) -> Vec<Finding> {
+    pub fn warnings(&self) -> Vec<RunFinding> {
         let own = self
             .changes(ChangeKind::Warning)
-            .map(|change| self.finding(Kind::Warning, change));
+            .map(|change| self.finding(RunFindingKind::Warning, change));
         own.chain(self.remarks.iter().cloned()).collect()
     }
 
     /// Returns all that a report must say about the job, except for its mistakes.
-    pub(crate) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = Finding> {
+    pub(crate) fn findings(&self, given: &JobInputs) -> impl Iterator<Item = RunFinding> {
         let mut findings = self.warnings();
         findings.extend(self.assumptions(given));
         for difference in self.fitted.changes.differences() {
-            findings.push(Kind::Changed.with(difference.to_string()));
+            findings.push(RunFindingKind::Changed.with(difference.to_string()));
         }
         findings
             .into_iter()
@@ -167,7 +174,7 @@ impl Candidate {
         let replaced: Vec<_> = self
             .facts()
             .filter_map(|(change, fact)| match fact {
-                Fact::Program(why)
+                Assumption::Program(why)
                     if !first
                         .stand_ins
                         .iter()
@@ -191,7 +198,7 @@ impl Candidate {
     pub(crate) fn check(&self, given: &JobInputs) -> Result<(), Failure> {
         let mut problems = Vec::new();
         for (change, fact) in self.facts() {
-            if let (Fact::Program(why), Some(rule)) = (fact, given.no_stand_ins) {
+            if let (Assumption::Program(why), Some(rule)) = (fact, given.no_stand_ins) {
                 problems.push(format!(
                     "{}: task `{}` cannot run its own program here, and {rule}: {why}",
                     self.place(change),
@@ -200,7 +207,7 @@ impl Candidate {
             }
         }
         if let Some(method) = given.no_assumptions {
-            for Finding { text, .. } in self.assumptions(given) {
+            for RunFinding { text, .. } in self.assumptions(given) {
                 problems.push(format!(
                     "`{method}` does not allow the assumption that {text}"
                 ));
@@ -222,12 +229,12 @@ impl Candidate {
         given: &JobInputs,
         since: Duration,
     ) -> Option<(String, Vec<String>)> {
-        let job = OwnJob::new(self.fitted.job.clone(), None, &[], 1)
-            .with_lines(self.lines.clone(), Lines::default());
-        let application = Application {
+        let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
+            .with_lines(self.lines.clone(), JobSettingLocations::default());
+        let application = ScenarioJobs {
             jobs: vec![job],
             mistakes: self.mistakes(),
-            ..Application::default()
+            ..ScenarioJobs::default()
         };
         let mut secrets = given.secrets();
         crate::secrets::add_names(&mut secrets, &self.fitted.job);

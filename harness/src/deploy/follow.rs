@@ -4,8 +4,8 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_scenario::mutex::lock;
 use tokio::sync::Notify;
 
@@ -18,7 +18,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 
 /// The result for a job.
 #[derive(Debug)]
-pub enum Ending {
+pub enum FollowedJobResult {
     /// All allocations work, or have finished their work.
     Succeeded,
     /// The canaries are healthy, and the user must promote them.
@@ -34,7 +34,7 @@ pub enum Ending {
 }
 
 struct Follower<'a> {
-    servers: &'a Directory,
+    servers: &'a AgentDirectory,
     launched: &'a Launched,
     print: &'a (dyn Fn(&str) + Sync),
     progress: Mutex<JobProgress>,
@@ -45,11 +45,11 @@ struct Follower<'a> {
 
 /// Follows a job for at most `within`, and passes a line about each change to `print`.
 pub async fn follow(
-    servers: &Directory,
+    servers: &AgentDirectory,
     launched: &Launched,
     within: Duration,
     print: &(dyn Fn(&str) + Sync),
-) -> Ending {
+) -> FollowedJobResult {
     let follower = Follower {
         servers: &servers.in_namespace(&launched.name.namespace),
         launched,
@@ -61,23 +61,23 @@ pub async fn follow(
     let stage = tokio::select! {
         biased;
         stage = follower.wait_for_result() => stage,
-        error = follower.read_events() => return Ending::Unknown(error.to_string()),
+        error = follower.read_events() => return FollowedJobResult::Unknown(error.to_string()),
         () = poll::rest(within) => {
             let last_seen = lock(&follower.progress).last_seen().unwrap_or_default();
             let reason = follower.reason().await;
             let reason = reason.map(|reason| format!("; {reason}")).unwrap_or_default();
-            return Ending::Unknown(format!("no result within {within:?}{last_seen}{reason}"));
+            return FollowedJobResult::Unknown(format!("no result within {within:?}{last_seen}{reason}"));
         }
     };
 
     match stage {
-        Stage::Placed { .. } => Ending::Succeeded,
-        Stage::WaitsForPromotion => Ending::WaitsForPromotion,
+        Stage::Placed { .. } => FollowedJobResult::Succeeded,
+        Stage::WaitsForPromotion => FollowedJobResult::WaitsForPromotion,
         Stage::Failed => {
             let last_seen = lock(&follower.progress).cause.take();
             match follower.reason().await {
-                Some(reason) => Ending::Failed { reason, last_seen },
-                None => Ending::Failed {
+                Some(reason) => FollowedJobResult::Failed { reason, last_seen },
+                None => FollowedJobResult::Failed {
                     reason: last_seen.unwrap_or_else(|| "Nomad gives no reason".to_owned()),
                     last_seen: None,
                 },
@@ -109,9 +109,9 @@ impl Follower<'_> {
         let allocs = lock(&self.progress).allocations();
         let look = allocations::look(self.servers, &self.launched.whole, &allocs, is_deployed);
         let (result, flaw) = match look.await {
-            Ok(Look::Done(())) => return Some(stage),
-            Ok(Look::Never(flaw)) => (Some(Stage::Failed), flaw),
-            Ok(Look::NotYet(flaw) | Look::Silent(flaw)) => (None, flaw),
+            Ok(PollOutcome::Done(())) => return Some(stage),
+            Ok(PollOutcome::Never(flaw)) => (Some(Stage::Failed), flaw),
+            Ok(PollOutcome::NotYet(flaw) | PollOutcome::Silent(flaw)) => (None, flaw),
             Err(error) => (None, error.to_string()),
         };
         *lock(&self.flaw) = Some(flaw);

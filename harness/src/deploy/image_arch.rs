@@ -1,20 +1,20 @@
 //! Checks that a job's images exist for the architecture of the clients. The engine would run an image of any
 //! architecture that it can, also for an emulated client.
 
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::job::adapt::{self, Fact, FittedJob, Image};
+use rehearse_scenario::job::adapt::{self, Assumption, FittedJob, TaskImage};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::step::Step;
 
 enum Mismatch {
     Mistake(String),
-    Assumption(Fact),
+    Assumption(Assumption),
 }
 
-async fn mismatch(cluster: &DockerCluster, image: &Image) -> Option<Mismatch> {
+async fn mismatch(cluster: &LocalCluster, image: &TaskImage) -> Option<Mismatch> {
     let name = &image.name;
     let clients = super::nodes(cluster);
     let (client, docker) = (clients.first()?, cluster.docker());
@@ -40,7 +40,7 @@ async fn mismatch(cluster: &DockerCluster, image: &Image) -> Option<Mismatch> {
     }
     // A client's pull gets the image for the engine's own architecture.
     let ran = local.or_else(|| client.emulated.then(|| "its own architecture".to_owned()))?;
-    Some(Mismatch::Assumption(Fact::ImageArch([
+    Some(Mismatch::Assumption(Assumption::ImageArch([
         name.clone(),
         client.arch.to_string(),
         ran,
@@ -49,8 +49,8 @@ async fn mismatch(cluster: &DockerCluster, image: &Image) -> Option<Mismatch> {
 
 /// Checks the images of one of the user's jobs. `is_named` says whether the user has named the clients' architecture.
 pub(super) async fn check_job(
-    cluster: &DockerCluster,
-    images: &[Image],
+    cluster: &LocalCluster,
+    images: &[TaskImage],
     is_named: bool,
     job: &mut FittedJob,
 ) {
@@ -74,7 +74,7 @@ pub(super) async fn check_job(
 }
 
 /// Checks the jobs that a scenario submits itself.
-pub(crate) async fn check_steps(cluster: &DockerCluster, steps: &[Step], request: &mut RunRequest) {
+pub(crate) async fn check_steps(cluster: &LocalCluster, steps: &[Step], request: &mut RunRequest) {
     let mut open = Vec::from_iter(steps);
     while let Some(step) = open.pop() {
         match step {
@@ -85,11 +85,12 @@ pub(crate) async fn check_steps(cluster: &DockerCluster, steps: &[Step], request
                     .unwrap_or_default();
                 for image in &images {
                     match mismatch(cluster, image).await {
-                        Some(Mismatch::Mistake(why)) => {
-                            request.mistakes.push(Kind::Problem.with(why).of_job(name))
-                        }
+                        Some(Mismatch::Mistake(why)) => request
+                            .mistakes
+                            .push(RunFindingKind::Problem.with(why).of_job(name)),
                         Some(Mismatch::Assumption(fact)) => {
-                            let assumed = Kind::Assumed.with(fact.statement()).of_job(name);
+                            let assumed =
+                                RunFindingKind::Assumed.with(fact.statement()).of_job(name);
                             let remedy = "To test it, pull the image with `--platform`";
                             request.findings.push(assumed.with_remedy(". ", remedy));
                         }

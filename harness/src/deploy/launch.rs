@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::time::Duration;
 
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_nomad::client::types::{Job, JobRegistered};
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Pull;
@@ -17,22 +17,23 @@ use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
 use rehearse_scenario::guard::JobName;
 use rehearse_scenario::job::adapt::{
-    self, ClusterFeatures, Fact, FittedJob, ParsedJob, Prepared, Production, Spot, Variables,
+    self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
+    PreparedJobFile, ProductionFacts,
 };
 use serde_json::Value;
 
 use super::allocations::companions_beside;
 use super::pull::{Pulls, pull_images};
-use super::{Candidate, Files, UserJob};
+use super::{FittedUserJob, UserJob, UserJobFiles};
 use crate::failure::Failure;
 use crate::secrets::add_texts;
 
 /// A cluster that runs jobs.
 pub struct JobCluster<'c> {
     /// The cluster itself.
-    pub target: &'c DockerCluster,
+    pub target: &'c LocalCluster,
     /// The agents of its first region.
-    pub servers: Directory,
+    pub servers: AgentDirectory,
     /// The drivers and services that it offers.
     pub offer: ClusterFeatures,
     /// Gets a line about each long wait, e.g. for an image.
@@ -43,11 +44,13 @@ pub struct JobCluster<'c> {
 impl<'c> JobCluster<'c> {
     /// Asks a cluster what it offers to jobs. `timeout` is the limit for each request: large jobs take long to parse.
     pub async fn look(
-        cluster: &'c DockerCluster,
+        cluster: &'c LocalCluster,
         timeout: Duration,
         progress: &'c (dyn Fn(&str) + Sync),
     ) -> Result<Self, Failure> {
-        let servers = Directory::of(cluster).of_region(None).with_timeout(timeout);
+        let servers = AgentDirectory::of(cluster)
+            .of_region(None)
+            .with_timeout(timeout);
         let mut offer = servers
             .ask_leader(|api| async move { ClusterFeatures::look(&api).await })
             .await
@@ -67,7 +70,7 @@ impl<'c> JobCluster<'c> {
 
     /// Like [`Self::look`], but all jobs run in `default`, where the steps of a scenario expect them.
     pub(crate) async fn for_scenario(
-        cluster: &'c DockerCluster,
+        cluster: &'c LocalCluster,
         timeout: Duration,
         progress: &'c (dyn Fn(&str) + Sync),
     ) -> Result<Self, Failure> {
@@ -78,7 +81,7 @@ impl<'c> JobCluster<'c> {
 }
 
 /// Returns the names of all namespaces.
-pub(crate) async fn namespaces(servers: &Directory) -> Result<BTreeSet<String>, ApiError> {
+pub(crate) async fn namespaces(servers: &AgentDirectory) -> Result<BTreeSet<String>, ApiError> {
     let list =
         |api: Api| async move { api.get::<Vec<Value>>("namespaces", &Query::default()).await };
     let listed = servers.ask_leader(list).await?.value;
@@ -102,7 +105,7 @@ pub struct Launched {
 pub struct JobInputs {
     /// Values of the file's variables.
     pub values: Values,
-    pub production: Production,
+    pub production: ProductionFacts,
     /// Why a job that needs a stand-in is refused, as a part of the message.
     pub no_stand_ins: Option<&'static str>,
     /// The method because of which assumptions are refused.
@@ -208,7 +211,7 @@ impl JobInputs {
         // Agents from `--from` have no way out.
         offer.no_downloads = spec.pull == Pull::Never || spec.adoption.is_some();
         offer.spec = Some(spec.clone());
-        offer.production = Production {
+        offer.production = ProductionFacts {
             volume_clients: self.clients_of_volumes(site)?,
             ..self.production.clone()
         };
@@ -221,13 +224,13 @@ pub(super) async fn fitted(
     site: &JobCluster<'_>,
     user_job: &UserJob,
     mut offer: ClusterFeatures,
-) -> Result<Candidate, Failure> {
+) -> Result<FittedUserJob, Failure> {
     let (UserJob { source, file, .. }, is_simulated) = (user_job, site.target.engine().simulated);
     let lines = user_job.lines();
     let remarks = user_job.check(&site.target.record().version, is_simulated)?;
     let (name, written) = (&source.name, &source.text);
     let wrong = |errors: Vec<jobspec::JobspecError>| super::wrong(name, Some(written), &errors);
-    let Prepared {
+    let PreparedJobFile {
         text, values, job, ..
     } = &file.prepared;
     let mut draft = if let Some(job) = job {
@@ -258,9 +261,11 @@ pub(super) async fn fitted(
     let is_named = offer.production.has_client_arch;
     super::image_arch::check_job(site.target, &images, is_named, &mut fitted).await;
     if let Some((_, what)) = unrendered::find(name, written) {
-        fitted.changes.assume(Spot::default(), Fact::Rendered, what);
+        fitted
+            .changes
+            .assume(JobSettingPath::default(), Assumption::Rendered, what);
     }
-    Ok(Candidate {
+    Ok(FittedUserJob {
         fitted,
         lines,
         remarks,
@@ -329,7 +334,10 @@ pub(super) async fn provide(
 
 /// Copies the user's files to the clients. A container mounts them from a client's data, and only a program without one
 /// needs them at their own path.
-pub(super) async fn provide_files(site: &JobCluster<'_>, files: &Files) -> Result<(), Failure> {
+pub(super) async fn provide_files(
+    site: &JobCluster<'_>,
+    files: &UserJobFiles,
+) -> Result<(), Failure> {
     for (target, local) in &files.given.production.files {
         let mut copies = vec![(adapt::place_of_copy(target), true)];
         let mut jobs = files.jobs.iter().filter_map(|job| job.file.to_json());
@@ -379,10 +387,10 @@ fn for_namespace_here(rules: &str, job: &FittedJob) -> String {
 
 /// Creates the variables that the user has set in each of these namespaces.
 pub(crate) async fn provide_given(
-    cluster: &DockerCluster,
-    servers: &Directory,
+    cluster: &LocalCluster,
+    servers: &AgentDirectory,
     namespaces: &BTreeSet<String>,
-    variables: &Variables,
+    variables: &NomadVariables,
 ) -> Result<(), Failure> {
     for namespace in namespaces {
         let create = |api: Api| async move {
@@ -398,7 +406,7 @@ pub(crate) async fn provide_given(
 
 /// Returns what turns an error of a cluster into a failure.
 fn cluster_failure<E: Error + Send + Sync + 'static>(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
 ) -> impl Fn(E) -> Failure {
     |error| Failure::environment(error).hint(format!("rehearse status {}", cluster.name()))
 }
@@ -425,7 +433,7 @@ async fn missing_programs(site: &JobCluster<'_>, programs: BTreeSet<String>) -> 
 pub async fn register(
     site: &JobCluster<'_>,
     name: &str,
-    Candidate { fitted, lines, .. }: &Candidate,
+    FittedUserJob { fitted, lines, .. }: &FittedUserJob,
 ) -> Result<Launched, Failure> {
     let id = fitted.id();
     let body = &serde_json::json!({ "Job": fitted.job, "Submission": lines.submission });

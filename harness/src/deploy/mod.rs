@@ -17,13 +17,13 @@ use std::time::Duration;
 
 use rehearse_jobspec::jobspec::{JobspecError, Problem};
 
-pub use self::files::Files;
-pub use self::fitted_job::{Candidate, flaws};
-pub use self::follow::{Ending, follow};
+pub use self::files::UserJobFiles;
+pub use self::fitted_job::{FittedUserJob, flaws};
+pub use self::follow::{FollowedJobResult, follow};
 pub use self::named::{all_jobs, find_job};
 pub use self::progress::has_canaries;
-pub use self::start::{Jobs, Outcome, exit_code};
-pub use self::user_job::{UserJob, ValuesFor, read_values};
+pub use self::start::{JobStartOutcome, JobsToStart, exit_code};
+pub use self::user_job::{UserJob, VariableRecipients, read_values};
 use rehearse_nomad::target::{AgentInfo, Target};
 
 use crate::excerpt::Excerpts;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spelling::suggest;
 use rehearse_scenario::guard::JobName;
 use rehearse_scenario::job::adapt::json::text;
@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::failure::Failure;
 
 /// Returns the jobs of all namespaces.
-pub async fn all_jobs(servers: &Directory) -> Result<BTreeSet<JobName>, ApiError> {
+pub async fn all_jobs(servers: &AgentDirectory) -> Result<BTreeSet<JobName>, ApiError> {
     let list = |api: Api| async move {
         api.in_namespace("*")
             .get_pages("jobs", &Query::default())

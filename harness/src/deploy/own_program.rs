@@ -1,6 +1,6 @@
 //! Puts the programs that a test has built into its job.
 
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::causes::with_causes;
 use rehearse_scenario::job::adapt::ParsedJob;
 
@@ -10,7 +10,7 @@ use crate::failure::Failure;
 pub(super) async fn put_into(
     draft: &mut ParsedJob,
     job: &UserJob,
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
 ) -> Result<(), Failure> {
     for (task, program) in &job.programs {
         let refused = |why: String| {

@@ -3,10 +3,10 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, Login};
+use rehearse_cluster::docker::{DockerError, DockerErrorKind, ImageFacts, RegistryLogin};
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::Pull;
-use rehearse_scenario::job::adapt::{self, ClusterFeatures, Image};
+use rehearse_scenario::job::adapt::{self, ClusterFeatures, TaskImage};
 use rehearse_scenario::mutex::lock;
 use tokio::sync::OnceCell;
 
@@ -21,10 +21,10 @@ type SharedResult = Arc<OnceCell<Result<(), DockerError>>>;
 
 /// The pulls that have begun. All tasks with the same image and login share one.
 #[derive(Default)]
-pub(super) struct Pulls(Mutex<Vec<(Image, SharedResult)>>);
+pub(super) struct Pulls(Mutex<Vec<(TaskImage, SharedResult)>>);
 
 impl Pulls {
-    fn of(&self, image: &Image) -> SharedResult {
+    fn of(&self, image: &TaskImage) -> SharedResult {
         let mut all = lock(&self.0);
         if let Some((_, result)) = all.iter().find(|(other, _)| other == image) {
             return Arc::clone(result);
@@ -40,7 +40,7 @@ impl Pulls {
 pub(super) async fn pull_images(
     site: &JobCluster<'_>,
     file: &str,
-    images: Vec<Image>,
+    images: Vec<TaskImage>,
     offer: &mut ClusterFeatures,
 ) -> Result<(), Failure> {
     for image in images {
@@ -61,7 +61,11 @@ pub(super) async fn pull_images(
             offer.no_image.insert(image.name, why.to_owned());
             continue;
         }
-        if image.login.as_ref().is_some_and(adapt::Login::is_of_client) {
+        if image
+            .login
+            .as_ref()
+            .is_some_and(adapt::TaskImageLogin::is_of_client)
+        {
             continue;
         }
         let result = site.pulls.of(&image);
@@ -70,7 +74,7 @@ pub(super) async fn pull_images(
         };
         let why = error.source.to_string();
         if error.trouble == DockerErrorKind::Permission
-            && let Some(adapt::Login { user, .. }) = &image.login
+            && let Some(adapt::TaskImageLogin { user, .. }) = &image.login
         {
             return Err(Failure::input(format!(
                 "{file}: the registry of `{name}` rejects the password of `{user}` in `auth`: {why}"
@@ -84,15 +88,15 @@ pub(super) async fn pull_images(
     Ok(())
 }
 
-pub(super) fn login(image: &Image) -> Option<Login> {
-    image.login.clone().map(|login| Login {
+pub(super) fn login(image: &TaskImage) -> Option<RegistryLogin> {
+    image.login.clone().map(|login| RegistryLogin {
         user: login.user,
         secret: login.password,
     })
 }
 
 /// Pulls an image, and prints the progress and the reason of a failure.
-async fn pull(site: &JobCluster<'_>, image: &Image) -> Result<(), DockerError> {
+async fn pull(site: &JobCluster<'_>, image: &TaskImage) -> Result<(), DockerError> {
     let (name, docker) = (&image.name, site.target.docker());
     (site.progress)(&format!("pulling `{name}`"));
     let last_message = Mutex::new(Instant::now());

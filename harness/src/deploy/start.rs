@@ -3,16 +3,16 @@
 use std::time::{Duration, Instant};
 
 use futures::stream::{self, StreamExt as _};
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::guard::JobName;
-use rehearse_scenario::job::adapt::Difference;
+use rehearse_scenario::job::adapt::JobDifference;
 use serde::Serialize;
 
-use super::files::{Files, PARALLEL};
+use super::files::{PARALLEL, UserJobFiles};
 use super::launch::{self, JobCluster};
-use super::{Candidate, Ending, UserJob, follow};
+use super::{FittedUserJob, FollowedJobResult, UserJob, follow};
 use crate::failure::Failure;
 
 /// The result for a job.
@@ -32,7 +32,7 @@ pub enum State {
 
 /// The result for a job file.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Outcome {
+pub struct JobStartOutcome {
     pub file: String,
     /// The job's ID, if its file could be read.
     pub job: Option<String>,
@@ -46,7 +46,7 @@ pub struct Outcome {
     /// Tasks that the built-in web server replaces.
     pub stand_ins: Vec<String>,
     /// Changes compared with the file.
-    pub differences: Vec<Difference>,
+    pub differences: Vec<JobDifference>,
     /// What must be true in production.
     pub assumptions: Vec<String>,
     /// The lines to print below the reason.
@@ -55,19 +55,19 @@ pub struct Outcome {
 }
 
 /// The jobs to run, once there is a cluster.
-pub struct Jobs {
-    pub files: Files,
+pub struct JobsToStart {
+    pub files: UserJobFiles,
     /// How long to wait for each.
     pub within: Duration,
 }
 
-impl Jobs {
+impl JobsToStart {
     /// Runs the jobs on the cluster, and waits for each result.
     pub async fn start(
         self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<Vec<Outcome>, Failure> {
+    ) -> Result<Vec<JobStartOutcome>, Failure> {
         if self.files.jobs.is_empty() {
             return Ok(Vec::new());
         }
@@ -82,11 +82,11 @@ impl Jobs {
         &self,
         site: &JobCluster<'_>,
         file: &UserJob,
-        job: Result<Candidate, Failure>,
-    ) -> Outcome {
-        let mut outcome = Outcome {
+        job: Result<FittedUserJob, Failure>,
+    ) -> JobStartOutcome {
+        let mut outcome = JobStartOutcome {
             file: file.name().to_owned(),
-            ..Outcome::default()
+            ..JobStartOutcome::default()
         };
         let ended = match job {
             Ok(job) => self.run_job(site, file, job, &mut outcome).await,
@@ -102,8 +102,8 @@ impl Jobs {
         &self,
         site: &JobCluster<'_>,
         file: &UserJob,
-        candidate: Candidate,
-        outcome: &mut Outcome,
+        candidate: FittedUserJob,
+        outcome: &mut JobStartOutcome,
     ) -> Result<(), Failure> {
         let (adapted, given) = (&candidate.fitted, &self.files.given);
         outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
@@ -131,13 +131,15 @@ impl Jobs {
         let ending = follow(&site.servers, &launched, within, &print).await;
         outcome.after_ms = start.elapsed().as_millis();
         (outcome.state, outcome.reason) = match ending {
-            Ending::Succeeded | Ending::WaitsForPromotion => (State::Up, None),
-            Ending::Failed {
+            FollowedJobResult::Succeeded | FollowedJobResult::WaitsForPromotion => {
+                (State::Up, None)
+            }
+            FollowedJobResult::Failed {
                 reason,
                 last_seen: Some(line),
             } => (State::Failed, Some(format!("{reason}; last seen: {line}"))),
-            Ending::Failed { reason, .. } => (State::Failed, Some(reason)),
-            Ending::Unknown(why) => (State::NotSettled, Some(why)),
+            FollowedJobResult::Failed { reason, .. } => (State::Failed, Some(reason)),
+            FollowedJobResult::Unknown(why) => (State::NotSettled, Some(why)),
         };
         if outcome.state != State::Up {
             outcome.explain(candidate.explain(site, given, start.elapsed()).await);
@@ -153,7 +155,7 @@ fn healthy_time(job: &serde_json::Value) -> Duration {
     Duration::from_nanos(times.max().unwrap_or(0))
 }
 
-impl Outcome {
+impl JobStartOutcome {
     /// Puts a diagnosis first. The reason that was observed moves below it.
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
         if let Some((cause, mut details)) = explanation {
@@ -199,7 +201,7 @@ impl Outcome {
 }
 
 /// Returns the exit code of a successful `up`, which depends on its jobs.
-pub fn exit_code(outcomes: &[Outcome]) -> Exit {
+pub fn exit_code(outcomes: &[JobStartOutcome]) -> Exit {
     let has = |state| outcomes.iter().any(|outcome| outcome.state == state);
     if has(State::Failed) {
         Exit::Failed

@@ -6,10 +6,12 @@ use std::path::{Path, PathBuf};
 use rehearse_cluster::engine::{DEFAULT_VERSION, release};
 use rehearse_jobspec::jobspec::{Values, ValuesFile};
 use rehearse_nomad::advisories;
-use rehearse_nomad::finding::{Finding, Kind};
-use rehearse_plan::job_check::{self, About, CheckOptions, JobText, Severity, unrendered};
-use rehearse_scenario::job::adapt::{JobFile, JobSettings, Outline, Profile};
-use rehearse_scenario::job_test::Lines;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_plan::job_check::{
+    self, CheckOptions, JobFindingSeverity, JobFindingSubject, JobSourceText, unrendered,
+};
+use rehearse_scenario::job::adapt::{JobProfile, JobSettings, JobSourceMap, ParsedJobFile};
+use rehearse_scenario::job_test::JobSettingLocations;
 use semver::Version;
 
 use super::launch::JobInputs;
@@ -20,8 +22,8 @@ use crate::secrets::hide_value_of;
 
 /// A job that was read and parsed.
 pub struct UserJob {
-    pub source: JobText,
-    pub(crate) file: JobFile,
+    pub source: JobSourceText,
+    pub(crate) file: ParsedJobFile,
     /// The programs that a test has built, by the names of their tasks.
     pub(crate) programs: BTreeMap<String, PathBuf>,
     /// The ID of the job that its file had before the change of `--since`.
@@ -30,14 +32,14 @@ pub struct UserJob {
 
 /// Whom the values of variables are for.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum ValuesFor {
+pub enum VariableRecipients {
     /// A value whose variable the job does not declare is an error.
     OneJob,
     /// Each job gets only those that it declares.
     SeveralJobs,
 }
 
-impl ValuesFor {
+impl VariableRecipients {
     /// A folder has several jobs.
     pub fn at(path: &Path) -> Self {
         if path.is_dir() {
@@ -53,19 +55,19 @@ impl UserJob {
     pub fn read(
         path: &Path,
         given: &JobInputs,
-        values_for: ValuesFor,
+        values_for: VariableRecipients,
     ) -> Result<Vec<Self>, Failure> {
-        let sources = JobText::read_all(path, &given.values, &given.terraform_environment);
+        let sources = JobSourceText::read_all(path, &given.values, &given.terraform_environment);
         let sources = sources.map_err(Failure::input)?.into_iter();
         Ok(sources
             .map(|source| Self::of(source, &given.values, values_for))
             .collect())
     }
 
-    pub fn of(source: JobText, values: &Values, values_for: ValuesFor) -> Self {
-        let file = JobFile::read(&source.text, |declared| match &source.values {
+    pub fn of(source: JobSourceText, values: &Values, values_for: VariableRecipients) -> Self {
+        let file = ParsedJobFile::read(&source.text, |declared| match &source.values {
             Some(values) => values.clone(),
-            None if values_for == ValuesFor::OneJob => values.clone().beside(&source.name),
+            None if values_for == VariableRecipients::OneJob => values.clone().beside(&source.name),
             None => values.for_variables(declared).beside(&source.name),
         });
         Self {
@@ -77,8 +79,8 @@ impl UserJob {
     }
 
     /// Returns the same job from a text that contains its values and files.
-    pub(crate) fn with_values_in(&self, source: JobText) -> Self {
-        let mut job = Self::of(source, &Values::default(), ValuesFor::SeveralJobs);
+    pub(crate) fn with_values_in(&self, source: JobSourceText) -> Self {
+        let mut job = Self::of(source, &Values::default(), VariableRecipients::SeveralJobs);
         job.file.inherit_changes(&self.file);
         job
     }
@@ -93,8 +95,8 @@ impl UserJob {
         }
     }
 
-    pub(crate) fn profile(&self) -> Profile {
-        let mut profile = Profile::of(&self.file.to_json().unwrap_or_default());
+    pub(crate) fn profile(&self) -> JobProfile {
+        let mut profile = JobProfile::of(&self.file.to_json().unwrap_or_default());
         if profile.id.is_empty() {
             let label = self
                 .source
@@ -108,10 +110,10 @@ impl UserJob {
     }
 
     /// For a job in the API's format, returns it as HCL, with the line of its file that each line comes from.
-    fn translated(&self) -> Option<(JobFile, Vec<usize>)> {
+    fn translated(&self) -> Option<(ParsedJobFile, Vec<usize>)> {
         self.file.prepared.job.as_ref()?;
         let (text, lines) = job_check::api_job_as_hcl(&self.file.prepared.text)?;
-        Some((JobFile::read(&text, |_| Values::default()), lines))
+        Some((ParsedJobFile::read(&text, |_| Values::default()), lines))
     }
 
     /// Returns what `--since` compares. See [`JobSettings::of`] for `rewrite`.
@@ -123,7 +125,7 @@ impl UserJob {
     }
 
     /// Returns the places of [`Self::settings`].
-    pub(crate) fn outline(&self) -> Outline {
+    pub(crate) fn outline(&self) -> JobSourceMap {
         let Some((hcl, lines)) = self.translated() else {
             return self.lines().outline;
         };
@@ -131,16 +133,17 @@ impl UserJob {
             let in_file = lines.get(line - 1).copied().unwrap_or(1);
             self.source.site(in_file).to_string()
         };
-        Lines::read(self.name(), &hcl, &place).outline
+        JobSettingLocations::read(self.name(), &hcl, &place).outline
     }
 
     /// Turns the refusal of its file into a finding.
-    pub(crate) fn refusal(&self, version: &Version, failure: &Failure) -> Finding {
-        let mut finding = Kind::Problem.with(failure.one_line());
+    pub(crate) fn refusal(&self, version: &Version, failure: &Failure) -> RunFinding {
+        let mut finding = RunFindingKind::Problem.with(failure.one_line());
         let mut errors = self.findings(version, &self.source.text).into_iter();
-        if let Some(error) =
-            errors.find(|error| error.severity == Severity::Error && error.about != About::Variable)
-        {
+        if let Some(error) = errors.find(|error| {
+            error.severity == JobFindingSeverity::Error
+                && error.about != JobFindingSubject::Variable
+        }) {
             finding = finding.at_all(error.place.map(|place| self.source.site(place.line)));
         }
         if self.file.prepared.values.arguments != self.file.given.arguments {
@@ -152,7 +155,7 @@ impl UserJob {
         finding
     }
 
-    fn findings(&self, version: &Version, text: &str) -> Vec<job_check::Finding> {
+    fn findings(&self, version: &Version, text: &str) -> Vec<job_check::JobFinding> {
         let options = CheckOptions {
             version: Some(version.clone()),
             ..CheckOptions::default()
@@ -183,7 +186,7 @@ impl UserJob {
         &self,
         version: &Version,
         reads_hcl1: bool,
-    ) -> Result<Vec<Finding>, Failure> {
+    ) -> Result<Vec<RunFinding>, Failure> {
         self.check_rendered()?;
         let failure = match self.check_with(version, reads_hcl1) {
             Ok(warnings) => return Ok(warnings),
@@ -205,7 +208,7 @@ impl UserJob {
         Err(failure)
     }
 
-    fn check_with(&self, version: &Version, reads_hcl1: bool) -> Result<Vec<Finding>, Failure> {
+    fn check_with(&self, version: &Version, reads_hcl1: bool) -> Result<Vec<RunFinding>, Failure> {
         // What only Nomad Enterprise accepts is an assumption.
         let version = Version {
             build: "ent".parse().unwrap_or_default(),
@@ -224,18 +227,22 @@ impl UserJob {
             self.source.relocate(&mut finding);
             let (file, message) = (&finding.file, &finding.message);
             match (finding.severity, finding.about, finding.place) {
-                (Severity::Error, About::Names | About::Values | About::Version, Some(place))
-                    if is_known =>
-                {
+                (
+                    JobFindingSeverity::Error,
+                    JobFindingSubject::Names
+                    | JobFindingSubject::Values
+                    | JobFindingSubject::Version,
+                    Some(place),
+                ) if is_known => {
                     let excerpt = excerpts
                         .of_text(text, place.line, place.column)
                         .filter(|_| in_text == finding.place);
                     let line = format!("{file}:{}:{}: {message}", place.line, place.column);
                     errors.push((rehearse_nomad::escape::line(&line), excerpt));
                 }
-                (Severity::Warning, _, Some(place)) => {
+                (JobFindingSeverity::Warning, _, Some(place)) => {
                     let place = format!("{file}:{}", place.line);
-                    remarks.push(Kind::Warning.with(message).naming(&place));
+                    remarks.push(RunFindingKind::Warning.with(message).naming(&place));
                 }
                 _ => {}
             }
@@ -247,8 +254,8 @@ impl UserJob {
     }
 
     /// Returns the places of its settings.
-    pub(crate) fn lines(&self) -> Lines {
-        let mut lines = Lines::read(self.name(), &self.file, &|line| {
+    pub(crate) fn lines(&self) -> JobSettingLocations {
+        let mut lines = JobSettingLocations::read(self.name(), &self.file, &|line| {
             self.source.site(line).to_string()
         });
         lines.submission = self.submission();

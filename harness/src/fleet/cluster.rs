@@ -1,7 +1,7 @@
 //! The user's own Nomad cluster: connects to it, and finds the nodes that can run workers.
 
-use rehearse_live::attach::Keys;
-use rehearse_live::cluster::{Access, names_production};
+use rehearse_live::attach::ApiCredentials;
+use rehearse_live::cluster::{ApiCredentialFiles, names_production};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::NodeStub;
 
@@ -94,7 +94,11 @@ pub fn refuse_production(what: &str, name: &str) -> Result<(), Failure> {
 
 /// Creates an API client from the variables that `nomad` reads.
 fn api(variable: Variables<'_>) -> Result<Api, Failure> {
-    let api = Keys::read(&Access::default(), &Keys::variables_of(variable))?.api()?;
+    let api = ApiCredentials::read(
+        &ApiCredentialFiles::default(),
+        &ApiCredentials::variables_of(variable),
+    )?
+    .api()?;
     Ok(match variable("NOMAD_REGION") {
         Some(region) => api.in_region(&region),
         None => api,

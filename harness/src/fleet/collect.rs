@@ -15,7 +15,7 @@ use rehearse_scenario::runner::{PAGE, write_whole};
 
 use super::job::{self, FleetJob, REPORTS};
 use super::share::Rest;
-use super::{Spread, label};
+use super::{FleetRuns, label};
 use crate::deploy::PURGE_WITHIN;
 use crate::failure::Failure;
 use crate::runs::{Reporter, ScenarioRun};
@@ -32,7 +32,7 @@ const PERMANENT: [&str; 2] = ["1", "2"];
 pub async fn submit_and_collect(
     api: &Api,
     mut job: FleetJob<'_>,
-    spread: &Spread<'_>,
+    spread: &FleetRuns<'_>,
     reporter: &Reporter,
     interrupt: Interrupt,
 ) -> Result<Vec<String>, Failure> {
@@ -164,7 +164,7 @@ async fn report_last_failure(api: &Api, workers: &[AllocStub], reporter: &Report
 
 struct Collector<'c> {
     api: &'c Api,
-    spread: &'c Spread<'c>,
+    spread: &'c FleetRuns<'c>,
     reporter: &'c Reporter,
     interrupt: Interrupt,
     /// Folder for the reports.

@@ -13,7 +13,7 @@ use std::path::Path;
 
 use self::cluster::{FleetCluster, Variables, refuse_production};
 use self::job::{Driver, FleetJob};
-pub use self::share::Share;
+pub use self::share::WorkerShare;
 use rehearse_nomad::escape;
 use rehearse_nomad::interrupt::Interrupt;
 
@@ -31,7 +31,7 @@ pub struct FleetOptions<'o> {
 }
 
 /// The runs to distribute.
-pub struct Spread<'s> {
+pub struct FleetRuns<'s> {
     /// The command that workers run, with its arguments. It must result in the same runs in the same order.
     pub command: Vec<String>,
     pub runs: Vec<ScenarioRun>,
@@ -43,7 +43,7 @@ pub struct Spread<'s> {
 
 /// A batch job for these runs, and the cluster for it.
 pub struct Fleet<'f> {
-    spread: &'f Spread<'f>,
+    spread: &'f FleetRuns<'f>,
     job: FleetJob<'f>,
     site: Option<FleetCluster>,
 }
@@ -51,7 +51,7 @@ pub struct Fleet<'f> {
 impl<'f> Fleet<'f> {
     /// Writes the job. If `variables`, the environment, has `NOMAD_ADDR`, the job fits the nodes of that cluster.
     pub async fn plan(
-        spread: &'f Spread<'f>,
+        spread: &'f FleetRuns<'f>,
         options: &FleetOptions<'f>,
         variables: Variables<'_>,
     ) -> Result<Self, Failure> {

@@ -9,7 +9,7 @@ use crate::runs::ScenarioRun;
 /// A worker's part of the runs. `1/4` means every fourth run, beginning with the second; `1/4:3,7,8` means
 /// the same, but counts only the runs with these numbers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Share {
+pub struct WorkerShare {
     index: usize,
     count: usize,
     /// The runs that are still to be done; `None` means all.
@@ -37,7 +37,7 @@ impl FromStr for Rest {
     }
 }
 
-impl FromStr for Share {
+impl FromStr for WorkerShare {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -47,7 +47,7 @@ impl FromStr for Share {
     }
 }
 
-impl Share {
+impl WorkerShare {
     /// Returns this worker's runs.
     pub fn of(&self, runs: Vec<ScenarioRun>) -> Vec<ScenarioRun> {
         runs.into_iter()
@@ -79,11 +79,11 @@ mod tests {
     use rehearse_scenario::scenario::Scenario;
 
     use super::*;
-    use crate::job_test::Part;
+    use crate::job_test::RunPurpose;
 
     fn runs(seeds: std::ops::Range<u64>) -> Vec<ScenarioRun> {
         let run = |seed| ScenarioRun {
-            part: Part::Alone,
+            part: RunPurpose::Alone,
             scenario: Scenario::new("s", ""),
             argument: "s".to_owned(),
             seed,
@@ -95,19 +95,19 @@ mod tests {
     fn each_run_belongs_to_exactly_one_worker() {
         let mut taken = Vec::new();
         for index in 0..3 {
-            let share: Share = format!("{index}/3").parse().unwrap();
+            let share: WorkerShare = format!("{index}/3").parse().unwrap();
             taken.extend(share.of(runs(0..10)).into_iter().map(|run| run.seed));
         }
         assert_eq!(taken, [0, 3, 6, 9, 1, 4, 7, 2, 5, 8]);
         for wrong in ["3/3", "1", "a/b", "0/0", "-1/2", "0/1:", "0/1:a"] {
-            assert!(wrong.parse::<Share>().is_err(), "{wrong}");
+            assert!(wrong.parse::<WorkerShare>().is_err(), "{wrong}");
         }
     }
 
     #[test]
     fn the_rest_of_the_runs_is_divided_in_the_same_way() {
         let rest = Rest([1, 4, 5, 8].into());
-        let share = |index| format!("{index}/2:{rest}").parse::<Share>().unwrap();
+        let share = |index| format!("{index}/2:{rest}").parse::<WorkerShare>().unwrap();
         let taken = |index| -> Vec<u64> {
             let runs = share(index).of(runs(10..20));
             runs.into_iter().map(|run| run.seed).collect()

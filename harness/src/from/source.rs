@@ -3,34 +3,34 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::engine::EngineKind;
 use rehearse_cluster::local::as_written::FilesError;
-use rehearse_cluster::local::{ClusterRequest, DockerCluster, UpError, tear_down};
-use rehearse_cluster::process::Runtime;
-use rehearse_cluster::progress::{Event, Progress};
-use rehearse_first_boot::as_written::AsWritten;
+use rehearse_cluster::local::{ClusterRequest, LocalCluster, UpError, tear_down};
+use rehearse_cluster::process::RuntimeChoice;
+use rehearse_cluster::progress::{ProgressEvent, ProgressReporter};
+use rehearse_first_boot::as_written::ConfigurationBoot;
 use rehearse_first_boot::from_terraform::{
-    BootResults, BootSummary, Coverage, Draft, FromError, FromOptions,
+    BootResults, BootSummary, ClusterDraft, ConfigurationCoverage, FromError, FromOptions,
 };
 use rehearse_first_boot::recording::FailedStart;
 use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::Arch;
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::runner::UserAgentConfig;
 
 use super::Terraform;
-use super::user_data::Workbench;
+use super::user_data::UserDataHost;
 use crate::failure::Failure;
-use crate::host::Host;
+use crate::host::CallingProgram;
 
 impl Terraform {
     async fn run_user_data(
         &self,
         request: &ClusterRequest,
-        host: &Host<'_>,
-    ) -> Result<(Draft<'_>, BootResults, BootSummary), Failure> {
+        host: &CallingProgram<'_>,
+    ) -> Result<(ClusterDraft<'_>, BootResults, BootSummary), Failure> {
         let Self { dir, settings } = self;
         let (configuration, mut aws, notes) =
             settings.values.read_counted(dir, false, host.printer)?;
@@ -48,9 +48,9 @@ impl Terraform {
                 || request.engine.kind != EngineKind::Simulator
                     && !request.companions.unwanted.contains(&Product::Consul),
         };
-        let mut draft = Draft::new(configuration, aws, notes, options)?;
+        let mut draft = ClusterDraft::new(configuration, aws, notes, options)?;
         settings.values.add_downloads(draft.machines())?;
-        let bench = Workbench {
+        let bench = UserDataHost {
             docker: host.connect(request).await?,
             pull: request.spec.pull,
             host: *host,
@@ -75,23 +75,23 @@ impl Terraform {
     pub async fn agent_files(
         &self,
         mut request: ClusterRequest,
-        host: &Host<'_>,
-    ) -> Result<Vec<AgentFiles>, Failure> {
-        (request.runtime, request.companions.consul) = (Some(Runtime::Docker), None);
+        host: &CallingProgram<'_>,
+    ) -> Result<Vec<UserAgentConfig>, Failure> {
+        (request.runtime, request.companions.consul) = (Some(RuntimeChoice::Docker), None);
         request.companions.unwanted.push(Product::Consul);
         let (_, _, booted) = self.run_user_data(&request, host).await?;
         Ok(agent_files(&booted))
     }
 }
 
-fn agent_files(booted: &BootSummary) -> Vec<AgentFiles> {
+fn agent_files(booted: &BootSummary) -> Vec<UserAgentConfig> {
     booted
         .agent_files()
-        .map(|(name, files)| AgentFiles { name, files })
+        .map(|(name, files)| UserAgentConfig { name, files })
         .collect()
 }
 
-fn store_recording(results: &BootResults, host: &Host<'_>) -> Result<(), Failure> {
+fn store_recording(results: &BootResults, host: &CallingProgram<'_>) -> Result<(), Failure> {
     host.test
         .store(&results.recording)
         .map_err(Failure::environment)
@@ -99,11 +99,11 @@ fn store_recording(results: &BootResults, host: &Host<'_>) -> Result<(), Failure
 
 /// A configuration whose user data has run.
 pub struct ExecutedConfiguration {
-    docker: Arc<dyn DockerEngine>,
+    docker: Arc<dyn AgentRuntime>,
     pub results: BootResults,
-    pub coverage: Coverage,
-    pub agent_files: Vec<AgentFiles>,
-    pub machines: Result<Arc<AsWritten>, Finding>,
+    pub coverage: ConfigurationCoverage,
+    pub agent_files: Vec<UserAgentConfig>,
+    pub machines: Result<Arc<ConfigurationBoot>, RunFinding>,
     /// Whether agents were started and did not come up. With `--keep`, they are still there.
     has_failed_cluster: bool,
 }
@@ -113,9 +113,9 @@ impl ExecutedConfiguration {
     pub async fn read(
         terraform: &Terraform,
         request: &mut ClusterRequest,
-        host: &Host<'_>,
+        host: &CallingProgram<'_>,
     ) -> Result<Self, Failure> {
-        if request.runtime.replace(Runtime::Docker) == Some(Runtime::Processes) {
+        if request.runtime.replace(RuntimeChoice::Docker) == Some(RuntimeChoice::Processes) {
             let problem = "`--from` runs the machines' user data in a container: it needs Docker";
             return Err(Failure::input(problem));
         }
@@ -153,8 +153,8 @@ impl ExecutedConfiguration {
         &mut self,
         Terraform { settings, .. }: &Terraform,
         request: &ClusterRequest,
-        host: &Host<'_>,
-    ) -> Result<Option<DockerCluster>, Failure> {
+        host: &CallingProgram<'_>,
+    ) -> Result<Option<LocalCluster>, Failure> {
         request.validate().map_err(|error| self.verdict_or(error))?;
         let mut started = self.start(request, host).await?;
         if request.companions.consul.is_none() && self.leave_out_consul(&started) {
@@ -164,7 +164,7 @@ impl ExecutedConfiguration {
         store_recording(&self.results, host)?;
         match started {
             Ok(cluster) if settings.as_written => return Ok(Some(cluster)),
-            Ok(cluster) => cluster.tear_down(&Progress::silent()).await?,
+            Ok(cluster) => cluster.tear_down(&ProgressReporter::silent()).await?,
             Err(problem)
                 if settings.as_written || problem.is_fatal() && !settings.allow_failed_boot =>
             {
@@ -186,7 +186,7 @@ impl ExecutedConfiguration {
     }
 
     /// Gives up a Consul that nobody has asked for, if it may be why the start gave no verdict. Returns whether it did.
-    fn leave_out_consul(&mut self, started: &Result<DockerCluster, Finding>) -> bool {
+    fn leave_out_consul(&mut self, started: &Result<LocalCluster, RunFinding>) -> bool {
         if let Err(doubt) = started
             && !doubt.is_fatal()
             && self
@@ -206,10 +206,14 @@ impl ExecutedConfiguration {
         false
     }
 
-    async fn remove_kept(&self, request: &ClusterRequest, host: &Host<'_>) -> Result<(), Failure> {
+    async fn remove_kept(
+        &self,
+        request: &ClusterRequest,
+        host: &CallingProgram<'_>,
+    ) -> Result<(), Failure> {
         if request.options.keep && self.has_failed_cluster {
             let (name, docker) = (&request.spec.name, self.docker.as_ref());
-            tear_down(name, docker, &host.root(), &Progress::silent()).await?;
+            tear_down(name, docker, &host.root(), &ProgressReporter::silent()).await?;
         }
         Ok(())
     }
@@ -246,15 +250,15 @@ impl ExecutedConfiguration {
     async fn start(
         &mut self,
         request: &ClusterRequest,
-        host: &Host<'_>,
-    ) -> Result<Result<DockerCluster, Finding>, Failure> {
+        host: &CallingProgram<'_>,
+    ) -> Result<Result<LocalCluster, RunFinding>, Failure> {
         let machines = match &self.machines {
             Ok(machines) => machines,
             Err(problem) => return Ok(Err(problem.clone())),
         };
         if Arch::host() != Some(request.spec.arch) {
             let why = "emulated agents are not booted as written";
-            return Ok(Err(Kind::Doubt.with(why)));
+            return Ok(Err(RunFindingKind::Doubt.with(why)));
         }
         let is_consul_unasked = request.companions.consul.is_none();
         let mut request = as_written(request, machines);
@@ -277,7 +281,7 @@ impl ExecutedConfiguration {
                     tokio::select! {
                         () = machines.cover_running_consul(&mut self.coverage, &cluster) => {}
                         () = (host.interrupted)() => {
-                            cluster.tear_down(&Progress::silent()).await?;
+                            cluster.tear_down(&ProgressReporter::silent()).await?;
                             return Err(Failure::interrupted());
                         }
                     }
@@ -286,12 +290,12 @@ impl ExecutedConfiguration {
             }
             // The agents' image lacks the tools that such a boot needs.
             Err(UpError::Ports { source, .. }) if !machines.has_started() => {
-                Err(Kind::Doubt.with(source.to_string()))
+                Err(RunFindingKind::Doubt.with(source.to_string()))
             }
             Err(error @ UpError::Files(FilesError::Companion(_)))
                 if is_consul_unasked && !machines.has_started() =>
             {
-                Err(Kind::Doubt.with(Failure::from(error).one_line()))
+                Err(RunFindingKind::Doubt.with(Failure::from(error).one_line()))
             }
             Err(error) => {
                 let seen = machines.observe(error)?;
@@ -302,7 +306,7 @@ impl ExecutedConfiguration {
 }
 
 /// Returns the cluster whose agents run with their machines' files.
-pub fn as_written(secured: &ClusterRequest, machines: &Arc<AsWritten>) -> ClusterRequest {
+pub fn as_written(secured: &ClusterRequest, machines: &Arc<ConfigurationBoot>) -> ClusterRequest {
     let mut request = secured.clone();
     (request.spec, request.companions) = machines.cluster(&secured.spec, &secured.companions);
     if machines.runs_consul() {
@@ -319,11 +323,14 @@ pub fn as_written(secured: &ClusterRequest, machines: &Arc<AsWritten>) -> Cluste
 
 /// Leaves out the conditions, so that the verdict is not lost among them. Unless the cluster is kept, also leaves out
 /// what the next start reports again.
-pub fn brief(progress: &Progress, is_kept: bool) -> Progress {
+pub fn brief(progress: &ProgressReporter, is_kept: bool) -> ProgressReporter {
     let progress = progress.clone();
-    Progress::new(move |event| match event {
-        Event::Met { .. } | Event::Waiting { .. } => {}
-        Event::Engine { .. } | Event::Note(_) | Event::TearingDown { .. } if !is_kept => {}
+    ProgressReporter::new(move |event| match event {
+        ProgressEvent::Met { .. } | ProgressEvent::Waiting { .. } => {}
+        ProgressEvent::Engine { .. }
+        | ProgressEvent::Note(_)
+        | ProgressEvent::TearingDown { .. }
+            if !is_kept => {}
         event => progress.report(event),
     })
 }

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_cluster::docker::{DockerEngine, labels, remove_labelled};
-use rehearse_cluster::engine::Supply;
-use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_cluster::docker::{AgentRuntime, labels, remove_labelled};
+use rehearse_cluster::engine::ProgramProvider;
+use rehearse_cluster::engine::gateway::PackageGateway;
 use rehearse_cluster::local::ClusterRequest;
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_first_boot::BootOptions;
 use rehearse_first_boot::from_terraform::{self, BootResults, BootSummary};
 use rehearse_first_boot::real::NoDistribution;
@@ -17,7 +17,7 @@ use rehearse_plan::aws::AwsCluster;
 
 use super::BootSettings;
 use crate::failure::Failure;
-use crate::host::Host;
+use crate::host::CallingProgram;
 
 /// Time limit for user data if only the agent's configuration is needed. A script that only waits ends much earlier, so
 /// this is for a busy machine.
@@ -29,15 +29,16 @@ fn new_run() -> String {
 }
 
 /// Where user data is executed.
-pub struct Workbench<'h> {
-    pub docker: Arc<dyn DockerEngine>,
+pub struct UserDataHost<'h> {
+    pub docker: Arc<dyn AgentRuntime>,
     pub pull: Pull,
-    pub host: Host<'h>,
+    pub host: CallingProgram<'h>,
 }
 
-impl Workbench<'_> {
-    fn supply<'s>(&'s self, progress: &'s Progress) -> Supply<'s> {
-        let mut supply = Supply::new(self.host.environment, self.docker.as_ref(), progress);
+impl UserDataHost<'_> {
+    fn supply<'s>(&'s self, progress: &'s ProgressReporter) -> ProgramProvider<'s> {
+        let mut supply =
+            ProgramProvider::new(self.host.environment, self.docker.as_ref(), progress);
         supply.pull = self.pull;
         supply
     }
@@ -83,7 +84,7 @@ impl Workbench<'_> {
         let run = new_run();
         let view = self.host.printer.view();
         let supply = self.supply((*view).as_ref());
-        let gateway = Gateway::new(
+        let gateway = PackageGateway::new(
             &settings.allow_host,
             request.engine.releases.as_deref(),
             &self.host.environment.cache_root,

@@ -12,8 +12,10 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::secrets::is_secret_name;
 use rehearse_plan::aws::{AwsCluster, affects_output};
 use rehearse_plan::lists::quoted;
-use rehearse_terraform::definition::{Definition, DefinitionError};
-use rehearse_terraform::{Configuration, Inputs, ReadError, VariableError, VariableOption};
+use rehearse_terraform::definition::{DefinitionError, ModuleDefinition};
+use rehearse_terraform::{
+    ReadError, TerraformConfiguration, VariableError, VariableInputs, VariableOption,
+};
 
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
@@ -46,14 +48,14 @@ pub fn declared_variables(dir: &Path) -> Result<Vec<String>, Failure> {
     if is_terraform_output(dir) {
         return Ok(Vec::new());
     }
-    let definition =
-        Definition::read(dir).map_err(|error| unreadable(&ReadError::Definition(error), VAR))?;
+    let definition = ModuleDefinition::read(dir)
+        .map_err(|error| unreadable(&ReadError::Definition(error), VAR))?;
     Ok(definition.variables.into_keys().collect())
 }
 
 /// Returns the variables of a configuration whose values must not be in a report.
 pub fn secret_variables(dir: &Path) -> Vec<String> {
-    let mut variables = Definition::read(dir)
+    let mut variables = ModuleDefinition::read(dir)
         .map(|definition| definition.variables)
         .unwrap_or_default();
     variables.retain(|name, block| block.argument("sensitive").is_some() || is_secret_name(name));
@@ -67,7 +69,7 @@ impl TerraformValues {
         dir: &Path,
         missing_is_unknown: bool,
         printer: &dyn Printer,
-    ) -> Result<(Configuration, AwsCluster), Failure> {
+    ) -> Result<(TerraformConfiguration, AwsCluster), Failure> {
         let configuration = if is_terraform_output(dir) {
             read_terraform_output(dir)?
         } else {
@@ -84,7 +86,7 @@ impl TerraformValues {
         dir: &Path,
         missing_is_unknown: bool,
         printer: &dyn Printer,
-    ) -> Result<(Configuration, AwsCluster, Vec<String>), Failure> {
+    ) -> Result<(TerraformConfiguration, AwsCluster, Vec<String>), Failure> {
         let (mut configuration, mut cluster) = self.read(dir, missing_is_unknown, printer)?;
         let mut notes = Vec::new();
         if dir.is_dir() {
@@ -104,7 +106,7 @@ impl TerraformValues {
     }
 
     /// Returns the values with which a folder is read again with placeholders. Terraform's output cannot be.
-    pub fn inputs_for_placeholders(&self, dir: &Path) -> Result<Option<Inputs>, Failure> {
+    pub fn inputs_for_placeholders(&self, dir: &Path) -> Result<Option<VariableInputs>, Failure> {
         dir.is_dir().then(|| self.inputs(dir, true)).transpose()
     }
 
@@ -120,23 +122,27 @@ impl TerraformValues {
     }
 
     /// Returns the values for the configuration in `dir`.
-    fn inputs(&self, dir: &Path, missing_is_unknown: bool) -> Result<Inputs, Failure> {
+    fn inputs(&self, dir: &Path, missing_is_unknown: bool) -> Result<VariableInputs, Failure> {
         let mut options = options_of_environment(dir)?;
         options.extend(self.options.iter().cloned());
-        Ok(Inputs {
+        Ok(VariableInputs {
             options,
             environment: terraform_environment(),
             assumptions: self.assumptions.clone(),
             missing_is_unknown,
             workspace: named_workspace(),
             data_dir: data_dir(),
-            ..Inputs::default()
+            ..VariableInputs::default()
         })
     }
 }
 
 /// Reads a configuration's files. A variable without a value is an error only if the machines depend on it.
-fn read_files(dir: &Path, inputs: Inputs, printer: &dyn Printer) -> Result<Configuration, Failure> {
+fn read_files(
+    dir: &Path,
+    inputs: VariableInputs,
+    printer: &dyn Printer,
+) -> Result<TerraformConfiguration, Failure> {
     let error = match rehearse_terraform::read(dir, &inputs) {
         Ok(configuration) => return Ok(configuration),
         Err(error) => error,
@@ -145,7 +151,7 @@ fn read_files(dir: &Path, inputs: Inputs, printer: &dyn Printer) -> Result<Confi
         return Err(unreadable(&error, VAR));
     };
     let names: BTreeSet<String> = errors.iter().filter_map(missing_name).cloned().collect();
-    let inputs = Inputs {
+    let inputs = VariableInputs {
         missing_is_unknown: true,
         ..inputs
     };
@@ -185,7 +191,7 @@ fn missing_name(error: &VariableError) -> Option<&String> {
 }
 
 /// Reports the variables without a value that matter, because what depends on them is not checked.
-pub fn report_missing(configuration: &Configuration, dir: &Path, printer: &dyn Printer) {
+pub fn report_missing(configuration: &TerraformConfiguration, dir: &Path, printer: &dyn Printer) {
     let variables = configuration.variables.iter();
     let missing = variables.filter(|(name, variable)| {
         let unknown = matches!(variable.value, Value::Unknown(_));
@@ -299,7 +305,7 @@ pub(crate) fn variables_with(prefix: &str) -> BTreeMap<String, String> {
 }
 
 /// Reads JSON that Terraform printed, from a file or, for `-`, from standard input.
-pub fn read_terraform_output(path: &Path) -> Result<Configuration, Failure> {
+pub fn read_terraform_output(path: &Path) -> Result<TerraformConfiguration, Failure> {
     let read = if path == Path::new("-") {
         rehearse_terraform::read_stream(
             std::io::stdin(),

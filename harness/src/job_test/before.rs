@@ -4,7 +4,7 @@
 use rehearse_scenario::job_test::report::JobOutcomes;
 use rehearse_scenario::report::FullReport;
 
-use super::Part;
+use super::RunPurpose;
 use crate::host::Printer;
 use crate::runs::{Reporter, RunOptions, ScenarioRun, run_all};
 use crate::secrets;
@@ -46,8 +46,8 @@ pub(crate) fn broken_old_versions(
             continue;
         }
         match run.part {
-            Part::Start => options.reporter.outcomes().record_old_start(report),
-            Part::Rollout(_) if observed.has_old_version_crashed => {
+            RunPurpose::Start => options.reporter.outcomes().record_old_start(report),
+            RunPurpose::Rollout(_) if observed.has_old_version_crashed => {
                 options.reporter.outcomes().doubt_old_start(job)
             }
             _ => continue,
@@ -78,7 +78,7 @@ async fn run_old_versions(
     let mut runs = planned.to_vec();
     runs.retain_mut(|run| {
         let is_open = open.iter().any(|(_, name)| *name == run.scenario.name);
-        let is_wanted = run.part == Part::Start || run.part != Part::Alone && is_open;
+        let is_wanted = run.part == RunPurpose::Start || run.part != RunPurpose::Alone && is_open;
         is_wanted && run.seed == planned[0].seed && run.part.retain(|id| ids.contains(id))
     });
     let names = Vec::from_iter(open.iter().map(|(job, _)| job.as_str())).join(", ");

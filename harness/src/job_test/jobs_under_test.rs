@@ -3,25 +3,25 @@
 use std::path::Path;
 use std::sync::Mutex;
 
-use rehearse_cluster::local::{ClusterRequest, DockerCluster};
+use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job::adapt::{FittedJob, Profile, Substitute};
-use rehearse_scenario::job_test::{Application, Lines, Mode, OwnJob};
+use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
+use rehearse_scenario::job_test::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
 use super::since::Since;
-use crate::deploy::files::Files;
+use crate::deploy::files::UserJobFiles;
 use crate::deploy::launch::{JobCluster, JobInputs};
-use crate::deploy::{Candidate, UserJob, ValuesFor};
+use crate::deploy::{FittedUserJob, UserJob, VariableRecipients};
 use crate::failure::Failure;
 
 /// How long a server may take to parse a large job.
@@ -32,18 +32,18 @@ const TEMPLATE_CHANGES_SINCE: semver::Version = semver::Version::new(1, 7, 0);
 
 /// Jobs that scenarios watch.
 #[derive(Default)]
-pub struct Watched {
-    pub files: Files,
+pub struct JobsUnderTest {
+    pub files: UserJobFiles,
     /// IDs of jobs that already run on the cluster.
     pub(crate) ids: Vec<String>,
     pub(crate) next_versions: Vec<UserJob>,
     /// What decides whether they work. It has no jobs yet.
-    pub(crate) tests: Application,
+    pub(crate) tests: ScenarioJobs,
     /// Whether a scenario that has no place for them is an error.
     pub(crate) must_run: bool,
-    pub mode: Mode,
+    pub mode: JobTestMode,
     /// Why a cluster has rejected some of the files.
-    pub(crate) rejections: Mutex<Vec<Finding>>,
+    pub(crate) rejections: Mutex<Vec<RunFinding>>,
     /// Whether these are the jobs from before the change of `--since`.
     pub(crate) is_baseline: bool,
     /// Whether a run will change their templates.
@@ -55,17 +55,17 @@ pub struct Watched {
 }
 
 /// A scenario with the user's jobs.
-pub struct WithJobs {
+pub struct PreparedRun {
     pub scenario: Scenario,
     pub request: RunRequest,
 }
 
-impl WithJobs {
+impl PreparedRun {
     /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
-        application: Option<Application>,
-        findings: Vec<Finding>,
+        application: Option<ScenarioJobs>,
+        findings: Vec<RunFinding>,
     ) -> Self {
         let mut scenario = scenario.clone();
         let mut request = RunRequest {
@@ -79,7 +79,7 @@ impl WithJobs {
                 Ok(changed) => (scenario, request.application) = (changed, Some(application)),
                 Err(why) => {
                     request.ignores_jobs = true;
-                    request.findings = vec![Kind::Note.with(why)];
+                    request.findings = vec![RunFindingKind::Note.with(why)];
                 }
             }
         }
@@ -90,8 +90,8 @@ impl WithJobs {
 /// Jobs in the API's format, and the versions that replace some of them in a rollout.
 #[derive(Default)]
 pub(crate) struct Versions {
-    pub(crate) first: Vec<(Value, Lines)>,
-    pub(crate) next: Vec<(Value, Lines)>,
+    pub(crate) first: Vec<(Value, JobSettingLocations)>,
+    pub(crate) next: Vec<(Value, JobSettingLocations)>,
 }
 
 impl Versions {
@@ -104,13 +104,18 @@ impl Versions {
                         format!("`--job {id}`: no such file, and no such job on the cluster");
                     return Err(Failure::input(problem).hint("rehearse job status"));
                 }
-                job => self.first.push((job?, Lines::default())),
+                job => self.first.push((job?, JobSettingLocations::default())),
             }
         }
         Ok(())
     }
 
-    pub(crate) fn add_next(&mut self, file: &str, job: Value, lines: Lines) -> Result<(), Failure> {
+    pub(crate) fn add_next(
+        &mut self,
+        file: &str,
+        job: Value,
+        lines: JobSettingLocations,
+    ) -> Result<(), Failure> {
         if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
             let id = job["ID"].as_str().unwrap_or_default();
             return Err(Failure::input(format!(
@@ -131,15 +136,15 @@ impl Versions {
 
     pub(crate) fn into_application(
         self,
-        tests: &Application,
+        tests: &ScenarioJobs,
         target: &dyn Target,
-    ) -> Result<Application, Failure> {
+    ) -> Result<ScenarioJobs, Failure> {
         let clients = crate::deploy::nodes(target).len();
         let mut application = tests.clone();
         for (job, lines) in self.first {
             let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
             let (next, next_lines) = next.cloned().unzip();
-            let job = OwnJob::new(job, next, &[], clients);
+            let job = ScenarioJob::new(job, next, &[], clients);
             application
                 .jobs
                 .push(job.with_lines(lines, next_lines.unwrap_or_default()));
@@ -151,13 +156,13 @@ impl Versions {
     }
 }
 
-impl Watched {
+impl JobsUnderTest {
     /// Finds the files. For an existing cluster, a name without a file is the ID of a job that runs there.
     pub fn find(
         names: &[String],
         given: JobInputs,
         new_version: Option<&Path>,
-        tests: Application,
+        tests: ScenarioJobs,
         existing_cluster: bool,
     ) -> Result<Self, Failure> {
         let (ids, patterns): (Vec<String>, Vec<String>) = names
@@ -165,10 +170,10 @@ impl Watched {
             .cloned()
             .partition(|name| existing_cluster && !names_files(name));
         let next_versions = match new_version {
-            Some(path) => UserJob::read(path, &given, ValuesFor::SeveralJobs)?,
+            Some(path) => UserJob::read(path, &given, VariableRecipients::SeveralJobs)?,
             None => Vec::new(),
         };
-        let mut files = Files::find(&patterns, given)?;
+        let mut files = UserJobFiles::find(&patterns, given)?;
         for next in &next_versions {
             // The next version may be in the same folder as the old one.
             let versions = files
@@ -222,7 +227,7 @@ impl Watched {
         self.tests.check.is_some()
     }
 
-    /// See [`Files::check_for`].
+    /// See [`UserJobFiles::check_for`].
     pub async fn check_for(&mut self, request: &ClusterRequest) -> Result<(), Failure> {
         let mut results = self.files.check_each(request, &self.next_versions).await;
         let count = self.files.jobs.len();
@@ -247,8 +252,8 @@ impl Watched {
     }
 
     /// Describes the jobs of the files, and then those that run already.
-    pub fn profiles(&self) -> Vec<Profile> {
-        let mut all: Vec<Profile> = Vec::new();
+    pub fn profiles(&self) -> Vec<JobProfile> {
+        let mut all: Vec<JobProfile> = Vec::new();
         for mut profile in self.files.jobs.iter().map(UserJob::profile) {
             for old in self.since.iter().flat_map(|since| &since.old_profiles) {
                 if old.id == profile.id {
@@ -264,7 +269,7 @@ impl Watched {
             all.push(profile);
         }
         for id in &self.ids {
-            let mut profile = Profile::of(&json!({ "ID": id }));
+            let mut profile = JobProfile::of(&json!({ "ID": id }));
             profile.has_several = true;
             all.push(profile);
         }
@@ -272,7 +277,7 @@ impl Watched {
     }
 
     /// Returns whether `app` disturbs a job.
-    pub(crate) fn is_aimed_at(&self, job: &Profile) -> bool {
+    pub(crate) fn is_aimed_at(&self, job: &JobProfile) -> bool {
         job.is_service
             && self.tests.aim.iter().all(|aim| *aim == job.id)
             && (self.since.is_none() || self.change_of(&job.id).is_some())
@@ -294,9 +299,9 @@ impl Watched {
     /// Adapts the jobs and their other versions to a cluster. Also returns the findings about their changes.
     pub(crate) async fn application(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         progress: &(dyn Fn(&str) + Sync),
-    ) -> Result<(Application, Vec<Finding>), Failure> {
+    ) -> Result<(ScenarioJobs, Vec<RunFinding>), Failure> {
         let site = JobCluster::for_scenario(cluster, TIMEOUT, progress).await?;
         let (profiles, version) = (self.profiles(), &cluster.record().version);
         let mut results = self.files.fitted(&site, self.other_versions()).await?;
@@ -314,7 +319,7 @@ impl Watched {
                 new.check_image_after(&old.fitted);
             }
         }
-        let is_history = |job: &Candidate| {
+        let is_history = |job: &FittedUserJob| {
             self.since.is_some() && next.iter().any(|new| new.fitted.id() == job.fitted.id())
         };
         for candidate in first.iter().filter(|job| !is_history(job)).chain(&next) {
@@ -371,11 +376,11 @@ impl Watched {
     /// In `app`, a file that is refused becomes an empty job with a mistake.
     fn despite_refusals(
         &self,
-        results: Vec<Result<Candidate, Failure>>,
-        profiles: &[Profile],
+        results: Vec<Result<FittedUserJob, Failure>>,
+        profiles: &[JobProfile],
         version: &semver::Version,
-        mistakes: &mut Vec<Finding>,
-    ) -> Result<Vec<Candidate>, Failure> {
+        mistakes: &mut Vec<RunFinding>,
+    ) -> Result<Vec<FittedUserJob>, Failure> {
         for ((result, file), profile) in results.iter().zip(&self.files.jobs).zip(profiles) {
             if let Err(failure) = result
                 && self.mode.is_app()
@@ -389,11 +394,11 @@ impl Watched {
             return results.into_iter().collect();
         }
         let mut jobs = Vec::new();
-        for ((result, file), Profile { id, .. }) in
+        for ((result, file), JobProfile { id, .. }) in
             results.into_iter().zip(&self.files.jobs).zip(profiles)
         {
             let mut job = match result {
-                Err(failure) if failure.code() == Exit::WrongInput => Candidate {
+                Err(failure) if failure.code() == Exit::WrongInput => FittedUserJob {
                     fitted: FittedJob::default(),
                     lines: file.lines(),
                     remarks: Vec::new(),
@@ -408,7 +413,7 @@ impl Watched {
 }
 
 /// Returns a doubt for each job that needs a Consul or Vault which this cluster's tasks cannot use, also through others.
-fn untestable(all: &[Profile], cluster: &DockerCluster) -> Vec<Finding> {
+fn untestable(all: &[JobProfile], cluster: &LocalCluster) -> Vec<RunFinding> {
     let mut doubts = Vec::new();
     for job in all {
         let needed = job.needs(all);
@@ -419,14 +424,14 @@ fn untestable(all: &[Profile], cluster: &DockerCluster) -> Vec<Finding> {
             .find_map(|product| cluster.why_unusable(*product));
         if let Some(why) = why {
             let text = format!("not tested, because {why}");
-            doubts.push(Kind::Doubt.with(text).of_job(&job.id));
+            doubts.push(RunFindingKind::Doubt.with(text).of_job(&job.id));
         }
     }
     doubts
 }
 
 /// A job may fail because one that it needs has a stand-in.
-fn add_needed_stand_ins(jobs: &mut [Candidate], all: &[Profile]) {
+fn add_needed_stand_ins(jobs: &mut [FittedUserJob], all: &[JobProfile]) {
     let replaced = jobs.iter().filter(|job| !job.fitted.stand_ins.is_empty());
     let replaced = Vec::from_iter(replaced.map(|job| job.fitted.id().to_owned()));
     for (job, profile) in jobs.iter_mut().zip(all) {
@@ -439,10 +444,10 @@ fn add_needed_stand_ins(jobs: &mut [Candidate], all: &[Profile]) {
 /// Compares the changed jobs with their old versions. Puts those that can run in place of today's, and returns these.
 fn start_with_old(
     since: &Since,
-    jobs: &mut [Candidate],
-    old: Vec<Result<Candidate, Failure>>,
+    jobs: &mut [FittedUserJob],
+    old: Vec<Result<FittedUserJob, Failure>>,
     given: &JobInputs,
-) -> Vec<Candidate> {
+) -> Vec<FittedUserJob> {
     let mut old_jobs = Vec::from_iter(old.into_iter().map(Result::ok));
     let mut next = Vec::new();
     for changed in &since.changed {
@@ -470,7 +475,7 @@ fn names_files(name: &str) -> bool {
 }
 
 /// Adds the values that the jobs of a run get.
-pub fn add_job_secrets(mut secrets: RunSecrets, watched: Option<&Watched>) -> RunSecrets {
+pub fn add_job_secrets(mut secrets: RunSecrets, watched: Option<&JobsUnderTest>) -> RunSecrets {
     if let Some(watched) = watched {
         secrets.add_all(&watched.files.secrets());
     }

@@ -4,17 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::finding::Finding;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job_test::{Application, JobsAtStart};
+use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
 use rehearse_scenario::report::{FullReport, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 use serde_json::json;
 
-use super::Part;
+use super::RunPurpose;
 
 const MOVES_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(200);
@@ -22,7 +22,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// Chooses the client for a fault on the first of `aims`. Adds those of the `waiting` jobs that run there, too.
 /// Returns whether the job has instances that could take over, if it runs already.
 pub(crate) async fn choose_node(
-    application: &mut Application,
+    application: &mut ScenarioJobs,
     aims: &mut Vec<String>,
     waiting: &[String],
     target: &dyn Target,
@@ -33,7 +33,7 @@ pub(crate) async fn choose_node(
     // The jobs on each client that should survive its loss, and those that have an only instance there.
     let mut nodes = BTreeMap::<_, (BTreeSet<String>, Vec<String>)>::new();
     for job in application.jobs.iter().filter(|job| job.is_service()) {
-        for (group, running) in running_by_group(&Directory::of(target), &job.id).await? {
+        for (group, running) in running_by_group(&AgentDirectory::of(target), &job.id).await? {
             // A system job may have only one client.
             let is_single = running.len() == 1;
             for alloc in running {
@@ -68,9 +68,9 @@ pub(crate) async fn choose_node(
 }
 
 /// Notes the system jobs that have only one client here, which therefore pause when they are updated.
-pub(crate) async fn note_lone_instances(application: &mut Application, target: &dyn Target) {
+pub(crate) async fn note_lone_instances(application: &mut ScenarioJobs, target: &dyn Target) {
     for job in application.jobs.iter_mut().filter(|job| job.is_system()) {
-        if let Some(mut groups) = running_by_group(&Directory::of(target), &job.id).await {
+        if let Some(mut groups) = running_by_group(&AgentDirectory::of(target), &job.id).await {
             groups.retain(|_, running| running.len() == 1);
             job.set_groups_on_one_client(groups.into_keys().collect());
         }
@@ -80,14 +80,14 @@ pub(crate) async fn note_lone_instances(application: &mut Application, target: &
 /// The jobs that earlier runs have left running on a worker's cluster.
 #[derive(Clone)]
 pub(crate) struct RunningJobs {
-    pub(crate) application: Application,
-    pub(crate) findings: Vec<Finding>,
+    pub(crate) application: ScenarioJobs,
+    pub(crate) findings: Vec<RunFinding>,
     /// The jobs and groups that Nomad has put on several nodes without a fault of ours.
     spread: BTreeSet<(String, String)>,
 }
 
 impl RunningJobs {
-    pub(crate) fn new((application, findings): (Application, Vec<Finding>)) -> Self {
+    pub(crate) fn new((application, findings): (ScenarioJobs, Vec<RunFinding>)) -> Self {
         Self {
             application,
             findings,
@@ -98,7 +98,7 @@ impl RunningJobs {
     /// Makes the jobs ready for the next run. Returns `None` if that needs a new cluster.
     pub(crate) async fn after(
         mut self,
-        part: &Part,
+        part: &RunPurpose,
         scenario: &Scenario,
         report: &FullReport,
         target: &dyn Target,
@@ -113,27 +113,32 @@ impl RunningJobs {
         let has_bad_version = self.application.jobs.iter().any(|job| {
             job.has_next()
                 && !report.has_passed(&job.id)
-                && matches!(part, Part::Rollout(jobs) if jobs.contains(&job.id))
+                && matches!(part, RunPurpose::Rollout(jobs) if jobs.contains(&job.id))
         });
-        if !has_recovered && *part != Part::Start
+        if !has_recovered && *part != RunPurpose::Start
             || report.steps.is_empty()
             || has_bad_version
             || !report.cluster_fit
-            || *part == Part::Failover
+            || *part == RunPurpose::Failover
         {
             return None;
         }
         // A run that has started the jobs itself has not seen them before its fault.
-        let is_known = self.application.at_start == JobsAtStart::Running || *part == Part::Start;
+        let is_known =
+            self.application.at_start == JobsAtStart::Running || *part == RunPurpose::Start;
         self.application.at_start = JobsAtStart::Running;
-        let agents = Directory::of(target);
+        let agents = AgentDirectory::of(target);
         for job in &mut self.application.jobs {
             let id = &job.id;
-            if let Some(observed) = report.observed.get(id).filter(|_| *part == Part::Start) {
+            if let Some(observed) = report
+                .observed
+                .get(id)
+                .filter(|_| *part == RunPurpose::Start)
+            {
                 job.ends_at_first_crash &= !observed.has_crashed;
                 job.worked_with.clone_from(&observed.substitutes);
             }
-            if *part == Part::Start && !report.has_passed(id) {
+            if *part == RunPurpose::Start && !report.has_passed(id) {
                 // It would keep crashing, and hold up drains. It may never have been registered.
                 let _absent = agents
                     .ask(|api| async move { api.stop_job(id, false).await })
@@ -144,14 +149,14 @@ impl RunningJobs {
         }
         self.application
             .jobs
-            .retain(|job| *part != Part::Start || report.has_passed(&job.id));
+            .retain(|job| *part != RunPurpose::Start || report.has_passed(&job.id));
         for job in self.application.jobs.iter().filter(|job| job.is_service()) {
             for (group, running) in running_by_group(&agents, &job.id).await? {
                 let key = (job.id.clone(), group);
                 let is_spread = running
                     .iter()
                     .any(|alloc| alloc.node_id != running[0].node_id);
-                let is_our_doing = matches!(part, Part::NodeFault(_));
+                let is_our_doing = matches!(part, RunPurpose::NodeFault(_));
                 if is_spread && !is_our_doing || !is_known {
                     self.spread.insert(key.clone());
                 }
@@ -165,7 +170,7 @@ impl RunningJobs {
 }
 
 async fn running_by_group(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
 ) -> Option<BTreeMap<String, Vec<AllocStub>>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
@@ -189,7 +194,7 @@ fn misplaced<T>(running: &[T], was_spread: bool, is_spread: bool) -> &[T] {
 }
 
 /// Stops an instance, and waits until `count` instances of its group run again.
-async fn place_again(agents: &Directory, moved: &AllocStub, count: usize) -> Option<()> {
+async fn place_again(agents: &AgentDirectory, moved: &AllocStub, count: usize) -> Option<()> {
     let (id, job_id, task_group) = (&moved.id, &moved.job_id, &moved.task_group);
     let path = &format!("allocation/{id}/stop");
     agents
@@ -204,9 +209,9 @@ async fn place_again(agents: &Directory, moved: &AllocStub, count: usize) -> Opt
             let mut all = agents.job_allocations(job_id).await.unwrap_or_default();
             all.retain(|alloc| alloc.task_group == *task_group && alloc.client_status == "running");
             if all.len() == count && all.iter().all(|alloc| alloc.id != *id) {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet(String::new())
+                PollOutcome::NotYet(String::new())
             }
         },
     )

@@ -15,9 +15,9 @@ mod unfollowed;
 mod written;
 
 pub use self::before::compare_with_before;
-pub use self::jobs_under_test::{Watched, WithJobs, add_job_secrets};
+pub use self::jobs_under_test::{JobsUnderTest, PreparedRun, add_job_secrets};
 pub use self::old_jobs::{ChangedOption, OldOptions};
 pub use self::old_tree::OldTree;
-pub use self::plan::{Part, plan_app};
-pub(crate) use self::run_queue::Schedule;
+pub use self::plan::{RunPurpose, plan_app};
+pub(crate) use self::run_queue::RunQueue;
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};

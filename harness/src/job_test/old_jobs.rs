@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::jobspec::{self, Values};
-use rehearse_plan::job_check::{JobText, is_job_file};
-use rehearse_scenario::job::adapt::{JobSettings, Profile};
+use rehearse_plan::job_check::{JobSourceText, is_job_file};
+use rehearse_scenario::job::adapt::{JobProfile, JobSettings};
 
 use super::old_tree::{OldTree, resolved};
 use crate::deploy::files::files;
 use crate::deploy::launch::JobInputs;
-use crate::deploy::{UserJob, ValuesFor, read_values};
+use crate::deploy::{UserJob, VariableRecipients, read_values};
 use crate::failure::Failure;
 
 /// The options as they would be with the old `rehearse.hcl`.
@@ -36,7 +36,7 @@ pub struct ChangedOption {
 pub(crate) struct OldJob {
     /// Its text contains its values and the files that it reads.
     pub(crate) job: UserJob,
-    pub(crate) profile: Profile,
+    pub(crate) profile: JobProfile,
     /// `None` if it lacked a file that the change has added.
     pub(crate) settings: Option<JobSettings>,
     pub(crate) overridden_defaults: BTreeMap<String, serde_json::Value>,
@@ -76,7 +76,7 @@ impl OldTree {
         let mut jobs: Vec<OldJob> = Vec::new();
         for path in paths {
             // If there were no jobs to read, all are new.
-            let sources = JobText::read_all(&path, values, &given.terraform_environment);
+            let sources = JobSourceText::read_all(&path, values, &given.terraform_environment);
             for source in sources.unwrap_or_default() {
                 let old = self.read(source, values, &today);
                 // A file may be named, and also be in a folder.
@@ -103,7 +103,7 @@ impl OldTree {
         for deleted in self.changed.iter().filter(|path| !path.exists()) {
             if let Some(path) = self.find(deleted)
                 && is_job_file(&path) == Ok(true)
-                && let Ok(sources) = JobText::read_all(&path, values, &BTreeMap::new())
+                && let Ok(sources) = JobSourceText::read_all(&path, values, &BTreeMap::new())
             {
                 jobs.extend(
                     sources
@@ -137,7 +137,7 @@ impl OldTree {
         })
     }
 
-    fn read(&self, source: JobText, values: &Values, today: &[PathBuf]) -> OldJob {
+    fn read(&self, source: JobSourceText, values: &Values, today: &[PathBuf]) -> OldJob {
         let (file, root) = (PathBuf::from(&source.name), self.root());
         let name = file.strip_prefix(&root).unwrap_or(&file);
         // Files that git ignores exist only in today's folders.
@@ -147,7 +147,7 @@ impl OldTree {
             self.repository.join(name).with_file_name(""),
         ];
         let values = values.clone().with_folders(&folders);
-        let written = UserJob::of(source, &values, ValuesFor::SeveralJobs);
+        let written = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
         let lacks_file = written.file.read_files().any(|path| {
             path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
         });
@@ -156,7 +156,7 @@ impl OldTree {
         let prepared = &written.file.prepared;
         let text = jobspec::complete(&prepared.text, &prepared.values);
         let text = as_today(text.unwrap_or_else(|_| written.source.text.clone()));
-        let source = JobText::of_file(&format!("{}:{}", self.name, name.display()), text);
+        let source = JobSourceText::of_file(&format!("{}:{}", self.name, name.display()), text);
         let (mut job, name_today) = (
             written.with_values_in(source),
             self.name_today(&file, today),

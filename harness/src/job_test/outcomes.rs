@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job_test::report::{Change, JobOutcomes};
+use rehearse_scenario::job_test::report::{ChangeSinceCommit, JobOutcomes};
 use rehearse_scenario::mutex::lock;
 use semver::Version;
 
-use super::Watched;
+use super::JobsUnderTest;
 use crate::deploy::UserJob;
 use crate::failure::Failure;
 
-impl Watched {
+impl JobsUnderTest {
     /// Returns an open outcome for each job that runs.
     pub fn outcomes(&self, secrets: &RunSecrets) -> JobOutcomes {
         let mut outcomes = JobOutcomes::default();
@@ -22,8 +22,8 @@ impl Watched {
             .clone_from(&self.files.given.production.facts);
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let change = match self.change_of(&profile.id) {
-                Some(changed) => Change::Diff(Arc::clone(&changed.diff)),
-                None => Change::None,
+                Some(changed) => ChangeSinceCommit::Diff(Arc::clone(&changed.diff)),
+                None => ChangeSinceCommit::None,
             };
             outcomes.add_job(&profile.id, job.name(), change);
         }
@@ -47,10 +47,10 @@ impl Watched {
             let id = job.profile().id;
             let failure = job.check(version, reads_hcl1).err();
             let reason = failure.map(|failure| rejection(job, &id, version, &failure, secrets));
-            outcomes.add_job(&id, job.name(), Change::Skipped(reason));
+            outcomes.add_job(&id, job.name(), ChangeSinceCommit::Skipped(reason));
         }
         for (name, untested) in &since.unread.unfollowed {
-            outcomes.add_job(name, name, Change::Unfollowed(untested.clone()));
+            outcomes.add_job(name, name, ChangeSinceCommit::Unfollowed(untested.clone()));
         }
     }
 
@@ -99,11 +99,11 @@ fn rejection(
     version: &Version,
     failure: &Failure,
     secrets: &RunSecrets,
-) -> Finding {
+) -> RunFinding {
     hidden(job.refusal(version, failure).of_job(id), secrets)
 }
 
-fn hidden(mut finding: Finding, secrets: &RunSecrets) -> Finding {
+fn hidden(mut finding: RunFinding, secrets: &RunSecrets) -> RunFinding {
     secrets.hide(&mut finding.text);
     finding
 }

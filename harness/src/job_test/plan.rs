@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job::adapt::Profile;
-use rehearse_scenario::job_test::{Application, Mode};
+use rehearse_scenario::job::adapt::JobProfile;
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
 
-use super::Watched;
+use super::JobsUnderTest;
 use crate::runs::ScenarioRun;
 
 /// What a run is for, and the jobs that it disturbs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize)]
-pub enum Part {
+pub enum RunPurpose {
     /// It is not one of `app`.
     #[default]
     Alone,
@@ -25,7 +25,7 @@ pub enum Part {
     Failover,
 }
 
-impl Part {
+impl RunPurpose {
     pub(crate) fn aims(&self) -> &[String] {
         match self {
             Self::Rollout(jobs)
@@ -53,7 +53,7 @@ impl Part {
     /// Aims the run at its jobs. Those in `rolled_out` have their next version already.
     pub(crate) fn apply(
         &self,
-        application: &mut Application,
+        application: &mut ScenarioJobs,
         rolled_out: &BTreeSet<String>,
         target: &dyn Target,
     ) {
@@ -63,9 +63,9 @@ impl Part {
         let clients = crate::deploy::nodes(target).len();
         (application.aim, application.aims) = (None, self.aims().to_vec());
         application.mode = if target.is_live() {
-            Mode::LiveApp
+            JobTestMode::LiveApp
         } else {
-            Mode::App
+            JobTestMode::App
         };
         for job in &mut application.jobs {
             let keeps_next = *self == Self::Start
@@ -78,35 +78,39 @@ impl Part {
 }
 
 /// Repeats or leaves out the scenarios of `app`. Other scenarios follow.
-pub fn plan_app(mut runs: Vec<ScenarioRun>, watched: &Watched, is_live: bool) -> Vec<ScenarioRun> {
+pub fn plan_app(
+    mut runs: Vec<ScenarioRun>,
+    watched: &JobsUnderTest,
+    is_live: bool,
+) -> Vec<ScenarioRun> {
     let (all, [_, rollout, .., failover]) = (watched.profiles(), APP_SCENARIOS);
     let aimed = Vec::from_iter(all.iter().filter(|job| watched.is_aimed_at(job)));
     let is_one_by_one = is_live || watched.tests.has_tests();
-    let parts = |part: fn(Vec<String>) -> Part, is_wanted: &dyn Fn(&Profile) -> bool| {
+    let parts = |part: fn(Vec<String>) -> RunPurpose, is_wanted: &dyn Fn(&JobProfile) -> bool| {
         Vec::from_iter(waves(&all, is_wanted, is_one_by_one).into_iter().map(part))
     };
     runs.sort_by_key(|run| (run.seed, position(run).unwrap_or(usize::MAX)));
     let mut planned = Vec::new();
     for run in runs {
         let parts = match run.argument.as_str() {
-            _ if position(&run).is_none() => vec![Part::Alone],
-            JOB_START => vec![Part::Start],
-            name if name == rollout => parts(Part::Rollout, &|job| {
+            _ if position(&run).is_none() => vec![RunPurpose::Alone],
+            JOB_START => vec![RunPurpose::Start],
+            name if name == rollout => parts(RunPurpose::Rollout, &|job| {
                 watched.is_aimed_at(job) || watched.has_next(&job.id)
             }),
-            JOB_RESTART => parts(Part::Restart, &|job| {
+            JOB_RESTART => parts(RunPurpose::Restart, &|job| {
                 watched.is_aimed_at(job) && job.has_single && !is_live
             }),
-            JOB_TEMPLATE => parts(Part::Templates, &|job| {
+            JOB_TEMPLATE => parts(RunPurpose::Templates, &|job| {
                 watched.is_aimed_at(job) && job.follows_changes && watched.changes_templates
             }),
             // These would also disturb the jobs that have not changed.
             _ if aimed.is_empty() || watched.since.is_some() => Vec::new(),
-            name if name == failover => vec![Part::Failover],
+            name if name == failover => vec![RunPurpose::Failover],
             _ => aimed
                 .iter()
                 .filter(|job| job.has_several)
-                .map(|job| Part::NodeFault(vec![job.id.clone()]))
+                .map(|job| RunPurpose::NodeFault(vec![job.id.clone()]))
                 .collect(),
         };
         planned.extend(parts.into_iter().map(|part| ScenarioRun {
@@ -123,8 +127,8 @@ fn position(run: &ScenarioRun) -> Option<usize> {
 
 /// Divides jobs into sets that can be disturbed at the same time, because none of a set needs another.
 fn waves(
-    all: &[Profile],
-    is_wanted: &dyn Fn(&Profile) -> bool,
+    all: &[JobProfile],
+    is_wanted: &dyn Fn(&JobProfile) -> bool,
     is_one_by_one: bool,
 ) -> Vec<Vec<String>> {
     // The jobs of each set, and those that they need.
@@ -152,7 +156,7 @@ mod tests {
     fn jobs_that_need_each_other_are_not_disturbed_together() {
         let all = [("web", "api"), ("db", ""), ("api", "db"), ("wiki", "")].map(|(id, other)| {
             let task = serde_json::json!({ "Env": { "TO": format!("{other}.service.consul") } });
-            Profile::of(&serde_json::json!({ "ID": id, "TaskGroups": [{ "Tasks": [task] }] }))
+            JobProfile::of(&serde_json::json!({ "ID": id, "TaskGroups": [{ "Tasks": [task] }] }))
         });
         assert_eq!(
             waves(&all, &|_| true, false),

@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rehearse_scenario::job_test::report::JobOutcomes;
-use rehearse_scenario::job_test::{Application, Mode};
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::report::FullReport;
 
-use super::{Part, Watched};
+use super::{JobsUnderTest, RunPurpose};
 use crate::runs::ScenarioRun;
 
 /// The runs that have not begun, with their numbers.
 #[derive(Default)]
-pub(crate) struct Schedule {
+pub(crate) struct RunQueue {
     runs: VecDeque<(usize, ScenarioRun)>,
     /// The IDs of the jobs that run all the time.
     services: Vec<String>,
@@ -23,15 +23,15 @@ pub(crate) struct Schedule {
     elsewhere: BTreeSet<String>,
     /// The IDs of the jobs that each job needs.
     needs: BTreeMap<String, Vec<String>>,
-    mode: Mode,
+    mode: JobTestMode,
     /// Whether some of its runs may move to a second cluster.
     pub(crate) may_split: bool,
     is_closed: bool,
 }
 
-impl Schedule {
-    pub(crate) fn new(runs: Vec<ScenarioRun>, watched: Option<&Watched>) -> Self {
-        let jobs = watched.map(Watched::profiles).unwrap_or_default();
+impl RunQueue {
+    pub(crate) fn new(runs: Vec<ScenarioRun>, watched: Option<&JobsUnderTest>) -> Self {
+        let jobs = watched.map(JobsUnderTest::profiles).unwrap_or_default();
         let needs = jobs
             .iter()
             .map(|job| (job.id.clone(), job.needs(&jobs)))
@@ -56,7 +56,7 @@ impl Schedule {
             return None;
         }
         let mut runs = self.runs.iter();
-        let first = runs.position(|(_, run)| run.part != Part::Alone || fits(run));
+        let first = runs.position(|(_, run)| run.part != RunPurpose::Alone || fits(run));
         self.runs.remove(first.unwrap_or(0))
     }
 
@@ -68,10 +68,10 @@ impl Schedule {
     /// Takes note of a result. Returns the numbers of the runs that it has made unnecessary.
     pub(crate) fn add_result(&mut self, run: &ScenarioRun, report: &FullReport) -> Vec<usize> {
         let mut cancelled = Vec::new();
-        if run.part == Part::Alone {
+        if run.part == RunPurpose::Alone {
             return cancelled;
         }
-        if let Part::Rollout(_) = run.part {
+        if let RunPurpose::Rollout(_) = run.part {
             let passed = report
                 .jobs()
                 .into_iter()
@@ -80,20 +80,21 @@ impl Schedule {
         }
         let outcomes = self.outcomes.entry(run.seed).or_default();
         outcomes.record(report);
-        if run.part == Part::Start && !report.jobs().iter().any(|job| report.has_passed(job)) {
+        if run.part == RunPurpose::Start && !report.jobs().iter().any(|job| report.has_passed(job))
+        {
             self.close();
             return cancelled;
         }
         let mut observed = report.observed.iter();
         // In `run app`, a stand-in can pass.
-        let has_only_stand_ins = self.mode == Mode::JobTest
-            && run.part == Part::Start
+        let has_only_stand_ins = self.mode == JobTestMode::JobTest
+            && run.part == RunPurpose::Start
             && observed.all(|(job, seen)| !seen.has_own_program || !report.has_passed(job));
         let has_service =
             !has_only_stand_ins && self.services.iter().any(|job| !outcomes.is_decided(job));
         self.runs.retain_mut(|(number, later)| {
             let is_same = later.argument == run.argument;
-            let is_rollout = matches!(later.part, Part::Rollout(_));
+            let is_rollout = matches!(later.part, RunPurpose::Rollout(_));
             let is_done = |job: &String| {
                 // Nomad may still reject the new version, or stop all allocations for it.
                 let starts_next =
@@ -104,7 +105,7 @@ impl Schedule {
             };
             let is_needed = later.seed != run.seed
                 || later.part.retain(|job| !is_done(job))
-                    && (later.part != Part::Failover || has_service);
+                    && (later.part != RunPurpose::Failover || has_service);
             if !is_needed {
                 cancelled.push(*number);
             }
@@ -155,7 +156,7 @@ impl Schedule {
     }
 
     /// Removes the jobs that a run must not start again.
-    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut Application) {
+    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut ScenarioJobs) {
         let outcomes = self.outcomes.get(&run.seed);
         let is_absent = |job: &str| {
             self.elsewhere.contains(job) || outcomes.is_some_and(|all| all.has_failed_to_start(job))
@@ -191,7 +192,7 @@ impl Schedule {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_nomad::finding::Kind;
+    use rehearse_nomad::finding::RunFindingKind;
     use rehearse_scenario::report::{Report, Verdict};
     use rehearse_scenario::scenario::JOB_START;
 
@@ -202,17 +203,17 @@ mod tests {
         let jobs = ["a", "b"].map(str::to_owned).to_vec();
         let scenario = rehearse_scenario::scenario::built_in().remove(0);
         let parts = [
-            ("start", Part::Start),
-            ("rollout", Part::Rollout(jobs.clone())),
-            ("drain", Part::NodeFault(jobs[..1].to_vec())),
-            ("drain", Part::NodeFault(jobs[1..].to_vec())),
-            ("failover", Part::Failover),
+            ("start", RunPurpose::Start),
+            ("rollout", RunPurpose::Rollout(jobs.clone())),
+            ("drain", RunPurpose::NodeFault(jobs[..1].to_vec())),
+            ("drain", RunPurpose::NodeFault(jobs[1..].to_vec())),
+            ("failover", RunPurpose::Failover),
         ];
         let runs = parts.map(|(name, part)| ScenarioRun {
             part,
             ..ScenarioRun::alone(scenario.clone(), name.to_owned(), 1)
         });
-        let mut schedule = Schedule::new(runs.to_vec(), None);
+        let mut schedule = RunQueue::new(runs.to_vec(), None);
         schedule.services.clone_from(&jobs);
         let mut played = Vec::new();
         while let Some((_, run)) = schedule.next_run(|_| true) {
@@ -222,14 +223,14 @@ mod tests {
             };
             let mut report = FullReport::from(Report::not_started(&scenario, 1, "", None));
             (report.verdict, report.not_run) = (Verdict::Passed, false);
-            if run.part == Part::Start {
+            if run.part == RunPurpose::Start {
                 JOB_START.clone_into(&mut report.scenario);
             }
-            report.findings.push(Kind::Jobs.listing(aims));
+            report.findings.push(RunFindingKind::Jobs.listing(aims));
             for job in aims {
-                let mut kind = Kind::PassedJobs;
+                let mut kind = RunFindingKind::PassedJobs;
                 if failures.contains(&(job, &run.argument)) {
-                    (report.verdict, kind) = (Verdict::Failed, Kind::Cause);
+                    (report.verdict, kind) = (Verdict::Failed, RunFindingKind::Cause);
                 }
                 report
                     .findings
@@ -251,9 +252,9 @@ mod tests {
         ];
         let ids = jobs.map(|(job, _)| job.to_owned()).to_vec();
         let runs = [
-            Part::Start,
-            Part::Rollout(ids.clone()),
-            Part::NodeFault(ids[3..].to_vec()),
+            RunPurpose::Start,
+            RunPurpose::Rollout(ids.clone()),
+            RunPurpose::NodeFault(ids[3..].to_vec()),
         ]
         .map(|part| ScenarioRun {
             part,
@@ -263,7 +264,7 @@ mod tests {
                 1,
             )
         });
-        let mut schedule = Schedule::new(runs.to_vec(), None);
+        let mut schedule = RunQueue::new(runs.to_vec(), None);
         schedule.services = ids;
         for (job, needed) in jobs {
             schedule
@@ -272,7 +273,7 @@ mod tests {
         }
         let (_, start) = schedule.next_run(|_| true).unwrap();
         let others = schedule.split_off(&start, &["slow".to_owned()], |_| 3);
-        let planned = |schedule: &Schedule| {
+        let planned = |schedule: &RunQueue| {
             Vec::from_iter(
                 schedule
                     .runs

@@ -5,15 +5,15 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rehearse_nomad::setting::checksum;
-use rehearse_plan::job_check::{JobText, is_job_file, read_in_any_encoding};
-use rehearse_scenario::job::adapt::{JobDiff, JobSettings, Profile, Spot, Substitute};
-use rehearse_scenario::job_test::{Application, Mode};
+use rehearse_plan::job_check::{JobSourceText, is_job_file, read_in_any_encoding};
+use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 
-use super::Watched;
+use super::JobsUnderTest;
 use super::old_jobs::{OldJob, OldOptions};
 use super::old_tree::{OldTree, resolved};
 use super::unfollowed::UnreadFiles;
-use crate::deploy::{Files, UserJob, ValuesFor};
+use crate::deploy::{UserJob, UserJobFiles, VariableRecipients};
 use crate::failure::Failure;
 
 /// What a change has done to the jobs.
@@ -28,7 +28,7 @@ pub(crate) struct Since {
     pub(crate) unread: UnreadFiles,
     /// All jobs before the change.
     before: Vec<UserJob>,
-    pub(crate) old_profiles: Vec<Profile>,
+    pub(crate) old_profiles: Vec<JobProfile>,
 }
 
 pub(crate) struct ChangedJob {
@@ -75,14 +75,14 @@ fn pair(jobs: &[(&UserJob, JobSettings)], before: &[OldJob]) -> Vec<Option<usize
 }
 
 /// Returns these IDs, and those of the jobs that they need.
-fn with_needed(mut ids: Vec<String>, all: &[Profile]) -> Vec<String> {
+fn with_needed(mut ids: Vec<String>, all: &[JobProfile]) -> Vec<String> {
     let own = all.iter().filter(|job| ids.contains(&job.id));
     let needed = Vec::from_iter(own.flat_map(|job| job.needs(all)));
     ids.extend(needed);
     ids
 }
 
-impl Watched {
+impl JobsUnderTest {
     /// Aims the runs at the jobs that have changed since the commit of `tree`. `patterns` are those that have found
     /// the jobs. Returns warnings.
     pub fn compare_with(
@@ -136,8 +136,12 @@ impl Watched {
                 job.former_id = former_id;
             } else if is_job_file(name) != Ok(true) {
                 let text = read_in_any_encoding(name).map_err(Failure::input)?;
-                let source = JobText::of_file(&name.display().to_string(), text);
-                let job = UserJob::of(source, &self.files.given.values, ValuesFor::SeveralJobs);
+                let source = JobSourceText::of_file(&name.display().to_string(), text);
+                let job = UserJob::of(
+                    source,
+                    &self.files.given.values,
+                    VariableRecipients::SeveralJobs,
+                );
                 self.files.jobs.push(UserJob { former_id, ..job });
             }
         }
@@ -230,7 +234,7 @@ impl Watched {
         }
         for [id, file, rules] in &self.files.given.production.policies {
             if tree.has_changed(Path::new(file)) && *id == job.profile().id {
-                diff.add_input(Spot::default(), rules);
+                diff.add_input(JobSettingPath::default(), rules);
                 has_any = true;
             }
         }
@@ -340,7 +344,7 @@ impl Watched {
     }
 
     /// Marks the jobs whose start shows how they were before the change.
-    pub(crate) fn mark_old_versions(&self, application: &mut Application) {
+    pub(crate) fn mark_old_versions(&self, application: &mut ScenarioJobs) {
         let Some(since) = &self.since else {
             for job in &mut application.jobs {
                 job.is_baseline = self.is_baseline;
@@ -378,7 +382,7 @@ impl Watched {
             ids.extend_from_slice(&since.deleted);
         }
         let ids = with_needed(ids, &since.old_profiles);
-        let mut files = Files {
+        let mut files = UserJobFiles {
             jobs: since.before.iter().map(copy).collect(),
             given: self.files.given.clone(),
         };
@@ -396,11 +400,11 @@ impl Watched {
             .collect();
         Some(Self {
             files,
-            tests: Application {
+            tests: ScenarioJobs {
                 aim: None,
                 ..self.tests.clone()
             },
-            mode: Mode::App,
+            mode: JobTestMode::App,
             is_baseline: true,
             changes_templates: self.changes_templates,
             ..Self::default()
@@ -443,11 +447,11 @@ mod tests {
         folder
     }
 
-    fn compared(pattern: &Path, commit: &str) -> Result<Watched, Failure> {
+    fn compared(pattern: &Path, commit: &str) -> Result<JobsUnderTest, Failure> {
         let patterns = [pattern.display().to_string()];
-        let mut watched = Watched {
-            files: Files::find(&patterns, JobInputs::default())?,
-            ..Watched::default()
+        let mut watched = JobsUnderTest {
+            files: UserJobFiles::find(&patterns, JobInputs::default())?,
+            ..JobsUnderTest::default()
         };
         let tree = OldTree::of(commit, &patterns)?;
         let warnings = watched.compare_with(tree, &OldOptions::default(), &patterns)?;
@@ -455,7 +459,7 @@ mod tests {
         Ok(watched)
     }
 
-    fn ids(watched: &Watched) -> String {
+    fn ids(watched: &JobsUnderTest) -> String {
         Vec::from_iter(watched.profiles().into_iter().map(|job| job.id)).join(" ")
     }
 

@@ -5,14 +5,14 @@ use std::sync::Mutex;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::FullReport;
 use rehearse_scenario::runner::{self, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 use tokio::sync::{mpsc, oneshot};
 
-use super::Part;
+use super::RunPurpose;
 use crate::failure::Failure;
 use crate::runs::workers::{Queue, work};
 use crate::runs::{RunOptions, ScenarioRun};
@@ -23,12 +23,12 @@ pub(crate) async fn run(
     queue: &Queue,
     run: &ScenarioRun,
     scenario: &Scenario,
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     mut request: RunRequest,
 ) -> Result<FullReport, Failure> {
     let (sender, mut stragglers) = mpsc::channel(1);
     if let Some(application) = &mut request.application
-        && matches!(run.part, Part::Start | Part::Rollout(_))
+        && matches!(run.part, RunPurpose::Start | RunPurpose::Rollout(_))
         && !application.has_tests()
         && lock(queue).may_split
     {

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use regex::regex;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::listing::{self, Depth, Reason};
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 use rehearse_plan::job_check::{is_job_file, read_in_any_encoding, unrendered};
-use rehearse_scenario::job::adapt::{Spot, Untested};
+use rehearse_scenario::job::adapt::{JobSettingPath, UntestedChange};
 use serde_json::Value;
 
 use super::ChangedOption;
@@ -26,7 +26,7 @@ type Declared<'j> = BTreeSet<&'j String>;
 #[derive(Default)]
 pub(crate) struct UnreadFiles {
     /// By their names.
-    pub(crate) unfollowed: BTreeMap<String, Untested>,
+    pub(crate) unfollowed: BTreeMap<String, UntestedChange>,
     pub(crate) others: Vec<String>,
 }
 
@@ -117,7 +117,10 @@ impl UnreadFiles {
         for (name, default) in job.file.overridden_defaults() {
             if old.get(&name).is_some_and(|before| *before != default) {
                 let subject = format!("{}:var.{name}.default", job.profile().id);
-                let place = job.outline().place(&Spot::of_variable(&name)).to_owned();
+                let place = job
+                    .outline()
+                    .place(&JobSettingPath::of_variable(&name))
+                    .to_owned();
                 let why = "another value overrides it. To test it, do not set the variable";
                 self.add(&subject, &place, why, &default.to_string());
             }
@@ -139,8 +142,8 @@ impl UnreadFiles {
 
     fn add(&mut self, name: &str, place: &str, why: &str, content: &str) {
         let text = format!("the change to `{name}` did not run: {why}");
-        let finding = Kind::Unproven.with(text).at(place);
-        let untested = Untested::new(finding, name, content);
+        let finding = RunFindingKind::Unproven.with(text).at(place);
+        let untested = UntestedChange::new(finding, name, content);
         self.unfollowed.insert(name.to_owned(), untested);
     }
 }
@@ -153,7 +156,7 @@ fn changed_below(tree: &OldTree, patterns: &[String]) -> BTreeMap<PathBuf, PathB
         .map(PathBuf::from)
         .filter(|top| top.is_dir())
     {
-        let links = listing::files(&top, Depth::All).unwrap_or_default();
+        let links = listing::files(&top, ListingDepth::All).unwrap_or_default();
         directories.extend(links.into_iter().filter(|path| path.is_dir()));
         directories.push(top);
     }
@@ -203,7 +206,7 @@ fn why_unread(
     let why = match is_job_file(file) {
         _ if !exists => return None,
         Ok(true) => "it is left out of its directory. To test it, name the file",
-        Err(Reason::Jinja) => "it is a Jinja template. To test it, render it first",
+        Err(UnreadFileReason::Jinja) => "it is a Jinja template. To test it, render it first",
         _ if may_be_job && has_task => {
             "it has a task, but is not read as a job. To check it, name the file"
         }
@@ -218,7 +221,7 @@ fn why_unread(
 /// Returns the text of the directory's files that have a `nomad_job` resource, unless they were read.
 fn unread_job_resources(directory: &Path, known: &BTreeSet<PathBuf>) -> String {
     let mut texts = String::new();
-    for path in listing::files(directory, Depth::Top).unwrap_or_default() {
+    for path in listing::files(directory, ListingDepth::Top).unwrap_or_default() {
         if path.extension().is_some_and(|ending| ending == "tf")
             && !known.contains(&resolved(&path))
             && let Ok(text) = read_in_any_encoding(&path)

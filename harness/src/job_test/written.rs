@@ -7,12 +7,12 @@ use rehearse_live::attach::AttachError;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
-use rehearse_plan::job_check::JobText;
+use rehearse_plan::job_check::JobSourceText;
 use rehearse_scenario::job::adapt;
-use rehearse_scenario::job_test::Application;
+use rehearse_scenario::job_test::ScenarioJobs;
 use serde_json::{Value, json};
 
-use super::jobs_under_test::{Versions, Watched};
+use super::jobs_under_test::{JobsUnderTest, Versions};
 use crate::deploy::UserJob;
 use crate::failure::Failure;
 
@@ -21,16 +21,16 @@ pub struct WrittenJobs {
     /// The namespace of all of them.
     pub namespace: String,
     versions: Versions,
-    tests: Application,
+    tests: ScenarioJobs,
 }
 
 impl WrittenJobs {
-    pub fn into_application(self, target: &dyn Target) -> Result<Application, Failure> {
+    pub fn into_application(self, target: &dyn Target) -> Result<ScenarioJobs, Failure> {
         self.versions.into_application(&self.tests, target)
     }
 }
 
-impl Watched {
+impl JobsUnderTest {
     /// Lets Nomad parse the files. `namespace` is for jobs that name none.
     pub(crate) async fn as_written(
         &self,
@@ -82,7 +82,7 @@ impl Watched {
 
     async fn parse(api: &Api, job: &UserJob, namespace: &str) -> Result<Value, Failure> {
         job.check_rendered()?;
-        let JobText { name, text, .. } = &job.source;
+        let JobSourceText { name, text, .. } = &job.source;
         let (mut job, named) = if let Some(job) = adapt::written_api_job(text) {
             let named = job["Namespace"].clone();
             (job, named)
@@ -102,7 +102,7 @@ impl Watched {
 
 /// Returns a job's text with the values of its variables, and the files that it reads.
 fn completed(job: &UserJob) -> Result<String, Failure> {
-    let JobText { name, text, .. } = &job.source;
+    let JobSourceText { name, text, .. } = &job.source;
     if adapt::written_api_job(text).is_some() {
         return Ok(text.clone());
     }

@@ -5,14 +5,14 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use rehearse_scenario::guard::Shown;
+use rehearse_scenario::guard::DryRunPlan;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::{PlannedRun, Session};
+use super::{LiveSession, PlannedRun};
 use crate::failure::Failure;
-use crate::job_test::{Part, Watched};
+use crate::job_test::{JobsUnderTest, RunPurpose};
 use crate::runs::ScenarioRun;
 
 /// After this time, `--yes` plans as it does without a dry run.
@@ -47,13 +47,13 @@ struct DryRun {
     /// Whether `stop` was to stop only the service, because of other jobs.
     keeps_machines_on: bool,
     /// One for each of the command's scenarios.
-    plans: Vec<Shown>,
+    plans: Vec<DryRunPlan>,
 }
 
 impl DryRun {
     /// Returns what it has shown of a scenario. `app` runs one several times, each for another job: the digest tells
     /// these apart, or else the number of `earlier` runs with this name.
-    fn shown(&self, name: &str, digest: &str, earlier: usize) -> Option<&Shown> {
+    fn shown(&self, name: &str, digest: &str, earlier: usize) -> Option<&DryRunPlan> {
         let all = self.command.scenarios.iter().zip(&self.plans);
         let own = all
             .filter(|(other, _)| *other == name)
@@ -101,7 +101,7 @@ fn read(file: &Path) -> Result<BTreeMap<String, DryRun>, String> {
 
 /// Returns a digest of each run's steps and jobs, as the user has given them. The planned steps would not do: they have
 /// random names, and depend on the cluster.
-fn digests(runs: &[ScenarioRun], watched: Option<&Watched>) -> Result<Vec<String>, Failure> {
+fn digests(runs: &[ScenarioRun], watched: Option<&JobsUnderTest>) -> Result<Vec<String>, Failure> {
     let (mut of_jobs, mut aim) = (Sha256::new(), None);
     if let Some(watched) = watched {
         let tests = &watched.tests;
@@ -112,7 +112,7 @@ fn digests(runs: &[ScenarioRun], watched: Option<&Watched>) -> Result<Vec<String
     for ScenarioRun { scenario, part, .. } in runs {
         let values = Vec::from_iter(scenario.variables.iter().map(|variable| &variable.value));
         // For `app`, `--aim` only leaves out parts.
-        let aim = aim.filter(|_| *part == Part::Alone);
+        let aim = aim.filter(|_| *part == RunPurpose::Alone);
         let given = json!([scenario.steps, scenario.clients, values, part, aim]);
         let digest = of_jobs.clone().chain_update(given.to_string()).finalize();
         digests.push(format!("{digest:x}"));
@@ -120,7 +120,7 @@ fn digests(runs: &[ScenarioRun], watched: Option<&Watched>) -> Result<Vec<String
     Ok(digests)
 }
 
-impl Session<'_> {
+impl LiveSession<'_> {
     /// Plans all scenarios. This changes nothing in the cluster.
     pub async fn plan_all(&mut self, runs: &[ScenarioRun]) -> Result<Vec<PlannedRun>, Failure> {
         let (file, command) = (self.survey.folder.dry_runs_file(), self.command(runs));
@@ -158,7 +158,7 @@ impl Session<'_> {
         if self.request.is_dry_run {
             let shown = plans
                 .iter()
-                .map(|plan| Shown::new(&plan.limits, plan.skipped.is_some()));
+                .map(|plan| DryRunPlan::new(&plan.limits, plan.skipped.is_some()));
             let dry_run = DryRun {
                 command,
                 at: SystemTime::now(),
@@ -197,7 +197,7 @@ impl Session<'_> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_scenario::guard::{JobName, Limits};
+    use rehearse_scenario::guard::{DryRunLimits, JobName};
 
     use super::*;
 
@@ -211,15 +211,17 @@ mod tests {
     /// Returns a dry run with its key. The digest of each plan is its position.
     fn dry_run(names: &str, hours_ago: u64) -> (String, DryRun) {
         let command = command(names);
-        let limits = (0..command.scenarios.len()).map(|position| Limits {
+        let limits = (0..command.scenarios.len()).map(|position| DryRunLimits {
             digest: position.to_string(),
-            ..Limits::default()
+            ..DryRunLimits::default()
         });
         let dry_run = DryRun {
             command,
             at: SystemTime::now() - Duration::from_secs(hours_ago * 3600),
             keeps_machines_on: false,
-            plans: limits.map(|limits| Shown::new(&limits, false)).collect(),
+            plans: limits
+                .map(|limits| DryRunPlan::new(&limits, false))
+                .collect(),
         };
         (json!(dry_run.command).to_string(), dry_run)
     }
@@ -294,9 +296,9 @@ mod tests {
                 rehearse_scenario::scenario::read("drain", &script, None, &BTreeMap::new())
                     .unwrap();
             let run = ScenarioRun::alone(scenario, String::new(), 0);
-            let limits = Limits {
+            let limits = DryRunLimits {
                 digest: digests(&[run], None).unwrap().remove(0),
-                ..Limits::default()
+                ..DryRunLimits::default()
             };
             let shown = dry_run.shown("drain", &limits.digest, 0).unwrap();
             assert_eq!(shown.exceeded_by(&limits).is_some(), is_exceeded);
@@ -313,9 +315,9 @@ mod tests {
         let shown = dry_run.shown("node-drain", "", 0).unwrap();
         for (id, is_exceeded) in [("gateway", false), ("database", true)] {
             let (namespace, id) = ("payments".to_owned(), id.to_owned());
-            let limits = Limits {
+            let limits = DryRunLimits {
                 announced: [JobName { namespace, id }].into(),
-                ..Limits::default()
+                ..DryRunLimits::default()
             };
             assert_eq!(shown.exceeded_by(&limits).is_some(), is_exceeded);
         }

@@ -4,18 +4,23 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_live::attach::{AttachError, Attached, Folder, NomadCluster, Operator, Survey};
+use rehearse_live::attach::{
+    AttachError, AttachedMachines, DiscoveredCluster, LiveClusterFolder, NomadCluster,
+    OperatorAccess,
+};
 use rehearse_live::aws::InstanceState;
-use rehearse_live::cluster::{Done, Entry, LeverError, Machines};
+use rehearse_live::cluster::{LiveMachines, MachineChange, MachineError, MachineJournalEntry};
 use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::{escape, journal};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::guard::{Changes, Guard, Lease, LeaseError, Purpose, listed, marked_nodes};
+use rehearse_scenario::guard::{
+    ChangesToUndo, Lease, LeaseError, LeasePurpose, LiveRunGuard, listed, marked_nodes,
+};
 use rehearse_scenario::runner::{self, UndoOutcome, UndoScope};
-use rehearse_scenario::step::journal::{Change, RunChange, RunEntry};
+use rehearse_scenario::step::journal::{JournalChange, RunChange, RunEntry};
 
 use crate::failure::Failure;
 
@@ -24,7 +29,7 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(180);
 
 /// The entries of the journals that were healed, and those that are left.
 #[derive(Default)]
-pub struct Healed {
+pub struct HealOutcome {
     pub healed: Vec<String>,
     pub left: Vec<String>,
     /// What was not undone, because somebody else has changed it since, or may have.
@@ -32,7 +37,7 @@ pub struct Healed {
     pub notes: Vec<String>,
 }
 
-impl Healed {
+impl HealOutcome {
     fn add_left(&mut self, what: &str, why: &str) {
         self.left.push(format!("{what}: {why}"));
     }
@@ -53,12 +58,12 @@ impl Healed {
 }
 
 /// Returns a line for each change that [`heal_by_address`] would undo.
-pub async fn to_undo_by_address(survey: &Survey) -> Result<Vec<String>, Failure> {
+pub async fn to_undo_by_address(survey: &DiscoveredCluster) -> Result<Vec<String>, Failure> {
     to_undo(&survey.folder, None, Some(survey)).await
 }
 
 /// Returns a line for each change that [`heal_on_aws`] would undo.
-pub async fn to_undo_on_aws(attached: &Attached) -> Result<Vec<String>, Failure> {
+pub async fn to_undo_on_aws(attached: &AttachedMachines) -> Result<Vec<String>, Failure> {
     let (machines, survey) = (attached.machines()?, attached.survey_again(&[]).await);
     let (found, _) = machines.find_unrecorded(&attached.discovery).await;
     let mut lines = Vec::from_iter(found.iter().map(|(agent, done)| unrecorded(agent, done)));
@@ -72,18 +77,18 @@ pub async fn to_undo_on_aws(attached: &Attached) -> Result<Vec<String>, Failure>
 }
 
 async fn to_undo(
-    folder: &Folder,
-    machines: Option<&Machines>,
-    survey: Option<&Survey>,
+    folder: &LiveClusterFolder,
+    machines: Option<&LiveMachines>,
+    survey: Option<&DiscoveredCluster>,
 ) -> Result<Vec<String>, Failure> {
-    let entries = machines.map(Machines::unhealed).unwrap_or_default();
+    let entries = machines.map(LiveMachines::unhealed).unwrap_or_default();
     let mut lines: Vec<String> = entries.iter().map(description).collect();
     for RunEntry { change, .. } in journal::look(&folder.run_journal())? {
         match &change {
-            RunChange::Other(Change::Submit { before: None, .. }) => {
+            RunChange::Other(JournalChange::Submit { before: None, .. }) => {
                 lines.push(format!("remove {change}"))
             }
-            RunChange::Other(Change::Submit { .. }) => {
+            RunChange::Other(JournalChange::Submit { .. }) => {
                 lines.push(format!("register {change} as it was before the run"))
             }
             RunChange::Inject { .. } if machines.is_none() || !is_known_to_machines(&change) => {
@@ -94,7 +99,7 @@ async fn to_undo(
     }
     let mut more = own_changes(folder)?.unwrap_or_default().to_undo();
     if let Some(survey) = survey {
-        let stored = Lease::check(&survey.api, Purpose::Heal).await;
+        let stored = Lease::check(&survey.api, LeasePurpose::Heal).await;
         more.extend(stored.map_err(lease_failure)?.to_undo());
     }
     for line in more {
@@ -106,29 +111,35 @@ async fn to_undo(
 }
 
 /// Heals the cluster at `NOMAD_ADDR`. With `forget`, removes the entries that can never be undone.
-pub async fn heal_by_address(operator: &Operator, forget: bool) -> Result<Healed, Failure> {
-    let survey = Survey::of_address(operator).await?;
+pub async fn heal_by_address(
+    operator: &OperatorAccess,
+    forget: bool,
+) -> Result<HealOutcome, Failure> {
+    let survey = DiscoveredCluster::of_address(operator).await?;
     let _lock = survey.lock()?;
-    let mut outcome = Healed::default();
+    let mut outcome = HealOutcome::default();
     heal_in_nomad(&survey, None, forget, &mut outcome).await?;
     Ok(outcome)
 }
 
 /// Heals the cluster on these machines.
-pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Failure> {
+pub async fn heal_on_aws(
+    attached: &AttachedMachines,
+    forget: bool,
+) -> Result<HealOutcome, Failure> {
     let machines = attached.machines()?;
     let mut survey = attached.survey_again(&[]).await;
     if let Ok(survey) = &survey
-        && let Err(held @ LeaseError::Held(_)) = Lease::check(&survey.api, Purpose::Heal).await
+        && let Err(held @ LeaseError::Held(_)) = Lease::check(&survey.api, LeasePurpose::Heal).await
     {
         return Err(lease_failure(held));
     }
     machines.cancel_commands().await;
     machines.forget_healed_stops(&attached.discovery)?;
     let (found, unsearched) = machines.find_unrecorded(&attached.discovery).await;
-    let mut outcome = Healed {
+    let mut outcome = HealOutcome {
         kept: stopped_by_others(attached, &machines, &found),
-        ..Healed::default()
+        ..HealOutcome::default()
     };
     let drains = undo_journal(attached, &machines, forget, &mut outcome).await?;
     for (agent, done) in &found {
@@ -177,9 +188,9 @@ pub async fn heal_on_aws(attached: &Attached, forget: bool) -> Result<Healed, Fa
 
 /// Returns a sentence for each stopped machine that no journal lists. The tag of our stop may have been refused.
 fn stopped_by_others(
-    attached: &Attached,
-    machines: &Machines,
-    found: &[(AgentName, Done)],
+    attached: &AttachedMachines,
+    machines: &LiveMachines,
+    found: &[(AgentName, MachineChange)],
 ) -> Vec<String> {
     let (entries, mut sentences) = (machines.unhealed(), Vec::new());
     for seen in &attached.discovery.seen {
@@ -205,17 +216,17 @@ fn stopped_by_others(
 
 /// Undoes the entries of the machines' journal. Returns its drains, which need Nomad.
 async fn undo_journal(
-    attached: &Attached,
-    machines: &Machines,
+    attached: &AttachedMachines,
+    machines: &LiveMachines,
     forget: bool,
-    outcome: &mut Healed,
-) -> Result<Vec<Entry>, Failure> {
+    outcome: &mut HealOutcome,
+) -> Result<Vec<MachineJournalEntry>, Failure> {
     let mut drains = Vec::new();
     // An entry that must not be touched does not prevent the others from being healed.
     for entry in machines.unhealed() {
         let undone = match refusal(attached, &entry) {
             Some(why) => Err(why),
-            None if entry.done == Done::Drain => {
+            None if entry.done == MachineChange::Drain => {
                 drains.push(entry);
                 continue;
             }
@@ -236,7 +247,10 @@ async fn undo_journal(
     Ok(drains)
 }
 
-async fn wait_for_nomad(attached: &Attached, drains: &[Entry]) -> Result<Survey, AttachError> {
+async fn wait_for_nomad(
+    attached: &AttachedMachines,
+    drains: &[MachineJournalEntry],
+) -> Result<DiscoveredCluster, AttachError> {
     // Without the lease's list of nodes, a drain is undone by the name of its agent.
     let mut drained = Vec::from_iter(drains.iter().map(|entry| entry.agent.clone()));
     drained.retain(|_| !attached.folder.changes_file().exists());
@@ -246,12 +260,12 @@ async fn wait_for_nomad(attached: &Attached, drains: &[Entry]) -> Result<Survey,
         "Nomad responds",
         || async {
             match attached.survey_again(&drained).await {
-                Err(error @ AttachError::Access(_)) => Look::Done(Err(error)),
-                Err(error) => Look::NotYet(with_causes(&error)),
+                Err(error @ AttachError::Access(_)) => PollOutcome::Done(Err(error)),
+                Err(error) => PollOutcome::NotYet(with_causes(&error)),
                 // A server that has just started needs a moment until it can decrypt variables.
-                Ok(survey) => match Lease::check(&survey.api, Purpose::Lever).await {
-                    Err(LeaseError::Api(error)) => Look::NotYet(error.to_string()),
-                    _ => Look::Done(Ok(survey)),
+                Ok(survey) => match Lease::check(&survey.api, LeasePurpose::Lever).await {
+                    Err(LeaseError::Api(error)) => PollOutcome::NotYet(error.to_string()),
+                    _ => PollOutcome::Done(Ok(survey)),
                 },
             }
         },
@@ -263,17 +277,17 @@ async fn wait_for_nomad(attached: &Attached, drains: &[Entry]) -> Result<Survey,
 }
 
 /// The drains in the journal of the machines, if there are machines.
-type Drains<'a> = Option<(&'a Machines, &'a [Entry])>;
+type Drains<'a> = Option<(&'a LiveMachines, &'a [MachineJournalEntry])>;
 
 async fn heal_in_nomad(
-    survey: &Survey,
+    survey: &DiscoveredCluster,
     drains: Drains<'_>,
     forget: bool,
-    outcome: &mut Healed,
+    outcome: &mut HealOutcome,
 ) -> Result<(), Failure> {
     let cluster = survey.connect(&survey.recorded_namespace()?).await?;
-    let (agents, who) = (Directory::of(&cluster), super::who("heal"));
-    let lease = Lease::take(&survey.api, &agents, &who, Purpose::Heal).await;
+    let (agents, who) = (AgentDirectory::of(&cluster), super::who("heal"));
+    let lease = Lease::take(&survey.api, &agents, &who, LeasePurpose::Heal).await;
     let lease = lease.map_err(lease_failure)?;
     let mut healer = Healer {
         survey,
@@ -294,11 +308,11 @@ async fn heal_in_nomad(
 }
 
 struct Healer<'a> {
-    survey: &'a Survey,
+    survey: &'a DiscoveredCluster,
     cluster: NomadCluster,
     lease: Arc<Lease>,
     forget: bool,
-    outcome: &'a mut Healed,
+    outcome: &'a mut HealOutcome,
 }
 
 impl Healer<'_> {
@@ -317,7 +331,7 @@ impl Healer<'_> {
             self.lease.continue_with(own, folder.changes_file());
             // A job shows who has changed it, but a node that is ineligible again does not.
             if is_healed {
-                self.lease.record(Changes::forget_nodes).await;
+                self.lease.record(ChangesToUndo::forget_nodes).await;
             }
             let is_done = self
                 .undo_lease(&journal::look(&folder.run_journal())?)
@@ -349,7 +363,7 @@ impl Healer<'_> {
     async fn undo_run(&mut self) -> Result<(), Failure> {
         let mut undone = runner::undo_leftovers(&self.cluster, UndoScope::All).await?;
         if self.forget && !undone.left.is_empty() {
-            let servers = Directory::of(&self.cluster);
+            let servers = AgentDirectory::of(&self.cluster);
             let nodes = servers.ask(|api| async move { api.nodes().await }).await;
             let nodes = nodes.map_err(AttachError::from)?;
             let forgotten = strike(&self.survey.folder, |change| match change {
@@ -372,9 +386,9 @@ impl Healer<'_> {
             elsewhere = Some(self.survey.connect(&namespace).await?);
         }
         let cluster = elsewhere.as_ref().unwrap_or(&self.cluster);
-        let guard = Guard::new(self.lease.clone(), Default::default(), Default::default());
+        let guard = LiveRunGuard::new(self.lease.clone(), Default::default(), Default::default());
         let reopened = guard
-            .reopen_nodes(&Directory::of(cluster), &Default::default())
+            .reopen_nodes(&AgentDirectory::of(cluster), &Default::default())
             .await;
         for agent in reopened.map_err(AttachError::from)? {
             self.outcome
@@ -389,7 +403,7 @@ impl Healer<'_> {
         self.outcome.kept.extend(guard.left_to_others());
         let left = self.lease.changes().to_undo();
         if self.forget {
-            self.lease.record(Changes::forget_jobs).await;
+            self.lease.record(ChangesToUndo::forget_jobs).await;
             self.outcome.add_forgotten(&left);
         } else {
             self.outcome.left.extend(left);
@@ -398,9 +412,9 @@ impl Healer<'_> {
     }
 }
 
-fn own_changes(folder: &Folder) -> Result<Option<Changes>, Failure> {
+fn own_changes(folder: &LiveClusterFolder) -> Result<Option<ChangesToUndo>, Failure> {
     let file = folder.changes_file();
-    Changes::read(&file).map_err(|error| {
+    ChangesToUndo::read(&file).map_err(|error| {
         Failure::environment(format!("cannot read `{}`: {error}", file.display()))
             .hint("remove the file: the lease in Nomad has the same list")
     })
@@ -410,14 +424,14 @@ fn lease_failure(error: LeaseError) -> Failure {
     super::lease_failure(error, "run this again")
 }
 
-fn with_hint(error: &LeverError) -> String {
+fn with_hint(error: &MachineError) -> String {
     match error.hint() {
         Some(hint) => format!("{} (hint: {hint})", with_causes(error)),
         None => with_causes(error),
     }
 }
 
-fn unrecorded(agent: &AgentName, done: &Done) -> String {
+fn unrecorded(agent: &AgentName, done: &MachineChange) -> String {
     format!(
         "`{agent}` ({}, found on the machine): {}",
         done.verb(),
@@ -426,7 +440,7 @@ fn unrecorded(agent: &AgentName, done: &Done) -> String {
 }
 
 /// On AWS, faults are also in the journal of the machines, which alone knows whether they were undone.
-pub(super) fn leave_faults_to_machines(folder: &Folder) -> Result<(), Failure> {
+pub(super) fn leave_faults_to_machines(folder: &LiveClusterFolder) -> Result<(), Failure> {
     strike(folder, is_known_to_machines).map(drop)
 }
 
@@ -436,8 +450,11 @@ fn is_known_to_machines(change: &RunChange) -> bool {
 }
 
 /// Removes changes from the journal of runs, and returns them.
-fn strike(folder: &Folder, which: impl Fn(&RunChange) -> bool) -> Result<Vec<RunChange>, Failure> {
-    let mut journal = journal::Journal::<RunEntry>::open(&folder.run_journal())?;
+fn strike(
+    folder: &LiveClusterFolder,
+    which: impl Fn(&RunChange) -> bool,
+) -> Result<Vec<RunChange>, Failure> {
+    let mut journal = journal::JournalFile::<RunEntry>::open(&folder.run_journal())?;
     let mut removed = Vec::new();
     for entry in journal.unhealed() {
         if which(&entry.change) {
@@ -449,7 +466,7 @@ fn strike(folder: &Folder, which: impl Fn(&RunChange) -> bool) -> Result<Vec<Run
 }
 
 /// Returns why an entry of the journal must not be undone, if there is a reason.
-fn refusal(attached: &Attached, entry: &Entry) -> Option<String> {
+fn refusal(attached: &AttachedMachines, entry: &MachineJournalEntry) -> Option<String> {
     let (agent, id) = (&entry.agent, &entry.instance_id);
     let now = attached.attachment.agent(agent);
     if now.is_none_or(|now| now.instance_id != *id) {
@@ -462,8 +479,11 @@ fn refusal(attached: &Attached, entry: &Entry) -> Option<String> {
 
 /// Returns whether an entry can never be undone because its machine was terminated. If the machine exists, it still
 /// has the fault, whatever the Terraform outputs say.
-async fn is_machine_gone(attached: &Attached, entry: &Entry) -> Result<bool, Failure> {
-    if entry.done == Done::Terminate {
+async fn is_machine_gone(
+    attached: &AttachedMachines,
+    entry: &MachineJournalEntry,
+) -> Result<bool, Failure> {
+    if entry.done == MachineChange::Terminate {
         return Ok(true);
     }
     let ids = std::slice::from_ref(&entry.instance_id);
@@ -480,7 +500,7 @@ async fn is_machine_gone(attached: &Attached, entry: &Entry) -> Result<bool, Fai
 }
 
 /// Returns a line about an entry: the machine, its fault, and how that is undone.
-fn description(entry: &Entry) -> String {
+fn description(entry: &MachineJournalEntry) -> String {
     let how = entry.done.undoing().unwrap_or("cannot be undone");
     format!(
         "`{}` (`{}`, {} since {}): {how}",

@@ -14,7 +14,7 @@ use rehearse_scenario::step::Step;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::{PlannedRun, Session, needs};
+use super::{LiveSession, PlannedRun, needs};
 use crate::failure::Failure;
 use crate::job_test::{check_region, named_namespace, refused};
 
@@ -41,7 +41,7 @@ impl From<ApiError> for Stop {
     }
 }
 
-impl Session<'_> {
+impl LiveSession<'_> {
     /// Fails if the scenario's jobs cannot run here, and adds notes. The jobs that it replaces leave `others`.
     pub(super) async fn check_jobs(&mut self, plan: &mut PlannedRun) -> Result<(), Stop> {
         let (scenario, notes) = (&mut plan.scenario, &mut plan.notes);

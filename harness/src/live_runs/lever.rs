@@ -1,10 +1,10 @@
 //! Looks at a cluster's health before `lever` takes one more agent away.
 
-use rehearse_live::attach::{AttachError, Attached};
+use rehearse_live::attach::{AttachError, AttachedMachines};
 use rehearse_live::cluster::AttachedAgent;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::Role;
-use rehearse_scenario::guard::{Census, ClusterHealth, Lease, Purpose, listed};
+use rehearse_scenario::guard::{ClusterHealth, ExistingJobs, Lease, LeasePurpose, listed};
 
 use super::protected;
 use super::risk::{OnStop, read_settings};
@@ -12,7 +12,7 @@ use crate::failure::Failure;
 
 /// What the user should know before an action.
 #[derive(Default)]
-pub struct Health {
+pub struct HealthBeforeAction {
     /// What is wrong with the cluster, or why that is not known.
     pub problems: Vec<String>,
     /// Says which jobs look like production, if they all run on other machines.
@@ -22,22 +22,24 @@ pub struct Health {
     pub drains_itself: bool,
 }
 
-impl Health {
+impl HealthBeforeAction {
     /// Fails if the machine runs a job that looks like production, or a run is using the cluster.
     pub async fn before_hitting(
         agent: &AttachedAgent,
-        attached: &Attached,
+        attached: &AttachedMachines,
     ) -> Result<Self, Failure> {
         let survey = match attached.survey_again(&[]).await {
             Ok(survey) => survey,
             Err(error) => return Ok(Self::unknown(&error)),
         };
-        let (cluster, census) =
-            match futures::try_join!(ClusterHealth::read(&survey.api), Census::take(&survey.api)) {
-                Ok(answers) => answers,
-                Err(error) => return Ok(Self::unknown(&error.into())),
-            };
-        Lease::check(&survey.api, Purpose::Lever)
+        let (cluster, census) = match futures::try_join!(
+            ClusterHealth::read(&survey.api),
+            ExistingJobs::take(&survey.api)
+        ) {
+            Ok(answers) => answers,
+            Err(error) => return Ok(Self::unknown(&error.into())),
+        };
+        Lease::check(&survey.api, LeasePurpose::Lever)
             .await
             .map_err(|error| super::lease_failure(error, "rehearse heal"))?;
         refuse_protected_jobs(&census, survey.node_on(&agent.instance_id), agent)?;
@@ -73,7 +75,7 @@ impl Health {
 }
 
 fn refuse_protected_jobs(
-    census: &Census,
+    census: &ExistingJobs,
     node: Option<&str>,
     agent: &AttachedAgent,
 ) -> Result<(), Failure> {

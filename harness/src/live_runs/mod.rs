@@ -16,36 +16,38 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_live::attach::{AttachError, Folder, Live, ReadableCluster};
+use rehearse_live::attach::{AttachError, AttachedCluster, LiveClusterFolder, ReadableCluster};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_scenario::guard::{
-    Census, Changes, ClusterHealth, Guard, JobName, LEASE, Lease, LeaseError, Purpose,
+    ChangesToUndo, ClusterHealth, ExistingJobs, JobName, LEASE, Lease, LeaseError, LeasePurpose,
+    LiveRunGuard,
 };
 use rehearse_scenario::inventory::Inventory;
 
-pub use self::heal::{Healed, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws};
-pub use self::lever::Health;
+pub use self::heal::{
+    HealOutcome, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws,
+};
+pub use self::lever::HealthBeforeAction;
 pub use self::plan::PlannedRun;
-use rehearse_live::attach::Attached;
-use rehearse_live::attach::Survey;
-use rehearse_live::cluster::{Done, Entry};
+use rehearse_live::attach::{AttachedMachines, DiscoveredCluster};
+use rehearse_live::cluster::{MachineChange, MachineJournalEntry};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
-use rehearse_scenario::job_test::Application;
+use rehearse_scenario::job_test::ScenarioJobs;
 use rehearse_scenario::runner;
 
 use self::risk::OnStop;
 use crate::failure::Failure;
-use crate::job_test::{Schedule, Watched, WrittenJobs};
+use crate::job_test::{JobsUnderTest, RunQueue, WrittenJobs};
 use crate::runs::{Reporter, ScenarioRun};
 
 /// What the user asks for, and allows.
-pub struct Request<'a> {
-    pub watched: Option<&'a Watched>,
+pub struct LiveRunRequest<'a> {
+    pub watched: Option<&'a JobsUnderTest>,
     /// The IDs of existing jobs that a run may replace.
     pub replaceable: &'a [String],
     pub allow_commands: bool,
@@ -61,7 +63,7 @@ pub struct Request<'a> {
 }
 
 /// Where the results go.
-pub struct Reporting<'a> {
+pub struct LiveReportOptions<'a> {
     pub reporter: &'a Reporter,
     pub repeat_options: &'a str,
     pub keep_failed: bool,
@@ -69,16 +71,16 @@ pub struct Reporting<'a> {
 }
 
 /// A live cluster that has passed the safeguards.
-pub struct Session<'a> {
-    cluster: Live,
-    survey: Survey,
-    request: Request<'a>,
-    application: Option<Application>,
+pub struct LiveSession<'a> {
+    cluster: AttachedCluster,
+    survey: DiscoveredCluster,
+    request: LiveRunRequest<'a>,
+    application: Option<ScenarioJobs>,
     inventory: Inventory,
     has_acls: bool,
     has_variables: bool,
     /// What ran there before the next scenario.
-    census: Census,
+    census: ExistingJobs,
     /// What is wrong with the servers and the nodes.
     problems: Vec<String>,
     /// See [`ClusterHealth::old_nodes`].
@@ -90,9 +92,12 @@ pub struct Session<'a> {
     run_word: String,
 }
 
-impl<'a> Session<'a> {
+impl<'a> LiveSession<'a> {
     /// Connects to the cluster on these machines.
-    pub async fn on_aws(attached: &mut Attached, request: Request<'a>) -> Result<Self, Failure> {
+    pub async fn on_aws(
+        attached: &mut AttachedMachines,
+        request: LiveRunRequest<'a>,
+    ) -> Result<Self, Failure> {
         let machines = attached.machines()?;
         machines.permit(&attached.discovery)?;
         refuse_leftovers(&attached.folder, &request)?;
@@ -117,7 +122,10 @@ impl<'a> Session<'a> {
     }
 
     /// Connects to the cluster at `NOMAD_ADDR`.
-    pub async fn by_address(survey: Survey, request: Request<'a>) -> Result<Self, Failure> {
+    pub async fn by_address(
+        survey: DiscoveredCluster,
+        request: LiveRunRequest<'a>,
+    ) -> Result<Self, Failure> {
         let lock = survey.lock()?;
         refuse_leftovers(&survey.folder, &request)?;
         check_lease(&survey, &request).await?;
@@ -130,7 +138,7 @@ impl<'a> Session<'a> {
             nomad.set_program(program.clone());
         }
         Self::new(
-            Live::Nomad(Box::new(nomad), lock),
+            AttachedCluster::Nomad(Box::new(nomad), lock),
             survey,
             None,
             jobs,
@@ -140,11 +148,11 @@ impl<'a> Session<'a> {
     }
 
     async fn new(
-        cluster: Live,
-        survey: Survey,
+        cluster: AttachedCluster,
+        survey: DiscoveredCluster,
         addresses: Option<&BTreeSet<Ipv4Addr>>,
         jobs: Option<WrittenJobs>,
-        request: Request<'a>,
+        request: LiveRunRequest<'a>,
     ) -> Result<Self, Failure> {
         let target = cluster.target();
         let application = jobs.map(|jobs| jobs.into_application(target)).transpose()?;
@@ -176,7 +184,7 @@ impl<'a> Session<'a> {
                 .await
                 .map_err(AttachError::from)?,
             inventory: Box::pin(Inventory::read(&readable)).await,
-            census: Census::default(),
+            census: ExistingJobs::default(),
             problems: health.problems(&old_nodes),
             old_nodes,
             without_sticky_disk: BTreeSet::new(),
@@ -194,7 +202,7 @@ impl<'a> Session<'a> {
     }
 
     async fn take_census(&mut self) -> Result<(), Failure> {
-        let census = self.ask(async |api| Census::take(&api).await).await;
+        let census = self.ask(async |api| ExistingJobs::take(&api).await).await;
         self.census = census.map_err(AttachError::from)?;
         if self.has_reason_to_keep_machines_on() {
             self.keep_machines_on();
@@ -273,19 +281,19 @@ impl<'a> Session<'a> {
 
     /// Makes a call that changes nothing on a server that works.
     async fn ask<T>(&self, call: impl AsyncFn(Api) -> Result<T, ApiError>) -> Result<T, ApiError> {
-        Directory::of(self.target()).ask(|api| call(api)).await
+        AgentDirectory::of(self.target()).ask(|api| call(api)).await
     }
 
     /// Runs scenarios one after the other, each with the plan that was shown for it. Returns the names of those that were not started.
     pub async fn run_all(
         &mut self,
         runs: Vec<(ScenarioRun, PlannedRun)>,
-        reporting: &Reporting<'_>,
+        reporting: &LiveReportOptions<'_>,
     ) -> Result<Vec<String>, Failure> {
-        let (agents, who) = (Directory::of(self.target()), who("run"));
-        let lease = Lease::take(&self.survey.api, &agents, &who, Purpose::Run).await;
+        let (agents, who) = (AgentDirectory::of(self.target()), who("run"));
+        let lease = Lease::take(&self.survey.api, &agents, &who, LeasePurpose::Run).await;
         let lease = lease.map_err(|error| lease_failure(error, self.request.heal_command))?;
-        let changes = Changes::new(&self.run_word, self.cluster.nomad().namespace());
+        let changes = ChangesToUndo::new(&self.run_word, self.cluster.nomad().namespace());
         lease.continue_with(changes, self.survey.folder.changes_file());
         let not_run = self.run_each(runs, reporting, &lease).await;
         if let Some(machines) = self.cluster.machines() {
@@ -302,7 +310,7 @@ impl<'a> Session<'a> {
     async fn run_each(
         &mut self,
         runs: Vec<(ScenarioRun, PlannedRun)>,
-        reporting: &Reporting<'_>,
+        reporting: &LiveReportOptions<'_>,
         lease: &Arc<Lease>,
     ) -> Result<Vec<String>, Failure> {
         let (runs, plans): (Vec<_>, Vec<_>) = runs.into_iter().unzip();
@@ -313,7 +321,7 @@ impl<'a> Session<'a> {
             announced.append(&mut plan.limits.announced);
             plan.limits.announced.clone_from(&announced);
         }
-        let mut schedule = Schedule::new(runs, self.request.watched);
+        let mut schedule = RunQueue::new(runs, self.request.watched);
         let mut is_restored = true;
         while is_restored
             && !reporting.interrupt.is_raised()
@@ -343,8 +351,8 @@ impl<'a> Session<'a> {
         &mut self,
         (number, run): (usize, ScenarioRun),
         shown: PlannedRun,
-        schedule: &mut Schedule,
-        reporting: &Reporting<'_>,
+        schedule: &mut RunQueue,
+        reporting: &LiveReportOptions<'_>,
         lease: &Arc<Lease>,
     ) -> Result<bool, Failure> {
         self.take_census().await?;
@@ -357,7 +365,7 @@ impl<'a> Session<'a> {
             keep_failed: reporting.keep_failed,
             interrupt: reporting.interrupt.clone(),
             listener: reporter.printer().listener(&run.scenario.name, target),
-            guard: Some(Guard::new(lease.clone(), plan.others, plan.limits)),
+            guard: Some(LiveRunGuard::new(lease.clone(), plan.others, plan.limits)),
             inventory: Some(self.inventory.clone()),
             ..plan.request
         };
@@ -387,8 +395,11 @@ impl<'a> Session<'a> {
     }
 }
 
-async fn check_lease(survey: &Survey, request: &Request<'_>) -> Result<(), Failure> {
-    let checked = Lease::check(&survey.api, Purpose::Run).await;
+async fn check_lease(
+    survey: &DiscoveredCluster,
+    request: &LiveRunRequest<'_>,
+) -> Result<(), Failure> {
+    let checked = Lease::check(&survey.api, LeasePurpose::Run).await;
     checked
         .map(drop)
         .map_err(|error| lease_failure(error, request.heal_command))
@@ -422,7 +433,10 @@ fn who(command: &str) -> String {
     )
 }
 
-fn refuse_leftovers(folder: &Folder, request: &Request<'_>) -> Result<(), Failure> {
+fn refuse_leftovers(
+    folder: &LiveClusterFolder,
+    request: &LiveRunRequest<'_>,
+) -> Result<(), Failure> {
     if folder.has_changes() {
         let problem =
             "changes of an earlier run have not been undone: they are still in the heal journal";
@@ -433,8 +447,8 @@ fn refuse_leftovers(folder: &Folder, request: &Request<'_>) -> Result<(), Failur
 
 /// Returns the user's jobs, and the namespace of the whole run.
 async fn read_jobs(
-    survey: &Survey,
-    request: &Request<'_>,
+    survey: &DiscoveredCluster,
+    request: &LiveRunRequest<'_>,
 ) -> Result<(Option<WrittenJobs>, String), Failure> {
     let Some(watched) = request.watched else {
         return Ok((None, survey.namespace().to_owned()));
@@ -447,19 +461,21 @@ async fn read_jobs(
 }
 
 /// Undoes one entry of the machines' journal.
-async fn undo(cluster: &dyn Target, entry: &Entry) -> Result<(), ControlError> {
+async fn undo(cluster: &dyn Target, entry: &MachineJournalEntry) -> Result<(), ControlError> {
     let agent = &entry.agent;
     match entry.done {
         // The lease has it, if it is still to be undone.
-        Done::Drain => cluster.record_drain(agent, false).await,
-        Done::Stop | Done::Kill | Done::Reboot => match cluster.start(agent).await {
-            // That fault is undone next.
-            Err(error) if error.was_fault_interrupted() => Ok(()),
-            started => started,
-        },
-        Done::Pause => cluster.resume(agent).await,
-        Done::Isolate { .. } => cluster.heal(agent).await,
+        MachineChange::Drain => cluster.record_drain(agent, false).await,
+        MachineChange::Stop | MachineChange::Kill | MachineChange::Reboot => {
+            match cluster.start(agent).await {
+                // That fault is undone next.
+                Err(error) if error.was_fault_interrupted() => Ok(()),
+                started => started,
+            }
+        }
+        MachineChange::Pause => cluster.resume(agent).await,
+        MachineChange::Isolate { .. } => cluster.heal(agent).await,
         // Only `rehearse lever` terminates machines. This cannot be undone, so the entry stays.
-        Done::Terminate => Ok(()),
+        MachineChange::Terminate => Ok(()),
     }
 }

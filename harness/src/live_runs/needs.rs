@@ -2,10 +2,10 @@
 
 use rehearse_nomad::spec::Role;
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::pick::Pick;
+use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::probe::Condition;
 use rehearse_scenario::scenario::Scenario;
-use rehearse_scenario::step::{Call, Certificate, Step, TokenSent};
+use rehearse_scenario::step::{ApiCallStep, ClientCertificateChoice, Step, TokenSent};
 use rehearse_scenario::workload::Workload;
 
 /// Each dispatched job keeps its folder on a client until Nomad collects it, and competes with the user's jobs.
@@ -54,8 +54,11 @@ pub(super) fn obstacle(scenario: &Scenario, is_built_in: bool, facts: &Facts) ->
     ))
 }
 
-fn missing_for(call: &Call, has_acls: bool) -> Option<&'static str> {
-    if !matches!(call.certificate, Certificate::Own | Certificate::None) {
+fn missing_for(call: &ApiCallStep, has_acls: bool) -> Option<&'static str> {
+    if !matches!(
+        call.certificate,
+        ClientCertificateChoice::Own | ClientCertificateChoice::None
+    ) {
         Some("it needs the key of the cluster's CA")
     } else if !has_acls && matches!(call.token, TokenSent::Revoked | TokenSent::Global) {
         Some("it creates a token, and the cluster has no ACLs")
@@ -76,7 +79,7 @@ fn unsuited(step: &Step, scenario: &Scenario, facts: &Facts) -> Option<String> {
             "it would start {times} jobs beside yours, and the limit on a live cluster is {DISPATCHES_MAX}"
         ));
     }
-    if matches!(step, Step::Restart { on } if *on == Pick::All(Role::Client))
+    if matches!(step, Step::Restart { on } if *on == AgentSelector::All(Role::Client))
         && !facts.restarts_services
     {
         return Some(
@@ -107,7 +110,7 @@ fn asks_clients(step: &Step, disturbs: bool) -> bool {
             && steps
                 .iter()
                 .filter_map(call)
-                .any(|call| call.at == Some(Pick::Each));
+                .any(|call| call.at == Some(AgentSelector::Each));
     }
     call(step)
         .and_then(|call| call.at.as_ref())
@@ -151,7 +154,10 @@ pub(super) fn injects(step: &Step, wanted: Fault) -> bool {
 
 /// Returns whether a step chooses the node of one of the run's jobs.
 pub(super) fn follows_job(step: &Step) -> bool {
-    matches!(step.clone().agents_mut(), Some(Pick::NodeRunning { .. }))
+    matches!(
+        step.clone().agents_mut(),
+        Some(AgentSelector::NodeRunning { .. })
+    )
 }
 
 pub(super) fn expects_same_allocations(step: &Step) -> bool {
@@ -191,7 +197,7 @@ fn condition(step: &Step) -> Option<&Condition> {
     }
 }
 
-fn call(step: &Step) -> Option<&Call> {
+fn call(step: &Step) -> Option<&ApiCallStep> {
     match step {
         Step::Call(call) | Step::CallAndSave { call, .. } => Some(call),
         _ => None,

@@ -3,14 +3,14 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_live::attach::Abilities;
+use rehearse_live::attach::MachineCapabilities;
 use rehearse_nomad::client::segment;
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Capability};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::guard::{Census, Limits, Shown, listed};
+use rehearse_scenario::guard::{DryRunLimits, DryRunPlan, ExistingJobs, listed};
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
@@ -18,10 +18,10 @@ use rehearse_scenario::step::Step;
 use super::jobs::Stop;
 use super::needs::{self, Facts, injects};
 use super::reach::{Agents, Reach};
-use super::risk::{OnStop, Risk};
-use super::{Session, own_names, protected};
+use super::risk::{OnStop, ScenarioRisk};
+use super::{LiveSession, own_names, protected};
 use crate::failure::Failure;
-use crate::job_test::{Watched, WithJobs};
+use crate::job_test::{JobsUnderTest, PreparedRun};
 use crate::runs::ScenarioRun;
 
 /// What a run would do.
@@ -30,8 +30,8 @@ pub struct PlannedRun {
     pub scenario: Scenario,
     pub(super) request: RunRequest,
     /// What is there that is not the run's.
-    pub(super) others: Census,
-    pub(super) limits: Limits,
+    pub(super) others: ExistingJobs,
+    pub(super) limits: DryRunLimits,
     /// Sentences on what it does to the machines and to other jobs.
     pub effects: Vec<String>,
     /// How it differs from a local run.
@@ -49,19 +49,19 @@ impl PlannedRun {
     }
 }
 
-impl Session<'_> {
+impl LiveSession<'_> {
     /// Tries everything that a scenario needs, and skips it if it would do more than a dry run has `shown`.
     pub(super) async fn plan(
         &mut self,
         run: &ScenarioRun,
         digest: String,
-        shown: Option<&Shown>,
+        shown: Option<&DryRunPlan>,
     ) -> Result<PlannedRun, Failure> {
-        let limits = Limits {
+        let limits = DryRunLimits {
             old_nodes: self.old_nodes.clone(),
             spared: shown.map(|shown| shown.spared.clone()).unwrap_or_default(),
             digest,
-            ..Limits::default()
+            ..DryRunLimits::default()
         };
         let mut plan = self.plan_within(run, limits).await?;
         plan.is_bound = shown.is_some();
@@ -89,7 +89,9 @@ impl Session<'_> {
         plan.limits.announced = shown.limits.announced;
         if plan.skipped.is_none() {
             let announced = format!("announced: {}", shown.effects.join(" "));
-            plan.request.findings.push(Kind::Note.with(announced));
+            plan.request
+                .findings
+                .push(RunFindingKind::Note.with(announced));
         }
         Ok(plan)
     }
@@ -97,7 +99,7 @@ impl Session<'_> {
     async fn plan_within(
         &mut self,
         run: &ScenarioRun,
-        limits: Limits,
+        limits: DryRunLimits,
     ) -> Result<PlannedRun, Failure> {
         let is_built_in = run.is_built_in();
         let mut plan = self.prepare(run, is_built_in);
@@ -141,7 +143,7 @@ impl Session<'_> {
         }
         let mut seen = BTreeSet::new();
         for note in plan.notes.iter().filter(|note| seen.insert(*note)) {
-            plan.request.findings.push(Kind::Note.with(note));
+            plan.request.findings.push(RunFindingKind::Note.with(note));
         }
         Ok(plan)
     }
@@ -152,7 +154,7 @@ impl Session<'_> {
 
     /// Describes what the scenario puts at risk, or returns why it does not run.
     fn weigh(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Option<String> {
-        let (steps, no_machines) = (plan.scenario.all_steps(), Abilities::default());
+        let (steps, no_machines) = (plan.scenario.all_steps(), MachineCapabilities::default());
         let has_only_samples = run.is_built_in() && plan.request.application.is_none();
         let mut agents = self.agents(has_only_samples);
         plan.limits.spared = self.spared(plan);
@@ -160,7 +162,7 @@ impl Session<'_> {
         if has_only_samples || self.request.has_names {
             agents.avoided.clone_from(&plan.limits.spared);
         }
-        let risk = Risk {
+        let risk = ScenarioRisk {
             reach: Reach::of(&plan.scenario.steps, agents),
             abilities: self.cluster.abilities().unwrap_or(&no_machines),
             settings: &self.settings,
@@ -242,15 +244,16 @@ impl Session<'_> {
             // Each run removes its jobs, so none is rolled out when the next one begins.
             run.part.apply(application, &BTreeSet::new(), self.target());
         }
-        let WithJobs {
+        let PreparedRun {
             mut scenario,
             mut request,
-        } = WithJobs::of(&run.scenario, application, Vec::new());
+        } = PreparedRun::of(&run.scenario, application, Vec::new());
         let mut notes = Vec::new();
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
         let variables = nomad.variables();
-        if self.request.allow_commands || self.request.watched.is_some_and(Watched::has_check) {
+        if self.request.allow_commands || self.request.watched.is_some_and(JobsUnderTest::has_check)
+        {
             request.command_variables = Some(variables);
         }
         if needs::fits_any_size(&scenario) {
@@ -273,7 +276,7 @@ impl Session<'_> {
             scenario,
             request,
             others: self.census.clone(),
-            limits: Limits::default(),
+            limits: DryRunLimits::default(),
             effects: Vec::new(),
             notes,
             skipped: None,

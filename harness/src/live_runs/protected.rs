@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use rehearse_live::cluster::names_production;
 use rehearse_nomad::spec::AgentName;
-use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
 
 /// Returns the jobs whose namespace looks like production.
-pub(super) fn jobs(census: &Census) -> impl Iterator<Item = (&JobName, &CountedJob)> {
+pub(super) fn jobs(census: &ExistingJobs) -> impl Iterator<Item = (&JobName, &CountedJob)> {
     let jobs = census.jobs.iter();
     jobs.filter(|(name, _)| names_production(&name.namespace))
 }
 
-pub(super) fn warning(census: &Census) -> Option<String> {
+pub(super) fn warning(census: &ExistingJobs) -> Option<String> {
     let names = Vec::from_iter(jobs(census).map(|(name, _)| name));
     if names.is_empty() {
         return None;
@@ -25,7 +25,7 @@ pub(super) fn warning(census: &Census) -> Option<String> {
 
 /// Returns the agents whose nodes no fault may hit. Unless the user has named the scenario, these are all that run more
 /// than system jobs, which come back by themselves.
-pub(super) fn nodes(census: &Census, is_named: bool) -> BTreeSet<AgentName> {
+pub(super) fn nodes(census: &ExistingJobs, is_named: bool) -> BTreeSet<AgentName> {
     let mut nodes = BTreeSet::new();
     for (name, job) in &census.jobs {
         if names_production(&name.namespace) || !is_named && !job.is_system() {

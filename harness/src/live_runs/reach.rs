@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_scenario::fault::{AnyFault, Fault};
-use rehearse_scenario::pick::Pick;
+use rehearse_scenario::pick::AgentSelector;
 use rehearse_scenario::report::ranges;
 use rehearse_scenario::step::Step;
 
@@ -155,7 +155,7 @@ impl Reach {
         }
     }
 
-    fn follow_for_each(&mut self, agents: &Pick, steps: &[Step]) {
+    fn follow_for_each(&mut self, agents: &AgentSelector, steps: &[Step]) {
         let mut each = self.choose(agents);
         each.is_in_turn = true;
         each.words += ", one after the other";
@@ -172,35 +172,39 @@ impl Reach {
             2 * count(self.active.iter(), servers, over_all_turns) >= servers.len();
     }
 
-    fn choose(&mut self, pick: &Pick) -> Choice {
+    fn choose(&mut self, pick: &AgentSelector) -> Choice {
         let (servers, clients) = (&self.agents.servers, &self.agents.clients);
         let (among, count) = match pick {
-            Pick::Each => return self.each.clone(),
-            Pick::Last => {
+            AgentSelector::Each => return self.each.clone(),
+            AgentSelector::Last => {
                 let plural = if self.last.count == 1 { "" } else { "s" };
                 return Choice {
                     words: format!("the same machine{plural}"),
                     ..self.last.clone()
                 };
             }
-            Pick::Leader | Pick::Follower | Pick::Any(Role::Server) => (servers.clone(), 1),
-            Pick::Followers => (servers.clone(), servers.len().saturating_sub(1)),
-            Pick::Minority => (servers.clone(), servers.len().saturating_sub(1) / 2),
-            Pick::Majority => (servers.clone(), servers.len() / 2 + 1),
-            Pick::All(Role::Server) => (servers.clone(), servers.len()),
-            Pick::Any(Role::Client) => (self.agents.preferred(clients), 1),
-            Pick::All(Role::Client) => (clients.clone(), clients.len()),
-            Pick::Everyone => (
+            AgentSelector::Leader | AgentSelector::Follower | AgentSelector::Any(Role::Server) => {
+                (servers.clone(), 1)
+            }
+            AgentSelector::Followers => (servers.clone(), servers.len().saturating_sub(1)),
+            AgentSelector::Minority => (servers.clone(), servers.len().saturating_sub(1) / 2),
+            AgentSelector::Majority => (servers.clone(), servers.len() / 2 + 1),
+            AgentSelector::All(Role::Server) => (servers.clone(), servers.len()),
+            AgentSelector::Any(Role::Client) => (self.agents.preferred(clients), 1),
+            AgentSelector::All(Role::Client) => (clients.clone(), clients.len()),
+            AgentSelector::Everyone => (
                 [&servers[..], clients].concat(),
                 servers.len() + clients.len(),
             ),
-            Pick::Named(names) => (names.clone(), names.len()),
-            Pick::NodeRunning { .. } => (self.agents.preferred(&self.agents.own_nodes), 1),
+            AgentSelector::Named(names) => (names.clone(), names.len()),
+            AgentSelector::NodeRunning { .. } => (self.agents.preferred(&self.agents.own_nodes), 1),
         };
         let names = ranges(among.iter().map(AgentName::as_str));
         let words = match pick {
             _ if count >= among.len() => names,
-            Pick::Leader | Pick::Follower | Pick::Followers => format!("{pick} among {names}"),
+            AgentSelector::Leader | AgentSelector::Follower | AgentSelector::Followers => {
+                format!("{pick} among {names}")
+            }
             _ => format!("{count} of {names}"),
         };
         self.choices += 1;
@@ -210,7 +214,7 @@ impl Reach {
             words,
             number: self.choices,
             is_in_turn: false,
-            is_leader: *pick == Pick::Leader,
+            is_leader: *pick == AgentSelector::Leader,
         };
         self.last.clone()
     }

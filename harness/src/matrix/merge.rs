@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::timeline::Recorder;
-use rehearse_scenario::compare::Side;
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::timeline::TimelineRecorder;
+use rehearse_scenario::compare::ComparisonSide;
 use rehearse_scenario::compare::matrix::{CellReport, MatrixReport};
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner;
@@ -27,7 +27,7 @@ pub fn merge(
         let mut runs = plan
             .read_runs(&folder)
             .unwrap_or_else(|why| plan.not_run(if_missing, &why));
-        let mut side = Side {
+        let mut side = ComparisonSide {
             name: name.clone(),
             runs: Default::default(),
         };
@@ -53,9 +53,9 @@ pub fn merge(
     Ok(matrix)
 }
 
-fn add_to_comparison(run: &mut FullReport, side: &mut Side) {
+fn add_to_comparison(run: &mut FullReport, side: &mut ComparisonSide) {
     let Some(folder) = &run.evidence else { return };
-    match Side::read(Path::new(folder)) {
+    match ComparisonSide::read(Path::new(folder)) {
         Ok(stored) => {
             for (scenario, runs) in stored.runs {
                 side.runs.entry(scenario).or_default().extend(runs);
@@ -144,13 +144,16 @@ impl CellPlan {
                 run.arch_label()
             ));
         }
-        let assumption = run.all(Kind::Assumed).next().map(ToString::to_string);
-        let only_checks = run.all(Kind::OnlyChecks).next();
+        let assumption = run
+            .all(RunFindingKind::Assumed)
+            .next()
+            .map(ToString::to_string);
+        let only_checks = run.all(RunFindingKind::OnlyChecks).next();
         assumption.or(only_checks.map(|_| crate::runs::ONLY_CHECKS.to_owned()))
     }
 
     fn not_run(&self, verdict: Verdict, why: &str) -> Vec<FullReport> {
-        let now = Recorder::new(None).started_at();
+        let now = TimelineRecorder::new(None).started_at();
         let scenarios = self.cell.scenarios.iter();
         scenarios
             .map(|name| Report {

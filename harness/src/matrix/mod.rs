@@ -16,6 +16,7 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::Serialize;
 
+pub use crate::compat::in_matrix::*;
 #[doc(hidden)]
 pub use read::read_plans;
 pub use read::{MatrixError, Problem, read};
@@ -23,14 +24,14 @@ pub use read::{MatrixError, Problem, read};
 /// When a cell runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Occasion {
+pub enum CellTrigger {
     /// For every pull request.
     Change,
     /// Once a night.
     Nightly,
 }
 
-impl Occasion {
+impl CellTrigger {
     /// All occasions with their names.
     pub const ALL: [(&'static str, Self); 2] =
         [("change", Self::Change), ("nightly", Self::Nightly)];
@@ -38,11 +39,11 @@ impl Occasion {
 
 /// One job of CI.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Cell {
+pub struct MatrixCell {
     /// Unique name, e.g. `releases-1.8.4-arm64`.
     pub name: String,
     /// When it runs.
-    pub when: Vec<Occasion>,
+    pub when: Vec<CellTrigger>,
     /// `simulator`, `release` or `binary`.
     pub engine: String,
     /// The release's version.
@@ -57,11 +58,11 @@ pub struct Cell {
     pub scenarios: Vec<String>,
 }
 
-/// A cell with all that is needed to run it. Unlike [`Cell`], it may get more fields.
+/// A cell with all that is needed to run it. Unlike [`MatrixCell`], it may get more fields.
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct CellPlan {
-    pub cell: Cell,
+    pub cell: MatrixCell,
     /// Options of `rehearse run`.
     pub options: Vec<String>,
     allows_skips: bool,
@@ -73,13 +74,13 @@ pub struct CellPlan {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Matrix {
     /// In the file's order.
-    pub cells: Vec<Cell>,
+    pub cells: Vec<MatrixCell>,
 }
 
 impl Matrix {
     /// Returns the cells of an occasion.
     #[must_use]
-    pub fn on(&self, occasion: Occasion) -> Vec<&Cell> {
+    pub fn on(&self, occasion: CellTrigger) -> Vec<&MatrixCell> {
         self.cells
             .iter()
             .filter(|cell| cell.when.contains(&occasion))
@@ -90,7 +91,7 @@ impl Matrix {
 /// One block of the file, checked.
 pub(crate) struct Group {
     name: String,
-    when: Vec<Occasion>,
+    when: Vec<CellTrigger>,
     engine: String,
     versions: Vec<Version>,
     archs: Vec<Arch>,
@@ -119,7 +120,7 @@ fn expand(group: &Group, runners: Option<&BTreeMap<Arch, String>>) -> Vec<CellPl
                 || runners.is_none() && !of_github.contains_key(&arch);
             let runs_on = if emulated { Arch::Amd64 } else { arch };
             let infix = version.map(|v| format!("-{v}")).unwrap_or_default();
-            let cell = Cell {
+            let cell = MatrixCell {
                 name: format!("{}{infix}-{arch}", group.name),
                 when: group.when.clone(),
                 engine: group.engine.clone(),

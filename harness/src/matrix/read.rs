@@ -13,7 +13,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
-use super::{CellPlan, Group, Matrix, Occasion, expand};
+use super::{CellPlan, CellTrigger, Group, Matrix, expand};
 
 /// The keys of a block. Outside of the blocks, they are defaults.
 const KEYS: [&str; 8] = [
@@ -131,8 +131,12 @@ impl<'a> Reader<'a> {
     }
 
     fn problem(&mut self, span: Option<Range<usize>>, message: impl fmt::Display) {
-        let placed =
-            rehearse_scenario::scenario::Problem::at("", self.text, span, message.to_string());
+        let placed = rehearse_scenario::scenario::ScenarioProblem::at(
+            "",
+            self.text,
+            span,
+            message.to_string(),
+        );
         self.problems.push(Problem {
             line: placed.line,
             column: placed.column,
@@ -201,13 +205,13 @@ impl<'a> Reader<'a> {
         }
         let problems = self.problems.len();
         let mut when = self.words(block, "when", false, |word| {
-            let found = Occasion::ALL.iter().find(|(name, _)| *name == word);
+            let found = CellTrigger::ALL.iter().find(|(name, _)| *name == word);
             found
                 .map(|(_, occasion)| *occasion)
                 .ok_or_else(|| format!("unknown trigger `{word}` (expected `change` or `nightly`)"))
         });
         if when.is_empty() {
-            when = Occasion::ALL.map(|(_, occasion)| occasion).to_vec();
+            when = CellTrigger::ALL.map(|(_, occasion)| occasion).to_vec();
         }
         let read_arch = |word: &str| word.parse::<Arch>().map_err(|e| e.to_string());
         let archs = self.words(block, "archs", true, read_arch);

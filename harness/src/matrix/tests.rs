@@ -18,14 +18,14 @@ fn problems(text: &str) -> Vec<String> {
 #[test]
 fn the_projects_matrix_covers_each_architecture_on_every_change() {
     let matrix = read("ci/matrix.hcl", FILE, &names()).expect("it is right");
-    let cells = matrix.on(Occasion::Change);
+    let cells = matrix.on(CellTrigger::Change);
     for arch in [Arch::Amd64, Arch::Arm64, Arch::S390x] {
         assert!(cells.iter().any(|cell| cell.arch == arch), "{arch}");
     }
     let emulated: Vec<_> = cells.iter().filter(|cell| cell.emulated).collect();
     assert!(emulated.iter().all(|cell| cell.runner == "ubuntu-24.04"));
     assert!(emulated.iter().any(|cell| cell.arch == Arch::S390x));
-    let nightly = matrix.on(Occasion::Nightly);
+    let nightly = matrix.on(CellTrigger::Nightly);
     assert!(nightly.iter().any(|cell| cell.arch == Arch::S390x));
     // A job waits for ever for a runner that the repository does not have.
     let of_github = ["ubuntu-24.04", "ubuntu-24.04-arm"];
@@ -35,7 +35,7 @@ fn the_projects_matrix_covers_each_architecture_on_every_change() {
             .all(|cell| of_github.contains(&cell.runner.as_str()))
     );
     for line in ["1.7", "1.8", "1.10", "1.11", "2.0"] {
-        let of_line = |cell: &&Cell| {
+        let of_line = |cell: &&MatrixCell| {
             let version = cell.version.as_ref().map(ToString::to_string);
             version.is_some_and(|version| version.starts_with(&format!("{line}.")))
         };
@@ -49,7 +49,7 @@ fn the_projects_matrix_runs_the_default_release_on_every_change() {
     let default = Some(rehearse_cluster::engine::DEFAULT_VERSION);
     assert!(
         matrix
-            .on(Occasion::Change)
+            .on(CellTrigger::Change)
             .iter()
             .any(|cell| cell.version == default)
     );
@@ -75,7 +75,7 @@ fn a_group_is_the_product_of_its_versions_and_architectures() {
             ("r-1.8.4-arm64", "b"),
         ]
     );
-    assert!(matrix.on(Occasion::Change).is_empty());
+    assert!(matrix.on(CellTrigger::Change).is_empty());
     // Without `scenarios`, all of them run.
     assert_eq!(matrix.cells[0].scenarios, names());
 }

@@ -16,9 +16,9 @@ use hyper::service::service_fn;
 use hyper::upgrade::OnUpgrade;
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
@@ -36,7 +36,7 @@ const GIVEN_UP: &str = "the server reaches no leader any more; send the request 
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 /// May change a request, or return the response to it.
-pub type Filter = Box<dyn Fn(&mut Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
+pub type ProxyFilter = Box<dyn Fn(&mut Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
 
 /// A proxy that adds no token. It ends when this is dropped.
 pub struct ApiProxy {
@@ -46,7 +46,7 @@ pub struct ApiProxy {
 
 impl ApiProxy {
     /// It has its own thread and connections, so that a test may block its runtime with a synchronous client.
-    pub fn start(cluster: &DockerCluster) -> Result<Self, Failure> {
+    pub fn start(cluster: &LocalCluster) -> Result<Self, Failure> {
         // The machines of `--from` may have no TLS.
         let own = cluster
             .folder()
@@ -59,11 +59,11 @@ impl ApiProxy {
         Self::spawn(servers).map_err(Failure::environment)
     }
 
-    fn spawn(servers: Directory) -> std::io::Result<Self> {
+    fn spawn(servers: AgentDirectory) -> std::io::Result<Self> {
         let listener = std::net::TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         listener.set_nonblocking(true)?;
         let (address, (stop, stopped)) = (listener.local_addr()?, oneshot::channel());
-        let filter: Filter = Box::new(move |request| {
+        let filter: ProxyFilter = Box::new(move |request| {
             let refusal =
                 "This address accepts no requests from web pages, or for other host names.\n";
             (!is_direct(request.headers(), address))
@@ -88,7 +88,7 @@ impl ApiProxy {
 
     /// Returns `NOMAD_ADDR` and `NOMAD_TOKEN` for the proxy at this address.
     pub fn variables(
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         address: SocketAddr,
     ) -> BTreeMap<&'static str, String> {
         let mut variables = nomad_variables(cluster, &cluster.agents()[0]);
@@ -109,18 +109,18 @@ pub fn is_direct(headers: &HeaderMap, address: SocketAddr) -> bool {
     is_for(address.to_string()) || is_for(format!("localhost:{}", address.port()))
 }
 
-pub fn servers_of(cluster: &DockerCluster) -> Directory {
-    let agents = Directory::of(cluster).of_region(None);
+pub fn servers_of(cluster: &LocalCluster) -> AgentDirectory {
+    let agents = AgentDirectory::of(cluster).of_region(None);
     let clients = agents.of_role(Role::Client);
     agents.without(&clients.map(|client| client.info.name.clone()).collect())
 }
 
 struct Proxy {
-    filter: Filter,
+    filter: ProxyFilter,
     servers: Servers,
 }
 
-pub async fn serve(listener: TcpListener, filter: Filter, servers: Directory) {
+pub async fn serve(listener: TcpListener, filter: ProxyFilter, servers: AgentDirectory) {
     let servers = Servers::new(servers);
     let proxy = Arc::new(Proxy { filter, servers });
     loop {

@@ -6,19 +6,19 @@ use std::sync::Mutex;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared, WeakShared};
 use hyper::Uri;
-use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::spec::AgentName;
 
 type Watch = BoxFuture<'static, ()>;
 
 pub(super) struct Servers {
-    all: Directory,
+    all: AgentDirectory,
     /// All open requests of a server share one, which ends with the last of them.
     watches: Mutex<BTreeMap<AgentName, WeakShared<Watch>>>,
 }
 
 impl Servers {
-    pub fn new(all: Directory) -> Self {
+    pub fn new(all: AgentDirectory) -> Self {
         Self {
             all,
             watches: Mutex::default(),
@@ -26,7 +26,7 @@ impl Servers {
     }
 
     /// A stale read needs no leader, so it does not wait for an election.
-    pub async fn choose(&self, request: &Uri) -> Option<&Entry> {
+    pub async fn choose(&self, request: &Uri) -> Option<&AgentWithApi> {
         let mut parameters = request.query().unwrap_or_default().split('&');
         let choice = if parameters.any(|text| matches!(text, "stale" | "stale=" | "stale=true")) {
             self.all.choose_server().await
@@ -37,7 +37,7 @@ impl Servers {
     }
 
     /// Completes when a server reaches no leader any more, but another one does.
-    pub fn given_up(&self, server: &Entry) -> Shared<Watch> {
+    pub fn given_up(&self, server: &AgentWithApi) -> Shared<Watch> {
         let name = &server.info.name;
         let mut watches = rehearse_scenario::mutex::lock(&self.watches);
         let running = watches.get(name).and_then(WeakShared::upgrade);

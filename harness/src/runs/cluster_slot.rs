@@ -4,7 +4,7 @@
 use futures::FutureExt as _;
 use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_cluster::local::as_written::FilesError;
-use rehearse_cluster::local::{ClusterRequest, DockerCluster, Lock, UpError, tear_down};
+use rehearse_cluster::local::{ClusterLock, ClusterRequest, LocalCluster, UpError, tear_down};
 use rehearse_nomad::target::Target as _;
 
 use super::history::History;
@@ -15,9 +15,9 @@ use crate::job_test::kept_jobs::RunningJobs;
 
 pub struct ClusterSlot<'o> {
     options: &'o RunOptions<'o>,
-    cluster: Option<(Size, DockerCluster)>,
+    cluster: Option<(Size, LocalCluster)>,
     /// Prevents other commands from using a new cluster. An existing one is already locked.
-    lock: Option<Lock>,
+    lock: Option<ClusterLock>,
     pub(super) jobs: Option<RunningJobs>,
     pub(super) history: History,
 }
@@ -40,7 +40,7 @@ impl<'o> ClusterSlot<'o> {
 
     /// Returns a cluster of this size and its runs so far, and creates it if needed. An existing cluster is used
     /// whatever its size.
-    pub async fn cluster(&mut self, size: &Size) -> Result<(&DockerCluster, &History), Failure> {
+    pub async fn cluster(&mut self, size: &Size) -> Result<(&LocalCluster, &History), Failure> {
         if self.size().is_some_and(|current| current != size) {
             self.remove().await?;
         }
@@ -49,7 +49,7 @@ impl<'o> ClusterSlot<'o> {
             let is_new = self.options.clusters.is_new();
             let mut cluster = match self.options.clusters {
                 ClusterSource::Existing { name, engine, .. } => {
-                    DockerCluster::open(name, &root, engine.clone()).await?
+                    LocalCluster::open(name, &root, engine.clone()).await?
                 }
                 ClusterSource::New { new, .. } => self.create(new, size).await?,
             };
@@ -72,7 +72,7 @@ impl<'o> ClusterSlot<'o> {
 
     /// Creates a cluster. If the Nomad program cannot federate regions, the cluster gets only one: scenarios that
     /// need several are then skipped with a reason.
-    async fn create(&self, new: &NewClusters, size: &Size) -> Result<DockerCluster, Failure> {
+    async fn create(&self, new: &NewClusters, size: &Size) -> Result<LocalCluster, Failure> {
         let mut request = new.of_size(size, self.options.keep_failed);
         request.log_folder = Some(
             self.options
@@ -111,7 +111,7 @@ impl<'o> ClusterSlot<'o> {
         Ok(created?)
     }
 
-    async fn start(&self, request: &ClusterRequest) -> Result<DockerCluster, UpError> {
+    async fn start(&self, request: &ClusterRequest) -> Result<LocalCluster, UpError> {
         let view = self.options.reporter.printer().view();
         let interrupt = Box::pin(self.options.interrupt.raised());
         let environment = self.options.host.environment;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::{Adoption, CloudJoin, Role, Substitution};
 use rehearse_plan::lists::joined;
 
@@ -13,17 +13,21 @@ const LINES_OF_A_KIND: usize = 3;
 const CHARS_MAX: usize = 180;
 
 /// Returns the verdict's reason, and what was tested. Unless `verbose`, it fits on one screen.
-pub fn tested(adoption: &Adoption, coverage: &Coverage, verbose: bool) -> String {
+pub fn tested(adoption: &Adoption, coverage: &ConfigurationCoverage, verbose: bool) -> String {
     let mut lines = Vec::new();
     if let Some(problem) = &coverage.problem {
-        lines.push(Kind::Warning.with(problem.verdict()).to_string());
+        lines.push(RunFindingKind::Warning.with(problem.verdict()).to_string());
     }
     lines.extend(coverage.flaws.iter().map(ToString::to_string));
-    lines.push(Kind::Tested.with(coverage.tested.join("; ")).to_string());
+    lines.push(
+        RunFindingKind::Tested
+            .with(coverage.tested.join("; "))
+            .to_string(),
+    );
     let gaps = coverage.not_tested.iter();
     let mut gaps = Vec::from_iter(gaps.map(|gap| cut(&gap.text, verbose)));
     gaps.push("`terraform validate` (`rehearse lint --validate` runs it)".to_owned());
-    lines.push(Kind::NotTested.with(gaps.join("; ")).to_string());
+    lines.push(RunFindingKind::NotTested.with(gaps.join("; ")).to_string());
     let remedies = coverage.not_tested.iter();
     let remedies = remedies.filter_map(|gap| gap.remedy.as_deref());
     lines.extend(remedies.map(|remedy| format!("  hint: {}", escape::line(remedy))));
@@ -59,7 +63,7 @@ fn cut(text: &str, verbose: bool) -> String {
 }
 
 /// Returns a text about what differs from the configuration.
-fn text(adoption: &Adoption, coverage: &Coverage) -> String {
+fn text(adoption: &Adoption, coverage: &ConfigurationCoverage) -> String {
     let mut text = format!(
         "{} of {} agents are configured as in {}, except for the differences listed here",
         coverage.own_agents,

@@ -3,28 +3,28 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Once};
 
-use rehearse_cluster::local::DockerCluster;
-use rehearse_cluster::progress::Progress;
-use rehearse_first_boot::as_written::AsWritten;
-use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_cluster::local::LocalCluster;
+use rehearse_cluster::progress::ProgressReporter;
+use rehearse_first_boot::as_written::ConfigurationBoot;
+use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_first_boot::verdict::BootFinding as _;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::ClusterSpec;
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;
 
 use super::{NewClusters, differences};
 use crate::failure::Failure;
 use crate::from::{ExecutedConfiguration, Terraform};
-use crate::host::{Host, Printer};
+use crate::host::{CallingProgram, Printer};
 
 /// A configuration whose boot has been judged.
 pub struct BootedConfiguration {
     pub(super) spec: ClusterSpec,
     /// The machines, if scenarios run on them instead of the secured cluster.
-    pub(super) as_written: Option<Arc<AsWritten>>,
-    coverage: Coverage,
+    pub(super) as_written: Option<Arc<ConfigurationBoot>>,
+    coverage: ConfigurationCoverage,
     described: Once,
 }
 
@@ -45,8 +45,8 @@ impl NewClusters {
         &mut self,
         terraform: &Terraform,
         keep_failed: bool,
-        host: &Host<'_>,
-    ) -> Result<Vec<AgentFiles>, Failure> {
+        host: &CallingProgram<'_>,
+    ) -> Result<Vec<UserAgentConfig>, Failure> {
         let mut request = self.for_run(keep_failed);
         let mut source = ExecutedConfiguration::read(terraform, &mut request, host).await?;
         let booted = source.boot(terraform, &request, host).await;
@@ -57,7 +57,7 @@ impl NewClusters {
             ));
         }
         if let Some(cluster) = booted? {
-            cluster.tear_down(&Progress::silent()).await?;
+            cluster.tear_down(&ProgressReporter::silent()).await?;
         }
         self.request.why_newer = request.why_newer;
         self.from = Some(BootedConfiguration {
@@ -77,7 +77,7 @@ impl NewClusters {
 
 impl BootedConfiguration {
     /// Shows how a cluster differs from the configuration, unless that was shown for an earlier one.
-    pub(super) fn describe(&self, cluster: &DockerCluster, printer: &dyn Printer) {
+    pub(super) fn describe(&self, cluster: &LocalCluster, printer: &dyn Printer) {
         let Some(adoption) = &cluster.record().spec.adoption else {
             return;
         };
@@ -95,12 +95,16 @@ impl BootedConfiguration {
     }
 
     /// Returns what a report must say about the boot, because the cluster's folder is removed.
-    pub(super) fn findings(&self, cluster: &DockerCluster) -> Vec<Finding> {
+    pub(super) fn findings(&self, cluster: &LocalCluster) -> Vec<RunFinding> {
         let Some(adoption) = &cluster.record().spec.adoption else {
-            return vec![Kind::Note.with("these servers do not have the settings of `--from`")];
+            return vec![
+                RunFindingKind::Note.with("these servers do not have the settings of `--from`"),
+            ];
         };
         let coverage = self.coverage.clone().with_engine(cluster.record());
-        let weakness = coverage.weakness().map(|why| Kind::Warning.with(why));
+        let weakness = coverage
+            .weakness()
+            .map(|why| RunFindingKind::Warning.with(why));
         let mut findings = Vec::from_iter(coverage.problem.map(as_warning));
         findings.extend(coverage.flaws);
         if findings.is_empty() {
@@ -113,17 +117,17 @@ impl BootedConfiguration {
         let keys: BTreeSet<&str> = changes.map(|change| change.key.as_str()).collect();
         if !keys.is_empty() {
             let keys = Vec::from_iter(keys).join(", ");
-            findings.push(Kind::Note.with(format!("changed here: {keys}")));
+            findings.push(RunFindingKind::Note.with(format!("changed here: {keys}")));
         }
         [findings, coverage.assumed, coverage.not_tested].concat()
     }
 }
 
 /// The user has allowed a boot that fails, so it does not fail the run. A warning has one line.
-fn as_warning(mut problem: Finding) -> Finding {
+fn as_warning(mut problem: RunFinding) -> RunFinding {
     problem.text = Vec::from_iter(problem.verdict().lines().map(str::trim)).join("; ");
     if problem.is_fatal() {
-        problem.kind = Kind::Warning;
+        problem.kind = RunFindingKind::Warning;
     }
     problem
 }

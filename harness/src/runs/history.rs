@@ -76,7 +76,7 @@ fn repetitions(runs: &[(&str, u64)], names: &[&str]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::job_test::Part;
+    use crate::job_test::RunPurpose;
 
     fn run((name, seed): (&str, u64)) -> ScenarioRun {
         ScenarioRun::alone(Scenario::new(name, ""), name.to_owned(), seed)
@@ -113,9 +113,9 @@ mod tests {
     #[test]
     fn the_runs_of_an_application_are_repeated_by_their_group() {
         let mut history = history(&[("job-start", 7)]);
-        history.runs[0].part = Part::Start;
+        history.runs[0].part = RunPurpose::Start;
         let mut last = run(("job-restart", 7));
-        last.part = Part::Restart(vec!["web".to_owned()]);
+        last.part = RunPurpose::Restart(vec!["web".to_owned()]);
         let command = history.command(&last, &|_| String::new());
         assert_eq!(command, "rehearse run app --seed 7 --aim web");
     }

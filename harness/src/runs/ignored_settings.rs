@@ -1,12 +1,12 @@
 //! Warns about `--set` options that simulated agents ignore: the user expects that they have an effect.
 
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::agent_config;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 
 /// Returns a warning for each ignored setting. Empty if the agents are real Nomad, or do not answer.
-pub async fn warnings(cluster: &DockerCluster) -> Vec<String> {
+pub async fn warnings(cluster: &LocalCluster) -> Vec<String> {
     let set = &cluster.record().spec.set;
     if set.is_empty() || !cluster.engine().simulated {
         return Vec::new();

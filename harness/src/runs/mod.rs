@@ -18,24 +18,24 @@ use rehearse_nomad::exit::Exit;
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
 use self::reporter::FILES;
-pub use self::reporter::{Reporter, Summary};
-pub use self::selection::{Scripts, Selection};
+pub use self::reporter::{Reporter, RunsSummary};
+pub use self::selection::{ScenarioSelection, SelectedScenarios};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
-use rehearse_cluster::local::DockerCluster;
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::local::LocalCluster;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::target::{AgentInfo, Target};
-use rehearse_nomad::timeline::Listener;
+use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::fault::AnyFault;
-use rehearse_scenario::job_test::Mode;
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
-use rehearse_scenario::runner::Folder;
+use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario};
 
 use crate::failure::Failure;
-use crate::job_test::Part;
+use crate::job_test::RunPurpose;
 
 /// The folder of the user's own scenarios.
 pub const SCENARIO_FOLDER: &str = "scenarios";
@@ -58,7 +58,7 @@ pub struct ScenarioRun {
     pub argument: String,
     /// Seed for random choices.
     pub seed: u64,
-    pub part: Part,
+    pub part: RunPurpose,
 }
 
 impl ScenarioRun {
@@ -68,7 +68,7 @@ impl ScenarioRun {
             scenario,
             argument,
             seed,
-            part: Part::Alone,
+            part: RunPurpose::Alone,
         }
     }
 
@@ -82,7 +82,7 @@ impl ScenarioRun {
         script.folder.is_none()
             && matches!(
                 self.part,
-                Part::Start | Part::Restart(_) | Part::Templates(_)
+                RunPurpose::Start | RunPurpose::Restart(_) | RunPurpose::Templates(_)
             )
             || scenario::built_in_scripts()
                 .iter()
@@ -90,10 +90,10 @@ impl ScenarioRun {
     }
 
     /// Creates the folder for the run's report. `options` are those for [`repeat_command`].
-    pub fn folder(&self, reporter: &Reporter, options: &str) -> Result<Folder, Failure> {
-        let folder = Folder::create(&reporter.folder, &self.scenario.name)
+    pub fn folder(&self, reporter: &Reporter, options: &str) -> Result<ReportFolder, Failure> {
+        let folder = ReportFolder::create(&reporter.folder, &self.scenario.name)
             .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
-        let command = if reporter.mode() == Mode::JobTest {
+        let command = if reporter.mode() == JobTestMode::JobTest {
             format!("rehearse job test{options} --seed {}", self.seed)
         } else {
             repeat_command(self.name_in_command(), self.seed, options)
@@ -103,7 +103,7 @@ impl ScenarioRun {
 
     /// Returns the argument that repeats it. By its own name, a scenario would ask more of the jobs than `app` does.
     fn name_in_command(&self) -> &str {
-        if self.part == Part::Alone {
+        if self.part == RunPurpose::Alone {
             &self.argument
         } else {
             scenario::APP
@@ -139,15 +139,15 @@ pub fn prepare_folder(folder: &std::path::Path) -> Result<(), Failure> {
             Failure::input(problem).hint("--report target/rehearsals    # or another directory")
         );
     }
-    Folder::try_out(folder)
+    ReportFolder::try_out(folder)
         .map_err(|error| Failure::environment(error).hint("rehearse run --report DIR"))?;
     reporter::clear(folder)
 }
 
 /// Returns the server whose address the user's own commands get.
 #[doc(hidden)]
-pub async fn working_server(cluster: &DockerCluster) -> AgentInfo {
-    let servers = Directory::of(cluster).of_region(None);
+pub async fn working_server(cluster: &LocalCluster) -> AgentInfo {
+    let servers = AgentDirectory::of(cluster).of_region(None);
     match servers.first_working_server().await {
         Some(server) => server.info.clone(),
         None => cluster.agents()[0].clone(),
@@ -156,7 +156,7 @@ pub async fn working_server(cluster: &DockerCluster) -> AgentInfo {
 
 /// Returns the variables that the command lines and API clients of Nomad, Consul and Vault read.
 pub fn nomad_variables(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     agent: &AgentInfo,
 ) -> BTreeMap<&'static str, String> {
     let spec = &cluster.record().spec;
@@ -201,7 +201,7 @@ pub fn nomad_variables(
 }
 
 /// Refuses a fault that a cluster does not support.
-pub async fn check_fault(cluster: &DockerCluster, fault: AnyFault) -> Result<(), Failure> {
+pub async fn check_fault(cluster: &LocalCluster, fault: AnyFault) -> Result<(), Failure> {
     let name = cluster.name();
     for needed in fault.needs() {
         if !needed.is_met_by(cluster) {
@@ -233,7 +233,7 @@ pub(crate) fn passed(report: &Report) -> bool {
 /// Returns the exit code of several runs. If runs are missing, success becomes inconclusive; if reports could not be
 /// written, success becomes a problem of this machine.
 fn exit_code(reports: &[FullReport], complete: bool, written: bool) -> Exit {
-    if !report::distinct(rehearse_nomad::finding::Kind::Worse, reports).is_empty() {
+    if !report::distinct(rehearse_nomad::finding::RunFindingKind::Worse, reports).is_empty() {
         return Exit::Failed;
     }
     let reports = reports.iter().map(|full| &full.report);
@@ -299,7 +299,7 @@ mod tests {
             scenario: script.read(&BTreeMap::new()).unwrap(),
             argument: script.name,
             seed: 1,
-            part: Part::Alone,
+            part: RunPurpose::Alone,
         };
         assert!(run.is_built_in());
         run.argument = file.display().to_string();

@@ -12,7 +12,7 @@ use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::Scenario;
 
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
-use crate::job_test::Watched;
+use crate::job_test::JobsUnderTest;
 use crate::newer_nomad;
 
 /// The clusters that runs create, and what only some of them get.
@@ -83,12 +83,12 @@ impl NewClusters {
     }
 
     /// Gives all clusters the newest release instead of the default, if a job or a scenario needs that.
-    pub(super) fn fit_version(&self, runs: &[ScenarioRun], watched: Option<&Watched>) {
+    pub(super) fn fit_version(&self, runs: &[ScenarioRun], watched: Option<&JobsUnderTest>) {
         let engine = &self.request.engine;
         if engine.names_nomad() || !matches!(engine.kind, EngineKind::Auto | EngineKind::Release) {
             return;
         }
-        let of_jobs = watched.and_then(Watched::why_newer_nomad);
+        let of_jobs = watched.and_then(JobsUnderTest::why_newer_nomad);
         let mut scenarios = runs.iter().map(|run| &run.scenario);
         if let Some(why) = of_jobs.or_else(|| scenarios.find_map(newer_nomad::for_scenario)) {
             self.why_newer.get_or_init(|| why);

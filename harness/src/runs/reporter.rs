@@ -9,12 +9,12 @@ use std::{fs, io};
 
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
-use rehearse_scenario::job_test::Mode;
-use rehearse_scenario::job_test::report::{AppTable, JobOutcomes};
+use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner::{self, PAGE};
@@ -24,14 +24,14 @@ use crate::failure::Failure;
 use crate::host::Printer;
 
 /// Returns the text of a file about all runs.
-type Text = fn(&Reporter, &[FullReport], Option<&AppTable<'_>>) -> String;
+type Text = fn(&Reporter, &[FullReport], Option<&JobTestTable<'_>>) -> String;
 
 /// The files about all runs of a command. The first one shows that the others are ours, so it is removed last.
 pub const FILES: &[(&str, Text)] = &[
     ("results.json", |_, reports, _| report::to_json(reports)),
     ("junit.xml", Reporter::junit),
     ("summary.md", |_, reports, jobs| {
-        report::markdown_summary(reports, jobs.map(AppTable::markdown).as_deref())
+        report::markdown_summary(reports, jobs.map(JobTestTable::markdown).as_deref())
     }),
     ("index.html", Reporter::index),
 ];
@@ -72,11 +72,11 @@ pub struct Reporter {
 }
 
 /// The results of all runs.
-pub struct Summary {
+pub struct RunsSummary {
     /// One for every planned run.
     pub reports: Vec<FullReport>,
     /// The summary page, or why the files could not be written.
-    pub page: Result<PathBuf, runner::FolderError>,
+    pub page: Result<PathBuf, runner::ReportFolderError>,
     pub exit: Exit,
     /// The exit code for a worker of a fleet. It succeeds even if runs failed: Nomad must not repeat them on another
     /// node.
@@ -86,8 +86,8 @@ pub struct Summary {
     weak_boot: Option<&'static str>,
 }
 
-impl Summary {
-    pub fn has(&self, kind: Kind) -> bool {
+impl RunsSummary {
+    pub fn has(&self, kind: RunFindingKind) -> bool {
         self.reports
             .iter()
             .any(|report| report.all(kind).next().is_some())
@@ -99,7 +99,7 @@ impl Summary {
         if self.reports.iter().any(|report| report.engine.simulated) {
             weaknesses.push("the agents were simulated".to_owned());
         }
-        if self.has(Kind::Assumed) {
+        if self.has(RunFindingKind::Assumed) {
             weaknesses.push(crate::deploy::ASSUMED.to_owned());
         }
         let skipped = self
@@ -141,7 +141,7 @@ impl Reporter {
             printer: Box::new(printer),
             planned: Mutex::new(planned.to_vec()),
             secrets,
-            started_at: Recorder::new(None).started_at(),
+            started_at: TimelineRecorder::new(None).started_at(),
             reports: Mutex::default(),
             cancelled: Mutex::default(),
             begun: Mutex::default(),
@@ -180,7 +180,7 @@ impl Reporter {
     }
 
     /// Adds what was found later to the report of the first run.
-    pub(crate) fn add_to_first(&self, findings: Vec<Finding>) {
+    pub(crate) fn add_to_first(&self, findings: Vec<RunFinding>) {
         if let Some(first) = lock(&self.reports).values_mut().next() {
             first.findings.extend(findings);
         }
@@ -190,7 +190,7 @@ impl Reporter {
         lock(&self.outcomes)
     }
 
-    pub(crate) fn mode(&self) -> Mode {
+    pub(crate) fn mode(&self) -> JobTestMode {
         self.outcomes().mode
     }
 
@@ -270,7 +270,9 @@ impl Reporter {
                         failure,
                     ));
                     if !run.part.aims().is_empty() {
-                        report.findings.push(Kind::Jobs.listing(run.part.aims()));
+                        report
+                            .findings
+                            .push(RunFindingKind::Jobs.listing(run.part.aims()));
                         jobs.record(&report);
                     }
                     report
@@ -282,7 +284,7 @@ impl Reporter {
 
     /// Writes the files for the last time. `outcome` has the names of the scenarios that were not run, or the error
     /// that ended the command.
-    pub fn finish(self, outcome: &Result<Vec<String>, Failure>) -> Summary {
+    pub fn finish(self, outcome: &Result<Vec<String>, Failure>) -> RunsSummary {
         let left = outcome.as_deref().unwrap_or_default();
         if !left.is_empty() {
             self.message(&format!("not run: {}", counted(left)));
@@ -299,12 +301,12 @@ impl Reporter {
             .iter()
             .all(|report| report.not_run || report.evidence.is_some());
         let is_written = each_written && page.is_ok();
-        let exit = if jobs.mode == Mode::JobTest {
+        let exit = if jobs.mode == JobTestMode::JobTest {
             super::exit_code_of_jobs(&jobs, &reports, is_written)
         } else {
             super::exit_code(&reports, left.is_empty(), is_written)
         };
-        Summary {
+        RunsSummary {
             exit,
             jobs,
             worker_exit: if left.is_empty() && each_written {
@@ -319,8 +321,12 @@ impl Reporter {
         }
     }
 
-    fn write(&self, reports: &[FullReport], jobs: &JobOutcomes) -> Result<(), runner::FolderError> {
-        let table = AppTable::new(jobs, reports);
+    fn write(
+        &self,
+        reports: &[FullReport],
+        jobs: &JobOutcomes,
+    ) -> Result<(), runner::ReportFolderError> {
+        let table = JobTestTable::new(jobs, reports);
         for (name, text) in FILES {
             runner::write_whole(
                 &self.folder.join(name),
@@ -330,15 +336,15 @@ impl Reporter {
         Ok(())
     }
 
-    fn junit(&self, reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
+    fn junit(&self, reports: &[FullReport], jobs: Option<&JobTestTable<'_>>) -> String {
         match jobs {
-            Some(table) if self.mode() == Mode::JobTest => table.junit(),
+            Some(table) if self.mode() == JobTestMode::JobTest => table.junit(),
             _ => report::junit_suite(reports),
         }
     }
 
     /// Returns the summary page.
-    fn index(&self, reports: &[FullReport], jobs: Option<&AppTable<'_>>) -> String {
+    fn index(&self, reports: &[FullReport], jobs: Option<&JobTestTable<'_>>) -> String {
         let runs: Vec<_> = reports
             .iter()
             .map(|report| (report, self.page_of(report)))

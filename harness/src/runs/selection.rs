@@ -5,16 +5,16 @@ use std::path::Path;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
-use rehearse_scenario::job_test::Mode;
-use rehearse_scenario::scenario::{self, ParsedScript, Problem, Scenario, Script};
+use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::scenario::{self, ParsedScript, Scenario, ScenarioProblem, ScenarioSource};
 
 use super::SCENARIO_FOLDER;
 use crate::failure::Failure;
-use crate::job_test::Watched;
+use crate::job_test::JobsUnderTest;
 
 /// Names, patterns or paths of scenarios, and the values of their variables.
 #[derive(Clone, Default)]
-pub struct Selection {
+pub struct ScenarioSelection {
     pub patterns: Vec<String>,
     pub values: BTreeMap<String, String>,
     /// Whether they get the user's jobs, to which every scenario can send requests.
@@ -22,11 +22,11 @@ pub struct Selection {
 }
 
 /// Scripts, each with what reading it has found.
-pub struct Scripts {
-    pub all: Vec<(Script, ParsedScript)>,
+pub struct SelectedScenarios {
+    pub all: Vec<(ScenarioSource, ParsedScript)>,
 }
 
-impl Scripts {
+impl SelectedScenarios {
     /// Fails if a script has a setting that no agent takes, and then reports all other problems, too.
     pub fn refuse_wrong_settings(&self) -> Result<(), Failure> {
         let all = self.all.iter();
@@ -41,7 +41,7 @@ impl Scripts {
     }
 
     /// Returns the valid scenarios, and the problems of the others.
-    fn split(&self) -> (Vec<Scenario>, Vec<Problem>) {
+    fn split(&self) -> (Vec<Scenario>, Vec<ScenarioProblem>) {
         let (mut scenarios, mut problems) = (Vec::new(), Vec::new());
         for (_, read) in &self.all {
             match read.scenario.clone() {
@@ -52,7 +52,7 @@ impl Scripts {
         (scenarios, problems)
     }
 
-    fn refusal(&self, problems: &[Problem]) -> Failure {
+    fn refusal(&self, problems: &[ScenarioProblem]) -> Failure {
         Failure::of_problems(problems, |file| {
             let (script, _) = self.all.iter().find(|(script, _)| script.file == file)?;
             Some(script.text.as_str())
@@ -61,7 +61,7 @@ impl Scripts {
     }
 }
 
-impl Selection {
+impl ScenarioSelection {
     fn of_app(values: BTreeMap<String, String>) -> Self {
         Self {
             patterns: scenario::APP_SCENARIOS.map(str::to_owned).to_vec(),
@@ -82,7 +82,7 @@ impl Selection {
     /// Selects the scenarios of `job test`, with the values that are not only for the jobs.
     pub fn for_job_test(
         values: BTreeMap<String, String>,
-        watched: &Watched,
+        watched: &JobsUnderTest,
     ) -> Result<Self, Failure> {
         let jobs = Vec::from_iter(watched.files.jobs.iter().chain(&watched.next_versions));
         let of_jobs = BTreeSet::from_iter(jobs.iter().flat_map(|job| &job.file.declared));
@@ -117,20 +117,20 @@ impl Selection {
     }
 
     /// Finds and reads the scripts.
-    pub fn parse(&self) -> Result<Scripts, Failure> {
+    pub fn parse(&self) -> Result<SelectedScenarios, Failure> {
         let mut all = Vec::new();
         for script in self.find()? {
             let read = script.parse(&self.values);
             all.push((script, read));
         }
-        Ok(Scripts { all })
+        Ok(SelectedScenarios { all })
     }
 
     /// Returns each scenario with the argument that names it on the command line. Reports all problems at once. The
     /// values may also set the variables `of_terraform`.
     pub fn scenarios(
         &self,
-        scripts: &Scripts,
+        scripts: &SelectedScenarios,
         of_terraform: &[String],
     ) -> Result<Vec<(String, Scenario)>, Failure> {
         let (mut scenarios, problems) = scripts.split();
@@ -143,13 +143,13 @@ impl Selection {
         Ok(arguments.zip(scenarios).collect())
     }
 
-    /// Returns [`Mode::App`] if the group `app` is named, and not a scenario of the user's with that name.
-    pub fn mode(&self) -> Mode {
+    /// Returns [`JobTestMode::App`] if the group `app` is named, and not a scenario of the user's with that name.
+    pub fn mode(&self) -> JobTestMode {
         let own = Path::new(SCENARIO_FOLDER).join(format!("{}{}", scenario::APP, scenario::ENDING));
         if self.patterns.iter().any(|pattern| pattern == scenario::APP) && !own.exists() {
-            Mode::App
+            JobTestMode::App
         } else {
-            Mode::Scenario
+            JobTestMode::Scenario
         }
     }
 
@@ -167,7 +167,7 @@ impl Selection {
                     "`--var requests`: expected a number from 1 to 1000",
                 ));
             };
-            variables.push(scenario::Variable {
+            variables.push(scenario::ScenarioVariable {
                 name: NAME.to_owned(),
                 of: "number".to_owned(),
                 description: "Requests per second to your jobs.".to_owned(),
@@ -177,7 +177,7 @@ impl Selection {
         Ok(())
     }
 
-    pub fn find(&self) -> Result<Vec<Script>, Failure> {
+    pub fn find(&self) -> Result<Vec<ScenarioSource>, Failure> {
         scenario::chosen(&self.patterns, Path::new(SCENARIO_FOLDER)).map_err(|errors| {
             let messages: Vec<_> = errors.iter().map(|error| with_causes(error)).collect();
             Failure::input(messages.join("\n")).hint("rehearse scenario list")
@@ -217,7 +217,7 @@ impl Selection {
 
 /// Returns the argument that names a scenario on the command line: its name, or the path of its file if that is in
 /// another folder.
-fn argument(script: &Script) -> String {
+fn argument(script: &ScenarioSource) -> String {
     match &script.folder {
         Some(folder) if folder != Path::new(SCENARIO_FOLDER) => script.file.clone(),
         _ => script.name.clone(),

@@ -4,26 +4,26 @@
 use std::sync::{Arc, Mutex};
 
 use futures::future::join_all;
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::docker::probe::EngineReport;
-use rehearse_cluster::local::{DockerCluster, Lock};
+use rehearse_cluster::local::{ClusterLock, LocalCluster};
 use rehearse_cluster::process;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{Capability, Target as _};
-use rehearse_scenario::job_test::Mode;
+use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::mutex::lock;
-use rehearse_scenario::runner::{self, Folder, RunRequest};
+use rehearse_scenario::runner::{self, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
 
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
 use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::failure::Failure;
-use crate::host::Host;
+use crate::host::CallingProgram;
 use crate::job_test::kept_jobs::{self, RunningJobs};
-use crate::job_test::{Part, Schedule, Watched, WithJobs, before, stragglers};
+use crate::job_test::{JobsUnderTest, PreparedRun, RunPurpose, RunQueue, before, stragglers};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -36,14 +36,14 @@ pub enum ClusterSource {
     /// An existing cluster, which is kept.
     Existing {
         name: String,
-        engine: Arc<dyn DockerEngine>,
+        engine: Arc<dyn AgentRuntime>,
         /// Prevents other commands from removing the cluster or running scenarios on it.
-        _lock: Lock,
+        _lock: ClusterLock,
     },
     /// New clusters, which are removed afterwards.
     New {
         /// The engine that runs them.
-        engine: Arc<dyn DockerEngine>,
+        engine: Arc<dyn AgentRuntime>,
         new: Box<NewClusters>,
     },
 }
@@ -53,7 +53,7 @@ type RepeatOptions<'o> = dyn Fn(&[&Scenario]) -> String + Sync + 'o;
 
 /// How to run the scenarios.
 pub struct RunOptions<'o> {
-    pub host: Host<'o>,
+    pub host: CallingProgram<'o>,
     /// `None` if no command can repeat the runs.
     pub repeat_options: Option<&'o RepeatOptions<'o>>,
     pub clusters: &'o ClusterSource,
@@ -70,18 +70,22 @@ pub struct RunOptions<'o> {
     /// For a soak: stop making faults after this time.
     pub until: Option<std::time::Duration>,
     /// Jobs of the user that scenarios watch.
-    pub watched: Option<&'o Watched>,
+    pub watched: Option<&'o JobsUnderTest>,
     /// Whether the steps of scenario files may run commands on this machine.
     pub allow_commands: bool,
     /// The configurations that an upgrade must accept.
-    pub agent_files: &'o [runner::AgentFiles],
+    pub agent_files: &'o [runner::UserAgentConfig],
     /// Whether the user has said that jobs may reach everything, although the cluster does not know that.
     pub accepts_open_network: bool,
 }
 
 impl<'o> RunOptions<'o> {
     /// Returns the options for runs that follow each other, without jobs or commands of the user.
-    pub fn new(host: &Host<'o>, clusters: &'o ClusterSource, reporter: &'o Reporter) -> Self {
+    pub fn new(
+        host: &CallingProgram<'o>,
+        clusters: &'o ClusterSource,
+        reporter: &'o Reporter,
+    ) -> Self {
         Self {
             host: *host,
             clusters,
@@ -100,16 +104,18 @@ impl<'o> RunOptions<'o> {
         }
     }
 
-    fn folder_for(&self, run: &ScenarioRun, history: &History) -> Result<Folder, Failure> {
+    fn folder_for(&self, run: &ScenarioRun, history: &History) -> Result<ReportFolder, Failure> {
         let reports = &self.reporter.folder;
         let folder = match self.repeat_options {
             Some(options) => run.folder(self.reporter, &options(&[&run.scenario]))?,
-            None => Folder::create(reports, &run.scenario.name).map_err(Failure::environment)?,
+            None => {
+                ReportFolder::create(reports, &run.scenario.name).map_err(Failure::environment)?
+            }
         };
         // The command of `job test` repeats the earlier runs anyway.
         let Some(note) = history
             .note()
-            .filter(|_| self.reporter.mode() != Mode::JobTest)
+            .filter(|_| self.reporter.mode() != JobTestMode::JobTest)
         else {
             return Ok(folder);
         };
@@ -119,7 +125,7 @@ impl<'o> RunOptions<'o> {
 }
 
 /// The runs that no worker has taken yet.
-pub(crate) type Queue = Mutex<Schedule>;
+pub(crate) type Queue = Mutex<RunQueue>;
 
 /// Runs all scenarios. Returns the names of those that were not started.
 pub async fn run_all(
@@ -152,8 +158,8 @@ pub async fn run_all(
             jobs
         }
     };
-    let mut schedule = Schedule::new(runs, options.watched);
-    schedule.may_split = options.reporter.mode() == Mode::JobTest && has_spare_cluster;
+    let mut schedule = RunQueue::new(runs, options.watched);
+    schedule.may_split = options.reporter.mode() == JobTestMode::JobTest && has_spare_cluster;
     let queue = Mutex::new(schedule);
     for outcome in join_all((0..jobs).map(|_| work(options, &queue))).await {
         outcome?;
@@ -256,9 +262,10 @@ async fn run_one(
     (number, size, mut run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
     // A scenario of the user's may need its first steps, which would be left out for jobs that run already.
-    let shares_jobs = run.part != Part::Alone && run.is_built_in() && options.clusters.is_new();
+    let shares_jobs =
+        run.part != RunPurpose::Alone && run.is_built_in() && options.clusters.is_new();
     if slot.jobs.is_some()
-        && (!shares_jobs || run.part == Part::Start || slot.size() != Some(&size))
+        && (!shares_jobs || run.part == RunPurpose::Start || slot.size() != Some(&size))
         || run
             .scenario
             .steps
@@ -284,7 +291,7 @@ async fn run_one(
         jobs = Some(Box::pin(fit_jobs(options, watched, cluster)).await?);
     }
     let mut aimed = jobs.clone();
-    if let Some(aimed) = aimed.as_mut().filter(|_| run.part != Part::Alone) {
+    if let Some(aimed) = aimed.as_mut().filter(|_| run.part != RunPurpose::Alone) {
         if !Box::pin(aim(queue, &mut run, aimed, cluster)).await {
             options.reporter.cancelled().insert(number);
             slot.jobs = jobs.filter(|_| shares_jobs);
@@ -348,8 +355,8 @@ async fn give_up_cluster(
 /// Adapts the user's jobs to a cluster on which they do not run yet.
 async fn fit_jobs(
     options: &RunOptions<'_>,
-    watched: &Watched,
-    cluster: &DockerCluster,
+    watched: &JobsUnderTest,
+    cluster: &LocalCluster,
 ) -> Result<RunningJobs, Failure> {
     if !options.accepts_open_network
         && let Some(warning) = cluster.open_network_warning().await
@@ -358,7 +365,7 @@ async fn fit_jobs(
     }
     let progress = |line: &str| options.reporter.printer().progress(line);
     let fitted = watched.application(cluster, &progress).await;
-    if options.reporter.mode() == Mode::JobTest {
+    if options.reporter.mode() == JobTestMode::JobTest {
         watched.add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
     }
     Ok(RunningJobs::new(fitted?))
@@ -369,23 +376,23 @@ async fn aim(
     queue: &Queue,
     run: &mut ScenarioRun,
     jobs: &mut RunningJobs,
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
 ) -> bool {
     let application = &mut jobs.application;
     lock(queue).leave_out_absent(run, application);
     let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {
-        Part::NodeFault(aims) => kept_jobs::choose_node(application, aims, &waiting, cluster)
+        RunPurpose::NodeFault(aims) => kept_jobs::choose_node(application, aims, &waiting, cluster)
             .await
             .unwrap_or(true),
-        part @ Part::Templates(_) => part.retain(|id| {
+        part @ RunPurpose::Templates(_) => part.retain(|id| {
             application
                 .jobs
                 .iter()
                 .any(|job| job.id == *id && !job.template_changes.is_empty())
         }),
-        part @ Part::Restart(_) => part.retain(|id| {
+        part @ RunPurpose::Restart(_) => part.retain(|id| {
             let mut jobs = application.jobs.iter();
             jobs.any(|job| job.id == *id && job.is_worth_restarting())
         }),
@@ -400,7 +407,7 @@ async fn aim(
 async fn complete(
     request: RunRequest,
     options: &RunOptions<'_>,
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     history: &History,
     size: &Size,
     run: &ScenarioRun,
@@ -408,7 +415,7 @@ async fn complete(
     let printer = options.reporter.printer();
     let mut notes = ignored_settings::warnings(cluster).await;
     notes.extend(options.clusters.notes_on(size, run));
-    let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
+    let mut findings = Vec::from_iter(notes.iter().map(|note| RunFindingKind::Note.with(note)));
     if let ClusterSource::New { new, .. } = options.clusters
         && let Some(from) = &new.from
     {
@@ -435,12 +442,12 @@ async fn complete(
 async fn with_jobs(
     options: &RunOptions<'_>,
     scenario: &Scenario,
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     jobs: Option<RunningJobs>,
-) -> Result<WithJobs, Failure> {
+) -> Result<PreparedRun, Failure> {
     let mut with_jobs = match jobs {
-        Some(jobs) => WithJobs::of(scenario, Some(jobs.application), jobs.findings),
-        None => WithJobs::of(scenario, None, Vec::new()),
+        Some(jobs) => PreparedRun::of(scenario, Some(jobs.application), jobs.findings),
+        None => PreparedRun::of(scenario, None, Vec::new()),
     };
     let request = &mut with_jobs.request;
     if request.application.is_none() && options.watched.is_some_and(|watched| watched.must_run) {
@@ -463,7 +470,7 @@ async fn with_jobs(
         crate::secrets::add_from_file(&mut request.secrets, text);
     }
     let only_checks =
-        options.watched.is_some_and(Watched::has_check) && scenario.first_command().is_none();
+        options.watched.is_some_and(JobsUnderTest::has_check) && scenario.first_command().is_none();
     if options.allow_commands || only_checks {
         let server = super::working_server(cluster).await;
         let variables = super::nomad_variables(cluster, &server);
@@ -476,7 +483,7 @@ async fn with_jobs(
 }
 
 impl ClusterSource {
-    pub(crate) fn engine(&self) -> &Arc<dyn DockerEngine> {
+    pub(crate) fn engine(&self) -> &Arc<dyn AgentRuntime> {
         let (Self::Existing { engine, .. } | Self::New { engine, .. }) = self;
         engine
     }
@@ -550,12 +557,12 @@ mod tests {
     #[test]
     fn a_worker_prefers_runs_that_fit_its_cluster() {
         let run = |name: &str| ScenarioRun {
-            part: Part::Alone,
+            part: RunPurpose::Alone,
             scenario: Scenario::new(name, ""),
             argument: name.to_owned(),
             seed: 1,
         };
-        let mut schedule = Schedule::new(["a", "b", "c"].map(run).to_vec(), None);
+        let mut schedule = RunQueue::new(["a", "b", "c"].map(run).to_vec(), None);
         let mut taken = || Some(schedule.next_run(|run| run.argument == "b")?.0);
         assert_eq!(taken(), Some(1));
         assert_eq!(taken(), Some(0), "the next one if none fits");

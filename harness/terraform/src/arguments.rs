@@ -3,7 +3,7 @@
 
 use rehearse_hcl::value::{Cause, Value, Why};
 
-use super::{Resource, Unevaluated};
+use super::{Resource, UnevaluatedPart};
 
 const MACHINES: &str =
     "aws_instance aws_launch_configuration aws_launch_template aws_spot_instance_request";
@@ -40,7 +40,7 @@ const ARGUMENTS: &[(&str, &str, Expected)] = &[
 ];
 
 /// Returns the arguments that the provider refuses.
-pub(super) fn refused(resource: &Resource) -> Vec<Unevaluated> {
+pub(super) fn refused(resource: &Resource) -> Vec<UnevaluatedPart> {
     let mut blocks = vec![String::new()];
     for name in BLOCKS {
         let count = resource
@@ -63,7 +63,7 @@ pub(super) fn refused(resource: &Resource) -> Vec<Unevaluated> {
                 {
                     let site = resource.site_of(&path);
                     let what = format!("`{name}` must be {}", expected.description());
-                    refused.push(Unevaluated {
+                    refused.push(UnevaluatedPart {
                         address: format!("{}.{path}", resource.address),
                         cause: Cause {
                             why: Why::Error,

@@ -7,21 +7,21 @@ use rehearse_hcl::eval::{EvalError, fault};
 use rehearse_hcl::source::{Site, Source};
 use rehearse_hcl::value::{Cause, Unknown, Why};
 
-use crate::instance::{CalledModule, Expanded, ModuleInstance};
+use crate::instance::{CalledModule, ExpandedInstances, ModuleInstance};
 use crate::resource::{self, Resource};
 use crate::variables::VariableError;
-use crate::{Provider, Remark, Unevaluated, provider};
+use crate::{Provider, TerraformDiagnostic, UnevaluatedPart, provider};
 
 #[derive(Default)]
-pub(crate) struct Collector {
+pub(crate) struct ResourceCollector {
     pub resources: Vec<Resource>,
-    pub unevaluated: Vec<Unevaluated>,
-    pub remarks: Vec<Remark>,
+    pub unevaluated: Vec<UnevaluatedPart>,
+    pub remarks: Vec<TerraformDiagnostic>,
     pub providers: Vec<Provider>,
     pub sources: Vec<std::sync::Arc<Source>>,
 }
 
-impl Collector {
+impl ResourceCollector {
     pub fn add_module(&mut self, instance: &ModuleInstance) {
         self.providers.extend(providers(instance));
         self.sources
@@ -33,7 +33,7 @@ impl Collector {
                 what: (*reason).to_owned(),
                 site: site.clone(),
             };
-            self.unevaluated.push(Unevaluated {
+            self.unevaluated.push(UnevaluatedPart {
                 address: path.display().to_string(),
                 cause,
                 site,
@@ -45,7 +45,7 @@ impl Collector {
                 what: format!("a block of type `{word}`"),
                 site: site.clone(),
             };
-            self.unevaluated.push(Unevaluated {
+            self.unevaluated.push(UnevaluatedPart {
                 address: format!("{}{word}", instance.prefix),
                 cause,
                 site: site.clone(),
@@ -55,7 +55,7 @@ impl Collector {
             let address = format!("{}{}", instance.prefix, id.address());
             match instance.resource(id, &declared.site) {
                 Ok(expanded) => {
-                    if let Expanded::Unknown(unknown) = expanded.as_ref() {
+                    if let ExpandedInstances::Unknown(unknown) = expanded.as_ref() {
                         self.add_unknown(&format!("{address}[*]"), unknown, &declared.site);
                     }
                     for resource in expanded.instances() {
@@ -69,7 +69,7 @@ impl Collector {
             let address = format!("{}module.{name}", instance.prefix);
             match instance.module(name, &declared.site) {
                 Ok(expanded) => {
-                    if let Expanded::Unknown(unknown) = expanded.as_ref() {
+                    if let ExpandedInstances::Unknown(unknown) = expanded.as_ref() {
                         self.add_unknown(&format!("{address}[*]"), unknown, &declared.site);
                     }
                     for child in expanded.instances() {
@@ -99,7 +99,7 @@ impl Collector {
             }
         }
         for (message, site) in &resource.lifecycle.failed {
-            self.remarks.push(Remark {
+            self.remarks.push(TerraformDiagnostic {
                 message: format!("{}: {message}", resource.address),
                 site: site.clone(),
             });
@@ -131,7 +131,7 @@ impl Collector {
 
     fn add_unknown(&mut self, address: &str, unknown: &Unknown, site: &Site) {
         self.unevaluated
-            .extend(unknown.causes.iter().map(|cause| Unevaluated {
+            .extend(unknown.causes.iter().map(|cause| UnevaluatedPart {
                 address: address.to_owned(),
                 cause: cause.clone(),
                 site: site.clone(),
@@ -144,7 +144,7 @@ impl Collector {
             what: error.message,
             site: error.site,
         };
-        self.unevaluated.push(Unevaluated {
+        self.unevaluated.push(UnevaluatedPart {
             address: address.to_owned(),
             cause,
             site: site.clone(),

@@ -13,9 +13,11 @@ use rehearse_hcl::source::{Origin, Site, Source, SyntaxError, parse_body};
 use super::provider::name_of;
 use super::{files, json};
 
+pub use crate::compat::in_definition::*;
+
 /// A block or attribute, with its place.
 #[derive(Clone, Debug)]
-pub struct Declared<T> {
+pub struct DeclaredItem<T> {
     /// The parsed block or attribute.
     pub item: T,
     /// The text to which its spans refer.
@@ -23,10 +25,10 @@ pub struct Declared<T> {
     /// Its first line and column.
     pub site: Site,
     /// Changes in override files, in their order. The last one wins.
-    pub overrides: Vec<Declared<T>>,
+    pub overrides: Vec<DeclaredItem<T>>,
 }
 
-impl Declared<Block> {
+impl DeclaredItem<Block> {
     /// Returns an argument, and the text to which its spans refer.
     #[must_use]
     pub fn argument(&self, name: &str) -> Option<(&Attribute, &Origin)> {
@@ -80,24 +82,24 @@ impl ResourceId {
 
 /// The content of all files of a folder.
 #[derive(Debug, Default)]
-pub struct Definition {
+pub struct ModuleDefinition {
     /// The folder.
     pub dir: PathBuf,
     /// Its files.
     pub sources: Vec<Arc<Source>>,
     /// `variable` blocks.
-    pub variables: BTreeMap<String, Declared<Block>>,
-    pub locals: BTreeMap<String, Declared<Expression>>,
+    pub variables: BTreeMap<String, DeclaredItem<Block>>,
+    pub locals: BTreeMap<String, DeclaredItem<Expression>>,
     /// `resource`, `data` and `ephemeral` blocks.
-    pub resources: BTreeMap<ResourceId, Declared<Block>>,
+    pub resources: BTreeMap<ResourceId, DeclaredItem<Block>>,
     /// `module` blocks.
-    pub modules: BTreeMap<String, Declared<Block>>,
+    pub modules: BTreeMap<String, DeclaredItem<Block>>,
     /// `output` blocks.
-    pub outputs: BTreeMap<String, Declared<Block>>,
+    pub outputs: BTreeMap<String, DeclaredItem<Block>>,
     /// `provider` blocks, in order.
-    pub providers: Vec<Declared<Block>>,
+    pub providers: Vec<DeclaredItem<Block>>,
     /// `terraform` blocks, in order.
-    pub settings: Vec<Declared<Block>>,
+    pub settings: Vec<DeclaredItem<Block>>,
     /// Files that were not read, with the reason.
     pub unread: Vec<(PathBuf, &'static str)>,
     /// Blocks of unknown types: type and place.
@@ -154,7 +156,7 @@ const BLOCK_TYPES: &[&str] = &[
     "variable",
 ];
 
-impl Definition {
+impl ModuleDefinition {
     /// Reads the configuration in a folder.
     ///
     /// # Errors
@@ -221,7 +223,7 @@ impl Definition {
     fn add(&mut self, origin: &Origin, body: Body, overrides: bool, errors: &mut Vec<SyntaxError>) {
         for block in body.into_blocks() {
             let site = origin.site(json::span(&block));
-            let declared = Declared {
+            let declared = DeclaredItem {
                 item: block,
                 origin: origin.clone(),
                 site: site.clone(),
@@ -233,7 +235,7 @@ impl Definition {
         }
     }
 
-    fn add_block(&mut self, declared: Declared<Block>, overrides: bool) -> Result<(), String> {
+    fn add_block(&mut self, declared: DeclaredItem<Block>, overrides: bool) -> Result<(), String> {
         let labels = declared
             .item
             .labels
@@ -295,13 +297,13 @@ impl Definition {
         }
     }
 
-    fn add_locals(&mut self, declared: Declared<Block>, overrides: bool) -> Result<(), String> {
+    fn add_locals(&mut self, declared: DeclaredItem<Block>, overrides: bool) -> Result<(), String> {
         let mut earlier = None;
         for attribute in declared.item.body.into_attributes() {
             let span = attribute.key.span().or_else(|| attribute.value.span());
             let site = declared.origin.site(span);
             let name = attribute.key.value().to_string();
-            let local = Declared {
+            let local = DeclaredItem {
                 item: attribute.value,
                 origin: declared.origin.clone(),
                 site,
@@ -315,7 +317,7 @@ impl Definition {
 }
 
 /// Returns a message about `type = "string"`, which is written without quotes since Terraform 0.12.
-fn quoted_type_message(declared: &Declared<Block>) -> Option<(Site, String)> {
+fn quoted_type_message(declared: &DeclaredItem<Block>) -> Option<(Site, String)> {
     let (kind, origin) = declared.argument("type")?;
     let text = kind.value.as_str()?;
     let is_json = origin
@@ -329,9 +331,9 @@ fn quoted_type_message(declared: &Declared<Block>) -> Option<(Site, String)> {
 
 /// Adds a block, or the changes of an override file to it.
 fn insert_or_override<K: Ord>(
-    into: &mut BTreeMap<K, Declared<Block>>,
+    into: &mut BTreeMap<K, DeclaredItem<Block>>,
     key: K,
-    declared: Declared<Block>,
+    declared: DeclaredItem<Block>,
     overrides: bool,
 ) -> Result<(), String> {
     match into.get_mut(&key) {

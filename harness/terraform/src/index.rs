@@ -3,16 +3,16 @@
 use std::collections::HashMap;
 use std::sync::OnceLock;
 
-use super::{Configuration, Resource};
+use super::{Resource, TerraformConfiguration};
 
 /// The positions of resources in the configuration's list.
 #[derive(Debug, Default)]
-pub(super) struct Index {
+pub(super) struct ResourceIndex {
     addresses: OnceLock<HashMap<String, usize>>,
     kinds: OnceLock<HashMap<String, Vec<usize>>>,
 }
 
-impl Configuration {
+impl TerraformConfiguration {
     /// Returns the resource or data source with this address and key.
     #[must_use]
     pub fn resource(&self, address: &str) -> Option<&Resource> {

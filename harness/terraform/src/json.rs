@@ -174,7 +174,7 @@ pub(super) fn span(block: &Block) -> Option<Range<usize>> {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Inputs, read};
+    use crate::{VariableInputs, read};
 
     #[test]
     fn json_is_read_like_equivalent_hcl() {
@@ -200,7 +200,7 @@ mod tests {
 }
 "#;
         std::fs::write(dir.path().join("main.tf.json"), text).unwrap();
-        let read = read(dir.path(), &Inputs::default()).unwrap();
+        let read = read(dir.path(), &VariableInputs::default()).unwrap();
         assert_eq!(
             read.outputs["name"].as_str(),
             Some("b"),
@@ -228,7 +228,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let refused = |text: &str| {
             std::fs::write(dir.path().join("main.tf.json"), text).unwrap();
-            read(dir.path(), &Inputs::default())
+            read(dir.path(), &VariableInputs::default())
                 .unwrap_err()
                 .to_string()
         };
@@ -243,13 +243,14 @@ mod tests {
 
 #[cfg(test)]
 mod duplicate_key_tests {
-    use crate::{Inputs, read};
+    use crate::{VariableInputs, read};
 
     fn output(object: &str) -> Result<serde_json::Value, String> {
         let dir = tempfile::tempdir().unwrap();
         let text = format!("output \"x\" {{\n  value = {object}\n}}\n");
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let read = read(dir.path(), &Inputs::default()).map_err(|error| error.to_string())?;
+        let read =
+            read(dir.path(), &VariableInputs::default()).map_err(|error| error.to_string())?;
         Ok(read.outputs["x"].to_json())
     }
 

@@ -46,13 +46,13 @@ pub use self::compat::*;
 pub use self::plan_json::{PlanJsonError, STANDARD_INPUT, read_plan_json, read_stream, read_text};
 pub use self::private_files::is_private as is_private_file;
 pub use self::read::{ReadError, read};
-pub use self::resource::{Key, Resource};
-pub use self::variables::{Inputs, Variable, VariableError, VariableOption};
+pub use self::resource::{InstanceKey, Resource};
+pub use self::variables::{TerraformVariable, VariableError, VariableInputs, VariableOption};
 
 /// The input from which a configuration was read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Basis {
+pub enum ConfigurationInput {
     /// Its own files, evaluated here.
     Files,
     /// A plan of Terraform.
@@ -64,11 +64,11 @@ pub enum Basis {
 }
 
 #[derive(Debug)]
-pub struct Configuration {
+pub struct TerraformConfiguration {
     /// The input from which it was read.
-    pub basis: Basis,
+    pub basis: ConfigurationInput,
     /// Variables of the root module.
-    pub variables: BTreeMap<String, Variable>,
+    pub variables: BTreeMap<String, TerraformVariable>,
     /// Every instance of every resource and data source, in all modules.
     pub resources: Vec<Resource>,
     /// Outputs of the root module.
@@ -78,24 +78,24 @@ pub struct Configuration {
     /// The workspace, if the input was the configuration's own files.
     pub workspace: Option<String>,
     /// `required_version` and the required providers.
-    pub requirements: Requirements,
+    pub requirements: VersionRequirements,
     /// Parts that could not be evaluated, with the reason.
-    pub unevaluated: Vec<Unevaluated>,
+    pub unevaluated: Vec<UnevaluatedPart>,
     /// Warnings and errors that a plan of Terraform would also contain.
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<TerraformDiagnostic>,
     /// Syntax that current versions of Terraform reject, but that is accepted here. Most of it is for version 0.11.
-    pub outdated: Vec<Remark>,
+    pub outdated: Vec<TerraformDiagnostic>,
     /// The files that were read.
     pub sources: Vec<std::sync::Arc<Source>>,
     provenance: std::sync::Arc<Provenance>,
     missing_names: MissingNames,
-    index: index::Index,
+    index: index::ResourceIndex,
 }
 
 /// The errors about undeclared names and missing arguments of modules: place and message.
 type MissingNames = BTreeSet<(Site, String)>;
 
-impl Configuration {
+impl TerraformConfiguration {
     /// Returns where the lines of its texts come from. It is empty for the output of Terraform.
     #[doc(hidden)]
     #[must_use]
@@ -119,8 +119,8 @@ impl Configuration {
     /// configuration in the syntax of Terraform 0.11, returns only those about undeclared names and missing arguments
     /// of modules, because that version refuses these, too.
     #[must_use]
-    pub fn refused(&self) -> Vec<&Unevaluated> {
-        let mut refused: Vec<&Unevaluated> = Vec::new();
+    pub fn refused(&self) -> Vec<&UnevaluatedPart> {
+        let mut refused: Vec<&UnevaluatedPart> = Vec::new();
         for part in &self.unevaluated {
             let cause = &part.cause;
             let is_refused = cause.why == Why::Error
@@ -153,7 +153,7 @@ pub struct Provider {
 
 /// The required versions of Terraform and of providers.
 #[derive(Debug, Default)]
-pub struct Requirements {
+pub struct VersionRequirements {
     /// `required_version`, with its place.
     pub terraform: Option<(String, Site)>,
     /// Provider, version constraint if any, and its place.
@@ -166,7 +166,7 @@ pub struct Requirements {
 
 /// A part that was not evaluated.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Unevaluated {
+pub struct UnevaluatedPart {
     /// Its address, e.g. `aws_instance.server[0].ami`.
     pub address: String,
     /// The reason, with the place that causes it.
@@ -175,7 +175,7 @@ pub struct Unevaluated {
     pub site: Site,
 }
 
-impl Unevaluated {
+impl UnevaluatedPart {
     /// Returns whether this is a module that is not downloaded yet, not a value that depends on one.
     #[must_use]
     pub fn is_absent_module(&self) -> bool {
@@ -185,7 +185,7 @@ impl Unevaluated {
 
 /// A warning or error that Terraform would also report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Remark {
+pub struct TerraformDiagnostic {
     pub message: String,
     /// The place.
     pub site: Site,

@@ -13,15 +13,15 @@ use rehearse_hcl::eval::{EvalError, unsupported_error};
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 
-use super::definition::{Declared, Definition, ResourceId};
+use super::definition::{DeclaredItem, ModuleDefinition, ResourceId};
 use super::resource::provisions_others;
 
 /// Values that were needed before they were computed, by the module's prefix and the part.
-pub(super) type EarlyValues = HashMap<(String, Part), Rc<Value>>;
+pub(super) type EarlyValues = HashMap<(String, ModulePart), Rc<Value>>;
 
 /// A part of a module that is computed once.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Part {
+pub(super) enum ModulePart {
     /// A local value.
     Local(String),
     /// The instances of a resource or data source.
@@ -31,7 +31,7 @@ pub(super) enum Part {
 }
 
 /// The results for one kind of part, including those that are being computed.
-pub(super) struct Cache<K, T>(RefCell<HashMap<K, Slot<T>>>);
+pub(super) struct EvaluationCache<K, T>(RefCell<HashMap<K, Slot<T>>>);
 
 #[derive(Clone)]
 enum Slot<T> {
@@ -39,13 +39,13 @@ enum Slot<T> {
     Done(Result<T, EvalError>),
 }
 
-impl<K, T> Default for Cache<K, T> {
+impl<K, T> Default for EvaluationCache<K, T> {
     fn default() -> Self {
         Self(RefCell::default())
     }
 }
 
-impl<K: Eq + Hash, T: Clone> Cache<K, T> {
+impl<K: Eq + Hash, T: Clone> EvaluationCache<K, T> {
     pub(super) fn has(&self, key: &K) -> bool {
         self.0.borrow().contains_key(key)
     }
@@ -72,25 +72,25 @@ impl<K: Eq + Hash, T: Clone> Cache<K, T> {
 }
 
 /// Returns the parts of the module that a part needs.
-pub(super) fn references(definition: &Definition, part: &Part) -> Vec<Part> {
+pub(super) fn references(definition: &ModuleDefinition, part: &ModulePart) -> Vec<ModulePart> {
     let mut references = References {
         definition,
         found: Vec::new(),
         bound: Vec::new(),
-        with_connections: matches!(part, Part::Resource(id) if provisions_others(&id.kind)),
+        with_connections: matches!(part, ModulePart::Resource(id) if provisions_others(&id.kind)),
     };
     match part {
-        Part::Local(name) => {
+        ModulePart::Local(name) => {
             if let Some(declared) = definition.locals.get(name) {
                 references.visit_expr(&declared.item);
             }
         }
-        Part::Resource(id) => {
+        ModulePart::Resource(id) => {
             if let Some(declared) = definition.resources.get(id) {
                 references.visit_layers(declared);
             }
         }
-        Part::Module(name) => {
+        ModulePart::Module(name) => {
             if let Some(declared) = definition.modules.get(name) {
                 references.visit_layers(declared);
             }
@@ -100,8 +100,8 @@ pub(super) fn references(definition: &Definition, part: &Part) -> Vec<Part> {
 }
 
 struct References<'a> {
-    definition: &'a Definition,
-    found: Vec<Part>,
+    definition: &'a ModuleDefinition,
+    found: Vec<ModulePart>,
     /// Variables of the surrounding `for` expressions.
     bound: Vec<String>,
     with_connections: bool,
@@ -109,22 +109,22 @@ struct References<'a> {
 
 impl References<'_> {
     /// Visits a block and its overrides, which may also need other parts.
-    fn visit_layers(&mut self, declared: &Declared<Block>) {
+    fn visit_layers(&mut self, declared: &DeclaredItem<Block>) {
         for layer in declared.layers() {
             self.visit_body(&layer.item.body);
         }
     }
 
-    fn part(&self, root: &str, first: &str, second: Option<&str>) -> Option<Part> {
+    fn part(&self, root: &str, first: &str, second: Option<&str>) -> Option<ModulePart> {
         let (data, kind, name) = match root {
             "var" | "each" | "count" | "self" | "path" | "terraform" | "tofu" => return None,
             "local" => {
                 let declared = self.definition.locals.contains_key(first);
-                return declared.then(|| Part::Local(first.to_owned()));
+                return declared.then(|| ModulePart::Local(first.to_owned()));
             }
             "module" => {
                 let declared = self.definition.modules.contains_key(first);
-                return declared.then(|| Part::Module(first.to_owned()));
+                return declared.then(|| ModulePart::Module(first.to_owned()));
             }
             "data" | "ephemeral" => (true, first, second?),
             "resource" => (false, first, second?),
@@ -137,7 +137,7 @@ impl References<'_> {
             name: name.to_owned(),
         };
         let declared = self.definition.resources.contains_key(&id);
-        declared.then_some(Part::Resource(id))
+        declared.then_some(ModulePart::Resource(id))
     }
 }
 

@@ -8,7 +8,7 @@ use rehearse_hcl::eval::text_of;
 use rehearse_hcl::source::Origin;
 use rehearse_hcl::value::Value;
 
-use super::definition::{Declared, Definition};
+use super::definition::{DeclaredItem, ModuleDefinition};
 use super::instance::ModuleInstance;
 
 /// The providers of a module. The keys are their names in the module: `aws`, or `aws.eu` with an alias.
@@ -22,7 +22,7 @@ pub(super) struct Providers {
 
 impl Providers {
     /// Returns the providers that a call passes to a module: those in its `providers`, and all without an alias.
-    pub(super) fn passed_by_call(caller: &ModuleInstance, call: &Declared<Block>) -> Self {
+    pub(super) fn passed_by_call(caller: &ModuleInstance, call: &DeclaredItem<Block>) -> Self {
         let known = caller.providers.addresses.iter();
         let mut named: BTreeMap<String, String> = known
             .filter(|(name, _)| !name.contains('.'))
@@ -51,7 +51,11 @@ impl Providers {
     }
 
     /// Adds the providers that the module configures itself.
-    pub(super) fn with_configured_in(mut self, definition: &Definition, prefix: &str) -> Self {
+    pub(super) fn with_configured_in(
+        mut self,
+        definition: &ModuleDefinition,
+        prefix: &str,
+    ) -> Self {
         for declared in &definition.providers {
             let name = name_of(&declared.item);
             let is_passed = self.addresses.contains_key(&name) && !is_configured(&declared.item);
@@ -103,7 +107,7 @@ pub(super) fn is_configured(block: &Block) -> bool {
 }
 
 /// Returns the name of a resource's provider: that in `provider = aws.eu`, or the one for the resource's type.
-pub(super) fn name_for_resource(declared: &Declared<Block>, kind: &str) -> String {
+pub(super) fn name_for_resource(declared: &DeclaredItem<Block>, kind: &str) -> String {
     if let Some((argument, origin)) = declared.argument("provider") {
         let name = name_in(&argument.value, origin);
         if !name.is_empty() {

@@ -11,7 +11,7 @@ use rehearse_hcl::source::{Source, parse_body};
 use rehearse_hcl::value::Value;
 use serde::Deserialize;
 
-use super::Inputs;
+use super::VariableInputs;
 use super::read::read_nested;
 
 /// How many folders are searched for a configuration with the same backend, and how many levels above and below.
@@ -106,9 +106,9 @@ impl OtherStates {
         if let Some(known) = self.known.borrow().get(folder) {
             return known.clone();
         }
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             missing_is_unknown: true,
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let read = read_nested(folder, &inputs, self.depth + 1);
         let outputs = read.ok().map(|read| read.outputs);
@@ -284,7 +284,7 @@ fn has_backend(path: &Path, wanted: &WantedBackend<'_>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Inputs, read};
+    use crate::{VariableInputs, read};
 
     /// Evaluates `app`, which reads the state of `net`.
     fn outputs(files: &[(&str, &str)], assumptions: &[(&str, &str)]) -> Vec<Option<String>> {
@@ -295,9 +295,9 @@ mod tests {
             std::fs::write(path, text).unwrap();
         }
         let owned = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             assumptions: assumptions.iter().map(owned).collect(),
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let read = read(&dir.path().join("app"), &inputs).unwrap();
         read.outputs.values().map(|value| value.to_text()).collect()

@@ -7,9 +7,9 @@ use hcl_edit::Span as _;
 use rehearse_hcl::source::{self, Site, Source};
 use rehearse_hcl::value::Value;
 
-use crate::definition::Definition;
+use crate::definition::ModuleDefinition;
 use crate::instance::ModuleInstance;
-use crate::{Requirements, resource};
+use crate::{VersionRequirements, resource};
 
 /// Returns the providers' versions in `.terraform.lock.hcl`, which `terraform init` keeps.
 fn locked_versions(dir: &Path) -> BTreeMap<String, String> {
@@ -30,16 +30,19 @@ fn name_and_version(provider: &hcl_edit::structure::Block) -> Option<(String, St
     Some((name.to_owned(), version.to_owned()))
 }
 
-pub(crate) fn requirements(definition: &Definition, root: &ModuleInstance) -> Requirements {
+pub(crate) fn requirements(
+    definition: &ModuleDefinition,
+    root: &ModuleInstance,
+) -> VersionRequirements {
     let block = definition.settings.first().map(|declared| &declared.site);
     let file = definition
         .sources
         .first()
         .map(|source| Site::start_of(&source.path));
-    let mut requirements = Requirements {
+    let mut requirements = VersionRequirements {
         site: block.cloned().or(file),
         locked: locked_versions(&definition.dir),
-        ..Requirements::default()
+        ..VersionRequirements::default()
     };
     for declared in &definition.settings {
         if let Some(version) = declared.item.body.get_attribute("required_version") {

@@ -10,8 +10,10 @@ use rehearse_hcl::eval::{Scope, eval, text_of};
 use rehearse_hcl::source::{Origin, Site};
 use rehearse_hcl::value::{ResourceValue, Unknown, Value};
 
-use super::definition::{Declared, ResourceId};
+use super::definition::{DeclaredItem, ResourceId};
 use super::json;
+
+pub use crate::compat::in_resource::*;
 
 /// One instance of a resource or data source.
 #[derive(Clone, Debug)]
@@ -21,13 +23,13 @@ pub struct Resource {
     /// Type and name.
     pub id: ResourceId,
     /// Its key, with `count` or `for_each`.
-    pub key: Option<Key>,
+    pub key: Option<InstanceKey>,
     /// Attributes and nested blocks, as other expressions use them.
     pub value: Arc<ResourceValue>,
     /// The place of each field, e.g. of `metadata_options[0].http_tokens`.
     pub sites: BTreeMap<String, Site>,
     /// Its `lifecycle` block.
-    pub lifecycle: Lifecycle,
+    pub lifecycle: ResourceLifecycle,
     /// Its provisioners, with type and place.
     pub provisioners: Vec<(String, Site)>,
     /// The address of its provider ([`Provider`](crate::Provider)): `aws`, `aws.eu`.
@@ -40,14 +42,14 @@ pub struct Resource {
 
 /// The key of one of several instances.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Key {
+pub enum InstanceKey {
     /// With `count`.
     Index(usize),
     /// With `for_each`.
     Name(String),
 }
 
-impl std::fmt::Display for Key {
+impl std::fmt::Display for InstanceKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Index(index) => write!(f, "[{index}]"),
@@ -58,7 +60,7 @@ impl std::fmt::Display for Key {
 
 /// A resource's `lifecycle` block.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Lifecycle {
+pub struct ResourceLifecycle {
     /// `ignore_changes`. `all` is stored as the only element.
     pub ignore_changes: Vec<String>,
     pub create_before_destroy: bool,
@@ -67,7 +69,7 @@ pub struct Lifecycle {
     pub failed: Vec<(String, Site)>,
 }
 
-impl Lifecycle {
+impl ResourceLifecycle {
     /// Adds the values of an override.
     fn add(&mut self, other: Self) {
         if !other.ignore_changes.is_empty() {
@@ -160,7 +162,7 @@ const MAP_ARGUMENTS: &[&str] = &["inputs", "tags", "triggers", "vars", "volume_t
 pub(crate) struct Evaluated {
     pub attributes: BTreeMap<String, Value>,
     pub sites: BTreeMap<String, Site>,
-    pub lifecycle: Lifecycle,
+    pub lifecycle: ResourceLifecycle,
     /// Arguments that are written as blocks, which is accepted.
     pub written_as_blocks: Vec<(&'static str, Site)>,
 }
@@ -179,7 +181,7 @@ pub(crate) fn provisions_others(kind: &str) -> bool {
 /// Evaluates the provisioners of a resource. There, `self` is the resource. If it
 /// [provisions others](provisions_others), their arguments include [`CONNECTION_HOST`].
 pub(crate) fn provisioners(
-    declared: &Declared<Block>,
+    declared: &DeclaredItem<Block>,
     scope: &Scope<'_>,
     resource: &Arc<ResourceValue>,
     kind: &str,
@@ -212,7 +214,7 @@ pub(crate) fn provisioners(
 
 /// Evaluates a block and its overrides. An argument with an error becomes unknown, with the error as
 /// its reason, so the other arguments can still be used.
-pub(crate) fn evaluate(declared: &Declared<Block>, scope: &Scope<'_>) -> Evaluated {
+pub(crate) fn evaluate(declared: &DeclaredItem<Block>, scope: &Scope<'_>) -> Evaluated {
     let mut layers = declared.layers();
     let first = layers.next().unwrap_or(declared);
     let mut merged = evaluate_body(&first.item.body, &first.origin, scope);
@@ -463,7 +465,7 @@ pub(super) fn eval_or_unknown(expr: &Expression, origin: &Origin, scope: &Scope<
         .unwrap_or_else(|error| Value::Unknown(Unknown::of(error.why, error.message, error.site)))
 }
 
-fn lifecycle(body: &Body, origin: &Origin, scope: &Scope<'_>) -> Lifecycle {
+fn lifecycle(body: &Body, origin: &Origin, scope: &Scope<'_>) -> ResourceLifecycle {
     let flag = |name: &str| {
         body.get_attribute(name)
             .and_then(|attribute| eval(&attribute.value, origin, scope).ok())
@@ -494,7 +496,7 @@ fn lifecycle(body: &Body, origin: &Origin, scope: &Scope<'_>) -> Lifecycle {
             (!holds).then(|| (message, origin.site(expr.key.span())))
         })
         .collect();
-    Lifecycle {
+    ResourceLifecycle {
         ignore_changes,
         create_before_destroy: flag("create_before_destroy"),
         prevent_destroy: flag("prevent_destroy"),
@@ -506,7 +508,7 @@ fn lifecycle(body: &Body, origin: &Origin, scope: &Scope<'_>) -> Lifecycle {
 mod tests {
     use rehearse_hcl::value::Why;
 
-    use crate::{Configuration, Inputs, read};
+    use crate::{TerraformConfiguration, VariableInputs, read};
 
     const BLOCKS: &str = r#"
 resource "aws_instance" "a" {
@@ -539,13 +541,13 @@ output "tag" {
 }
 "#;
 
-    fn configuration(assumptions: &[(&str, &str)]) -> Configuration {
+    fn configuration(assumptions: &[(&str, &str)]) -> TerraformConfiguration {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), BLOCKS).unwrap();
         let owned = |(address, value): &(&str, &str)| ((*address).to_owned(), (*value).to_owned());
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             assumptions: assumptions.iter().map(owned).collect(),
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         read(scratch.path(), &inputs).unwrap()
     }

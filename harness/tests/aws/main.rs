@@ -15,7 +15,7 @@ mod test_ports;
 use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 
 use fake_aws::FakeAws;
 use moto::Moto;
@@ -387,8 +387,8 @@ async fn heal_undoes_a_fault_whose_process_was_killed_while_making_it() {
         .unwrap();
     poll::eventually(SOON, TICK, "the script is sent", || async {
         match ssm.scripts().len() {
-            0 => Look::NotYet("none".to_owned()),
-            _ => Look::Done(()),
+            0 => PollOutcome::NotYet("none".to_owned()),
+            _ => PollOutcome::Done(()),
         }
     })
     .await

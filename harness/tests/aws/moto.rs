@@ -4,8 +4,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rehearse_live::cluster::Journal;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_live::cluster::MachineJournal;
+use rehearse_nomad::poll::{self, PollOutcome};
 use serde_json::{Value, json};
 use tokio::process::{Child, Command};
 
@@ -138,7 +138,7 @@ impl Moto {
 
     /// Returns the path of the cluster's heal journal.
     pub fn journal(&self) -> PathBuf {
-        Journal::place(
+        MachineJournal::place(
             &self.folder.path().join("state/rehearse"),
             "123456789012",
             "us-east-2",
@@ -349,9 +349,9 @@ async fn started(
         "moto",
         || async {
             match http.get(&status).send().await {
-                Ok(answer) if answer.status().is_success() => Look::Done(()),
-                Ok(answer) => Look::NotYet(answer.status().to_string()),
-                Err(error) => Look::NotYet(error.to_string()),
+                Ok(answer) if answer.status().is_success() => PollOutcome::Done(()),
+                Ok(answer) => PollOutcome::NotYet(answer.status().to_string()),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             }
         },
     )

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::lint;
-use rehearse_terraform::{Inputs, read};
+use rehearse_terraform::{VariableInputs, read};
 
 use super::needs;
 
@@ -97,7 +97,7 @@ SCRIPT
 }
 "#;
     std::fs::write(folder.join("main.tf"), MAIN).unwrap();
-    let configuration = read(folder, &Inputs::default()).unwrap();
+    let configuration = read(folder, &VariableInputs::default()).unwrap();
     let all = lint::check(&configuration, &AwsCluster::of(&configuration, folder), &[]).into_iter();
     let rules = [
         "value-refused",

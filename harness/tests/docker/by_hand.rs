@@ -2,7 +2,7 @@
 
 use std::process::Stdio;
 
-use rehearse_cluster::local::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
@@ -109,7 +109,7 @@ async fn the_ui_of_nomad_itself_is_served_to_one_browser() {
     let (site, _) = link.split_once("/open/").unwrap();
 
     let root = StateRoot::new(&sandbox.environment.state_root);
-    let cluster = DockerCluster::open("default", &root, sandbox.docker.clone())
+    let cluster = LocalCluster::open("default", &root, sandbox.docker.clone())
         .await
         .unwrap();
     let browser = cluster.api(&cluster.agents()[0].name).http();

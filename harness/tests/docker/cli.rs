@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 
 use super::Sandbox;
 use crate::needs::find;
@@ -82,9 +82,9 @@ impl<'s> Cli<'s> {
         let look = || async {
             let (code, text) = self.run(args).await;
             if code == 0 && text.contains(word) {
-                Look::Done(text)
+                PollOutcome::Done(text)
             } else {
-                Look::NotYet(text)
+                PollOutcome::NotYet(text)
             }
         };
         let what = format!("`{word}` in the output of nomad {args:?}");

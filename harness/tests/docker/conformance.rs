@@ -1,6 +1,6 @@
 //! The conformance suite on the simulated agent, and on real Nomad.
 
-use rehearse_conformance::{self, Kept, Options};
+use rehearse_conformance::{self, CaseVerdict, ConformanceOptions};
 use rehearse_nomad::target::Target as _;
 
 use super::Sandbox;
@@ -33,10 +33,10 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
     let cluster = sandbox.builder().start().await.unwrap();
     let target = cluster.target();
     let spec = &target.record().spec;
-    let options = Options {
+    let options = ConformanceOptions {
         parallel: 8,
         authority: target.folder().read_cli(&spec.region).unwrap().0,
-        ..Options::default()
+        ..ConformanceOptions::default()
     };
     let version = target.engine().version.parse().unwrap();
     let cases = rehearse_conformance::cases();
@@ -47,7 +47,12 @@ async fn every_law_that_the_simulator_breaks_is_documented() {
     let broken: Vec<_> = score
         .outcomes
         .iter()
-        .filter(|outcome| matches!(outcome.kept, Kept::No { .. } | Kept::NotSimulated { .. }))
+        .filter(|outcome| {
+            matches!(
+                outcome.kept,
+                CaseVerdict::No { .. } | CaseVerdict::NotSimulated { .. }
+            )
+        })
         .collect();
     for known in &documented {
         if !broken.iter().any(|outcome| outcome.name == *known) {

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::archive::{ArchiveContent, ImageRecipe};
 use rehearse_cluster::docker::{ContainerFacts, ContainerState, LayerPlan, labels};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Arch;
 use rehearse_tools::docker::{CLIENT, CLIENT_DIR, SOCKET};
 
@@ -42,7 +42,7 @@ pub async fn image(sandbox: &Sandbox, cluster: &str) -> String {
     recipe.base = Some(base.unwrap().id);
     // The content decides the tag. Each cluster has its own, because a test may remove it when it ends.
     let text = format!("an image of the user's, for {cluster}\n");
-    recipe.file("/whose", 0o644, Content::Text(text));
+    recipe.file("/whose", 0o644, ArchiveContent::Text(text));
     let archive = recipe.seal("localhost/rehearse-test/whoami").unwrap();
     let plan = LayerPlan {
         name: archive.name().to_owned(),
@@ -69,9 +69,9 @@ async fn until_all(sandbox: &Sandbox, number: usize, state: ContainerState) {
     let look = || async {
         let tasks = tasks(sandbox, number).await;
         if !tasks.is_empty() && tasks.iter().all(|task| task.state == state) {
-            Look::Done(())
+            PollOutcome::Done(())
         } else {
-            Look::NotYet(format!("{tasks:?}"))
+            PollOutcome::NotYet(format!("{tasks:?}"))
         }
     };
     eventually(SOON, TICK, &what, look).await.unwrap();
@@ -124,9 +124,9 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
     let listens = || async {
         let answer = curl(&sandbox, 2, &[&url]).await;
         if answer.is_empty() {
-            Look::NotYet(url.clone())
+            PollOutcome::NotYet(url.clone())
         } else {
-            Look::Done(answer)
+            PollOutcome::Done(answer)
         }
     };
     let answer = eventually(SOON, TICK, "the program listens", listens)
@@ -154,9 +154,9 @@ async fn tasks_in_containers_stop_with_their_client_and_do_not_touch_other_conta
             .iter()
             .any(|task| task.state == ContainerState::Running)
         {
-            Look::NotYet(format!("{tasks:?}"))
+            PollOutcome::NotYet(format!("{tasks:?}"))
         } else {
-            Look::Done(())
+            PollOutcome::Done(())
         }
     };
     eventually(SOON, TICK, "tasks end with their client", ended)

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use nomad_harness::Cluster;
 use rehearse_nomad::client::Query;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, Line, Target as _};
 use rehearse_scenario::fault::Fault;
@@ -60,8 +60,8 @@ async fn isolation_drops_packets_in_both_directions() {
     client.heal().await.unwrap();
     let passes = || async {
         match client.api().nodes().await {
-            Ok(nodes) => Look::Done(nodes),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(nodes) => PollOutcome::Done(nodes),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     };
     let nodes = eventually(SOON, TICK, "the client finds its server again", passes).await;
@@ -156,8 +156,8 @@ async fn an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once() {
     assert!(target.log_is_spoiled(server.name()).await.unwrap());
     let ended = || async {
         match server.state().await {
-            Ok(AgentState::Exited { code, .. }) => Look::Done(code),
-            other => Look::NotYet(format!("{other:?}")),
+            Ok(AgentState::Exited { code, .. }) => PollOutcome::Done(code),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     let code = eventually(SOON, TICK, "the agent gives up", ended).await;
@@ -169,8 +169,8 @@ async fn an_agent_with_a_damaged_log_stops_and_healing_resets_its_data_once() {
     assert!(!target.log_is_spoiled(server.name()).await.unwrap());
     let knows = || async {
         match server.api().stale().leader().await {
-            Ok(Some(leader)) => Look::Done(leader),
-            other => Look::NotYet(format!("{other:?}")),
+            Ok(Some(leader)) => PollOutcome::Done(leader),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     let leader = eventually(SOON, TICK, "it knows a leader again", knows).await;
@@ -207,8 +207,8 @@ async fn a_full_disk_stops_the_agent_and_healing_loses_no_data() {
     let ended = || async {
         let registered = leader.api().register(&job).await;
         match (registered, follower.state().await) {
-            (Ok(_), Ok(AgentState::Exited { code, .. })) => Look::Done(code),
-            other => Look::NotYet(format!("{other:?}")),
+            (Ok(_), Ok(AgentState::Exited { code, .. })) => PollOutcome::Done(code),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     let code = eventually(SOON, TICK, "the agent gives up", ended).await;
@@ -223,8 +223,8 @@ async fn a_full_disk_stops_the_agent_and_healing_loses_no_data() {
     assert_eq!(target.limits(follower.name()).await.unwrap(), "");
     let knows = || async {
         match follower.api().stale().job("large").await {
-            Ok(_) => Look::Done(()),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(_) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     };
     eventually(SOON, TICK, "it has caught up", knows)
@@ -323,9 +323,9 @@ async fn the_clock_of_each_agent_can_be_set() {
         let has_logged = || async {
             let log = agent.logs(20).await.unwrap();
             if log.contains("the clock is ahead") {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet(log)
+                PollOutcome::NotYet(log)
             }
         };
         eventually(SOON, TICK, "a new time", has_logged)

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use nomad_harness::{Agent, Cluster, ClusterBuilder, ClusterExt as _, Job, Source};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::grammar::Type;
+use rehearse_scenario::grammar::ArgumentType;
 use rehearse_scenario::probe::probe_words;
 use rehearse_scenario::scenario;
-use rehearse_scenario::step::{Ledger, Scene, Step, StepError, StepPosition};
+use rehearse_scenario::step::{ActiveFaults, Step, StepContext, StepError, StepPosition};
 
 use crate::Sandbox;
 use crate::needs::find;
@@ -60,7 +60,7 @@ const SECOND_VERSION: [(&str, &str); 2] = [
 fn every_probe_that_names_a_job_has_a_row() {
     let mut words = Vec::from_iter(probe_words());
     words.retain(|word| {
-        word.name == "registered" || word.args.iter().any(|arg| arg.of == Type::Job)
+        word.name == "registered" || word.args.iter().any(|arg| arg.of == ArgumentType::Job)
     });
     let rows = FIRST_VERSION.iter().chain(&SECOND_VERSION);
     assert_eq!(
@@ -98,7 +98,7 @@ fn steps(text: &str) -> Vec<Step> {
     all[JOBS.len()..all.len() - 2].to_vec()
 }
 
-async fn play(scene: &Scene<'_>, text: &str) -> Result<String, StepError> {
+async fn play(scene: &StepContext<'_>, text: &str) -> Result<String, StepError> {
     let mut seen = String::new();
     for step in steps(text) {
         seen = step.play(scene, StepPosition::new(1, 1)).await?;
@@ -106,8 +106,13 @@ async fn play(scene: &Scene<'_>, text: &str) -> Result<String, StepError> {
     Ok(seen)
 }
 
-fn scene_of(cluster: &Cluster) -> Scene<'_> {
-    Scene::new(cluster.target(), Recorder::new(None), Ledger::default(), 1)
+fn scene_of(cluster: &Cluster) -> StepContext<'_> {
+    StepContext::new(
+        cluster.target(),
+        TimelineRecorder::new(None),
+        ActiveFaults::default(),
+        1,
+    )
 }
 
 fn submit(job: &str, variables: &str) -> String {
@@ -182,7 +187,12 @@ async fn a_test_can_deploy_one_id_from_two_namespaces() {
 }
 
 /// Asks each probe about a job that works, and about a broken one. `@NS` becomes these texts.
-async fn check_rows(scene: &Scene<'_>, rows: &[(&str, &str)], works: &str, broken: Option<&str>) {
+async fn check_rows(
+    scene: &StepContext<'_>,
+    rows: &[(&str, &str)],
+    works: &str,
+    broken: Option<&str>,
+) {
     for &row in rows {
         let outcome = play(scene, &expect(row, works, "60s")).await;
         assert!(outcome.is_ok(), "{row:?} with `{works}`: {outcome:?}");
@@ -237,7 +247,7 @@ async fn probes_follow_a_job_into_its_namespace_on_nomad_itself() {
 async fn prefer(cluster: &Cluster, server: Agent<'_>) {
     let mut others = BTreeSet::from_iter(cluster.servers().map(|other| other.name().clone()));
     others.remove(server.name());
-    let alone = Directory::of(cluster.target()).without(&others);
+    let alone = AgentDirectory::of(cluster.target()).without(&others);
     alone
         .ask(|api| async move { api.nodes().await })
         .await

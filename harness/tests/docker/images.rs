@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use futures::StreamExt as _;
-use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::archive::{ArchiveContent, ImageRecipe};
 use rehearse_cluster::docker::{ContainerPlan, Labels, LayerPlan, labels};
 use rehearse_nomad::spec::Arch;
 
@@ -61,7 +61,7 @@ async fn a_layer_with_files_does_not_change_the_base_image() {
     recipe.base = Some(below.id.clone());
     recipe.env = vec!["LAYERED=yes".to_owned()];
     let program = PathBuf::from(env!("CARGO_BIN_EXE_rehearse"));
-    recipe.file("/opt/copy", 0o755, Content::File(program));
+    recipe.file("/opt/copy", 0o755, ArchiveContent::File(program));
     let archive = recipe.seal("rehearse/test").unwrap();
     let plan = LayerPlan {
         name: archive.name().to_owned(),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use nomad_harness::{ClusterExt as _, TestResult};
 use rehearse_nomad::client::Api;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream, UnixStream};
 use tokio::process::Command;
@@ -108,8 +108,8 @@ async fn forward(
 async fn until_it_responds(api: &Api) -> TestResult {
     let look = || async {
         match api.leader().await {
-            Ok(_) => Look::Done(()),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(_) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     };
     Ok(eventually(SOON, TICK, "a response", look).await?)
@@ -118,8 +118,8 @@ async fn until_it_responds(api: &Api) -> TestResult {
 async fn until_it_refuses(api: &Api) -> TestResult {
     let look = || async {
         match TcpStream::connect(api.addr().trim_start_matches("https://")).await {
-            Err(error) if error.kind() == ErrorKind::ConnectionRefused => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
+            Err(error) if error.kind() == ErrorKind::ConnectionRefused => PollOutcome::Done(()),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     Ok(eventually(SOON, TICK, "a closed port", look).await?)
@@ -219,8 +219,8 @@ async fn nothing_is_left_if_a_run_is_killed_with_its_reaper() {
     std::fs::remove_dir_all(folder).expect("the reaper was killed, too");
     let look = || async {
         match sandbox.left_of(&cluster).await {
-            left if left.is_empty() => Look::Done(()),
-            left => Look::NotYet(left.join(", ")),
+            left if left.is_empty() => PollOutcome::Done(()),
+            left => PollOutcome::NotYet(left.join(", ")),
         }
     };
     let waited = eventually(SOON, 10 * TICK, "nothing is left", look).await;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use nomad_harness::Cluster;
 use rehearse_cluster::engine::provide;
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;
 use rehearse_nomad::target::{Target as _, Traffic, Way};
 use tokio::process::Command;
@@ -303,7 +303,7 @@ async fn a_shim_of_asdf_or_mise_leads_to_nomad_itself() {
 
 async fn nomad_itself_runs_tasks_on_a_base_image_without_its_user() {
     let sandbox = Sandbox::new().await;
-    let (arch, silent) = (Arch::host().unwrap(), Progress::silent());
+    let (arch, silent) = (Arch::host().unwrap(), ProgressReporter::silent());
     let (request, docker) = (needs::find::nomad_engine(), sandbox.docker.as_ref());
     let usual = provide(&request, arch, &sandbox.environment, docker, &silent)
         .await

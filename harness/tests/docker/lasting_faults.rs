@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use nomad_harness::{Agent, Cluster, ClusterExt as _};
 use rehearse_cluster::engine::EngineRequest;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::{AgentState, Capability, Target as _};
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::fault::{ALL_FAULTS, AnyFault, Fault};
 use rehearse_scenario::scenario;
-use rehearse_scenario::step::{Ledger, Scene, StepError, StepPosition};
+use rehearse_scenario::step::{ActiveFaults, StepContext, StepError, StepPosition};
 
 use crate::Sandbox;
 use crate::needs::{Need, Test, find};
@@ -101,7 +101,12 @@ async fn run((fault, start, runtime): Case) {
         _ => cluster.agent("client-1").unwrap(),
     };
     let name = agent.name().as_str();
-    let scene = Scene::new(cluster.target(), Recorder::new(None), Ledger::default(), 1);
+    let scene = StepContext::new(
+        cluster.target(),
+        TimelineRecorder::new(None),
+        ActiveFaults::default(),
+        1,
+    );
     let inject = format!("inject \"{fault}\" {{ on = \"{name}\" }}");
     let has_effect = || has_effect(&cluster, agent, fault);
     assert!(!has_effect().await, "before the fault");
@@ -160,7 +165,7 @@ async fn start_cluster(sandbox: &Sandbox, fault: Fault, start: Start) -> Cluster
 async fn restart(
     sandbox: &Sandbox,
     cluster: &Cluster,
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: Agent<'_>,
     fault: Fault,
     start: Start,
@@ -202,7 +207,7 @@ async fn restart(
 }
 
 /// Plays steps. `earlier` is a step that was played before, and that they refer to.
-async fn play(scene: &Scene<'_>, earlier: &str, steps: &str) -> Result<(), StepError> {
+async fn play(scene: &StepContext<'_>, earlier: &str, steps: &str) -> Result<(), StepError> {
     let text = format!("scenario \"t\" {{\ndescription = \"a\"\n{earlier}\n{steps}\n}}\n");
     let scenario = scenario::read("t.scenario.hcl", &text, None, &BTreeMap::new()).unwrap();
     for step in &scenario.steps[earlier.lines().count()..] {
@@ -252,8 +257,8 @@ async fn wait_until_it_listens(agent: Agent<'_>) {
     let look = || async {
         assert_eq!(agent.state().await.unwrap(), AgentState::Running);
         match api.get_value("none", &Default::default()).await {
-            Ok(_) | Err(rehearse_nomad::client::ApiError::Status { .. }) => Look::Done(()),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(_) | Err(rehearse_nomad::client::ApiError::Status { .. }) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     };
     let listens = eventually(SOON, TICK, "the agent responds", look).await;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use rehearse_cluster::docker::labels;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::process::{ChildStderr, Command};
 
@@ -38,9 +38,9 @@ impl Sandbox {
             let filter = [(labels::CLUSTER, Some(name))];
             let found = self.docker.containers(&filter).await.expect("a list");
             if found.len() >= containers {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet(format!("{} containers", found.len()))
+                PollOutcome::NotYet(format!("{} containers", found.len()))
             }
         };
         eventually(SOON, TICK, "containers", look)
@@ -132,8 +132,8 @@ pub async fn word_after(text: &str, lines: &mut Lines<BufReader<ChildStderr>>) -
 async fn wait_for_reaper(sandbox: &Sandbox, cluster: &str) {
     let look = || async {
         match sandbox.left_of(cluster).await {
-            left if left.is_empty() => Look::Done(()),
-            left => Look::NotYet(left.join(", ")),
+            left if left.is_empty() => PollOutcome::Done(()),
+            left => PollOutcome::NotYet(left.join(", ")),
         }
     };
     eventually(2 * SOON, 40 * TICK, "nothing is left", look)
@@ -220,10 +220,10 @@ async fn a_container_killed_from_outside_while_up_waits_is_named() {
         let found = sandbox.docker.containers(&filter).await.expect("a list");
         match found.first() {
             Some(container) => match sandbox.docker.kill_container(&container.id).await {
-                Ok(()) => Look::Done(()),
-                Err(error) => Look::NotYet(error.to_string()),
+                Ok(()) => PollOutcome::Done(()),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             },
-            None => Look::NotYet("no container".to_owned()),
+            None => PollOutcome::NotYet("no container".to_owned()),
         }
     };
     eventually(SOON, TICK, "a running server-2", victim)

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};
 
@@ -83,8 +83,8 @@ async fn a_killed_leader_is_replaced_and_keeps_its_identity() {
     let api = survivor.api();
     let look = || async {
         match api.leader().await {
-            Ok(Some(leader)) if leader != address => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
+            Ok(Some(leader)) if leader != address => PollOutcome::Done(()),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     eventually(SOON, TICK, "another leader", look)
@@ -93,8 +93,8 @@ async fn a_killed_leader_is_replaced_and_keeps_its_identity() {
     old.start().await.unwrap();
     let look = || async {
         match api.autopilot_health().await {
-            Ok(health) if health.healthy && health.servers.len() == 3 => Look::Done(()),
-            other => Look::NotYet(format!("{other:?}")),
+            Ok(health) if health.healthy && health.servers.len() == 3 => PollOutcome::Done(()),
+            other => PollOutcome::NotYet(format!("{other:?}")),
         }
     };
     eventually(SOON, TICK, "a complete cluster", look)

@@ -53,9 +53,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use nomad_harness::{Cluster, ClusterBuilder};
-use rehearse_cluster::docker::{self, DockerEngine, labels};
+use rehearse_cluster::docker::{self, AgentRuntime, labels};
 use rehearse_cluster::engine::EngineKind;
-use rehearse_cluster::process::Processes;
+use rehearse_cluster::process::ProcessRuntime;
 use rehearse_nomad::environment::Environment;
 use tokio::io::AsyncReadExt as _;
 
@@ -136,7 +136,7 @@ fn main() {
 
 /// An engine, and temporary folders for one test.
 struct Sandbox {
-    docker: Arc<dyn DockerEngine>,
+    docker: Arc<dyn AgentRuntime>,
     environment: Environment,
     folder: tempfile::TempDir,
     _turn: tokio::sync::MutexGuard<'static, ()>,
@@ -145,12 +145,12 @@ struct Sandbox {
 impl Sandbox {
     /// Creates a sandbox for a test that is not about containers. It needs `Agents`.
     async fn without_docker() -> Self {
-        if !Processes::is_supported() {
+        if !ProcessRuntime::is_supported() {
             return Self::new().await;
         }
         let (folder, environment) = Self::folders();
         Self {
-            docker: Arc::new(Processes::new(&environment)),
+            docker: Arc::new(ProcessRuntime::new(&environment)),
             environment,
             folder,
             _turn: ONE_AT_A_TIME.lock().await,

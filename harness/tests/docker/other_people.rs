@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use rehearse_cluster::docker::archive::{Content, ImageRecipe};
+use rehearse_cluster::docker::archive::{ArchiveContent, ImageRecipe};
 use rehearse_cluster::docker::{LayerPlan, labels};
 use rehearse_cluster::engine::workbench;
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::spec::Arch;
 
 use super::Sandbox;
@@ -181,7 +181,7 @@ async fn image_with(sandbox: &Sandbox, path: &str, text: &str) -> String {
         arch,
         &sandbox.environment,
         docker,
-        &Progress::silent(),
+        &ProgressReporter::silent(),
     )
     .await;
     image_on(sandbox, &base.unwrap(), path, text).await
@@ -193,7 +193,7 @@ pub async fn image_on(sandbox: &Sandbox, base: &str, path: &str, text: &str) -> 
     let base = docker.image(base).await.unwrap().unwrap().id;
     let mut recipe = ImageRecipe::new(arch);
     recipe.base = Some(base.clone());
-    recipe.file(path, 0o644, Content::Text(text.to_owned()));
+    recipe.file(path, 0o644, ArchiveContent::Text(text.to_owned()));
     let archive = recipe.seal("rehearse/test").unwrap();
     let plan = LayerPlan {
         name: archive.name().to_owned(),

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use futures::{StreamExt as _, stream};
 use nomad_harness::Cluster;
 use rehearse_cluster::process;
-use rehearse_conformance::{self, Case, Kept, Options};
+use rehearse_conformance::{self, CaseVerdict, ConformanceCase, ConformanceOptions};
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::report::Verdict;
@@ -189,7 +189,7 @@ const DOCUMENT: &str = include_str!("../../../docs/conformance.md");
 const PARALLEL: usize = 3;
 
 /// Returns the case with this name.
-fn law(name: &str) -> Case {
+fn law(name: &str) -> ConformanceCase {
     let mut all = rehearse_conformance::cases().into_iter();
     let case = all.find(|case| case.name == name);
     case.unwrap_or_else(|| panic!("no law `{name}`"))
@@ -252,22 +252,22 @@ fn small(sandbox: &Sandbox, plant: Option<&str>) -> nomad_harness::ClusterBuilde
 }
 
 /// Checks laws on a cluster. Returns the broken ones, with what was seen.
-async fn broken(cluster: &Cluster, cases: &[Case]) -> Vec<(&'static str, String)> {
+async fn broken(cluster: &Cluster, cases: &[ConformanceCase]) -> Vec<(&'static str, String)> {
     let target = cluster.target();
-    let options = Options {
+    let options = ConformanceOptions {
         parallel: 4,
         authority: target
             .folder()
             .read_cli(&target.record().spec.region)
             .unwrap()
             .0,
-        ..Options::default()
+        ..ConformanceOptions::default()
     };
     let version = target.engine().version.parse().unwrap();
     let score = rehearse_conformance::run(target, cases, &version, &options, |_| {}).await;
-    let seen = |outcome: rehearse_conformance::Outcome| match outcome.kept {
-        Kept::Yes => None,
-        Kept::No { seen } => Some((outcome.name, seen)),
+    let seen = |outcome: rehearse_conformance::CaseOutcome| match outcome.kept {
+        CaseVerdict::Yes => None,
+        CaseVerdict::No { seen } => Some((outcome.name, seen)),
         // Neither of these shows that the law finds the defect.
         other => panic!("`{}` was not checked: {other:?}", outcome.name),
     };
@@ -296,7 +296,7 @@ async fn assert_laws_find(laws: Vec<(&str, &str)>) {
     let sandbox = Sandbox::without_docker().await;
     assert!(!laws.is_empty());
     let sound = small(&sandbox, None).start().await.unwrap();
-    let cases: Vec<Case> = laws.iter().map(|(_, name)| law(name)).collect();
+    let cases: Vec<ConformanceCase> = laws.iter().map(|(_, name)| law(name)).collect();
     let wrong = broken(&sound, &cases).await;
     sound.tear_down().await.unwrap();
     assert!(wrong.is_empty(), "without any defect: {wrong:#?}");

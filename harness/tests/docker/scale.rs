@@ -8,7 +8,7 @@ use bollard::query_parameters::StatsOptionsBuilder;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use rehearse_cluster::docker::labels;
 use rehearse_nomad::client::{Api, Query};
-use rehearse_nomad::poll::{Look, eventually, throughout};
+use rehearse_nomad::poll::{PollOutcome, eventually, throughout};
 use serde_json::{Value, json};
 
 use super::Sandbox;
@@ -49,9 +49,11 @@ async fn a_registered_job_runs_within_300_ms() {
         api.register(&small(&id)).await.unwrap();
         let running = || async {
             match api.job_allocations(&id).await {
-                Ok(allocs) if allocs.iter().any(|a| a.client_status == "running") => Look::Done(()),
-                Ok(allocs) => Look::NotYet(format!("{} allocations", allocs.len())),
-                Err(error) => Look::failed(&error),
+                Ok(allocs) if allocs.iter().any(|a| a.client_status == "running") => {
+                    PollOutcome::Done(())
+                }
+                Ok(allocs) => PollOutcome::NotYet(format!("{} allocations", allocs.len())),
+                Err(error) => PollOutcome::failed(&error),
             }
         };
         let (soon, tick) = (Duration::from_secs(20), Duration::from_millis(10));

@@ -13,7 +13,7 @@ use nomad_harness::terraform;
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::{job_check, lint};
 use rehearse_scenario::scenario;
-use rehearse_terraform::Inputs;
+use rehearse_terraform::VariableInputs;
 
 crate::tests! {
     ten_times_the_blocks_take_at_most_twelve_times_as_long: [Long],
@@ -170,7 +170,7 @@ const fn terraform(name: &'static str, text: fn(usize) -> String) -> Kind {
         read: |text| {
             let dir = tempfile::tempdir().expect("a folder");
             std::fs::write(dir.path().join("main.tf"), text).expect("a file");
-            let configuration = rehearse_terraform::read(dir.path(), &Inputs::default());
+            let configuration = rehearse_terraform::read(dir.path(), &VariableInputs::default());
             let configuration = configuration.expect("a configuration");
             let cluster = AwsCluster::of(&configuration, Path::new("."));
             drop(lint::check(&configuration, &cluster, &[]));

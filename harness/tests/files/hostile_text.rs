@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rehearse_nomad::timeline::Timeline;
-use rehearse_scenario::compare::{self, Side, Tolerances};
+use rehearse_scenario::compare::{self, ComparisonSide, Tolerances};
 use rehearse_scenario::report::{self, Report};
 use serde_json::Value;
 
@@ -155,7 +155,7 @@ fn comparisons_escape_hostile_text() {
             report.verdict = report::Verdict::Passed;
         }
         std::fs::write(folder.join("result.json"), report::to_json(&report)).unwrap();
-        Side::read(&folder).unwrap()
+        ComparisonSide::read(&folder).unwrap()
     });
     let comparison = compare::compare(&sides, &Tolerances::default());
     assert_harmless_lines("compare", &compare::to_text(&comparison));

@@ -6,7 +6,7 @@ use nomad_harness::terraform;
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_scenario::scenario;
-use rehearse_terraform::Inputs;
+use rehearse_terraform::VariableInputs;
 use semver::Version;
 
 crate::tests! {
@@ -111,10 +111,10 @@ fn the_variants_of_a_job_differ_only_in_their_driver() {
 
 fn a_driver_that_is_not_installed_on_aws_is_reported() {
     let ours = Path::new(env!("CARGO_MANIFEST_DIR")).join("../terraform");
-    let inputs = Inputs {
+    let inputs = VariableInputs {
         vars: [("docker".to_owned(), "false".to_owned())].into(),
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let configuration = rehearse_terraform::read(&ours, &inputs).expect("it is read");
     let mut aws = AwsCluster::of(&configuration, &ours);

@@ -10,8 +10,8 @@
 use std::path::{Path, PathBuf};
 
 use rehearse_plan::aws::AwsCluster;
-use rehearse_plan::lint::{self, Finding, JobFile, Severity};
-use rehearse_terraform::{Inputs, read, read_plan_json};
+use rehearse_plan::lint::{self, JobFile, LintFinding, LintSeverity};
+use rehearse_terraform::{VariableInputs, read, read_plan_json};
 
 crate::tests! {
     the_base_cluster_has_no_findings: [],
@@ -51,10 +51,10 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-pub(crate) fn findings(dir: &Path) -> Vec<Finding> {
-    let inputs = Inputs {
+pub(crate) fn findings(dir: &Path) -> Vec<LintFinding> {
+    let inputs = VariableInputs {
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let configuration =
         read(dir, &inputs).unwrap_or_else(|error| panic!("{}: {error}", dir.display()));
@@ -63,7 +63,7 @@ pub(crate) fn findings(dir: &Path) -> Vec<Finding> {
 }
 
 /// Returns the findings, except those that only report an unknown value.
-fn judged(dir: &Path) -> Vec<Finding> {
+fn judged(dir: &Path) -> Vec<LintFinding> {
     let mut found = findings(dir);
     found.retain(|finding| !["not-evaluated", "variable-without-value"].contains(&finding.rule));
     found
@@ -181,11 +181,11 @@ fn the_projects_arm64_clients_detect_their_cpu_and_can_migrate_data() {
         ("architecture", "arm64"),
         ("docker", "false"),
     ];
-    let inputs = Inputs {
+    let inputs = VariableInputs {
         vars: vars
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .to_vec(),
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let configuration = read(&dir, &inputs).unwrap();
     let mut found = lint::check(&configuration, &AwsCluster::of(&configuration, &dir), &jobs);
@@ -405,7 +405,7 @@ fn sarif_has_the_fields_that_code_hosts_read() {
     assert_eq!(
         found
             .iter()
-            .filter(|finding| finding.severity == Severity::Error)
+            .filter(|finding| finding.severity == LintSeverity::Error)
             .count(),
         2,
         "servers' and clients' block"
@@ -464,13 +464,13 @@ fn null_for_raw_exec_means_the_default() {
     let found = |more: &str| {
         let text = format!("operator_cidrs = [\"198.51.100.7/32\"]\n{more}");
         std::fs::write(&file, text).unwrap();
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             var_files: vec![file.clone()],
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let configuration = read(&ours, &inputs).unwrap();
         let cluster = AwsCluster::of(&configuration, &ours);
-        let known = |machine: &rehearse_plan::aws::Machine| machine.user_data.text.is_some();
+        let known = |machine: &rehearse_plan::aws::PlannedMachine| machine.user_data.text.is_some();
         assert!(cluster.machines.iter().all(known), "{more}");
         lint::check(&configuration, &cluster, &[])
     };
@@ -515,14 +515,14 @@ resource "aws_volume_attachment" "data" {
     std::fs::write(scratch.path().join("main.tf"), main).unwrap();
     std::fs::write(scratch.path().join("nomad/main.tf"), group).unwrap();
     let found = |rule: &str| -> Vec<String> {
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             vars: vec![("api_token".to_owned(), "0123456789".to_owned())],
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let configuration = read(scratch.path(), &inputs).unwrap();
         let cluster = AwsCluster::of(&configuration, scratch.path());
         let all = lint::check(&configuration, &cluster, &[]);
-        let place = |finding: &Finding| {
+        let place = |finding: &LintFinding| {
             let file = finding.site.file.strip_prefix(scratch.path());
             format!(
                 "{}:{}",
@@ -545,7 +545,7 @@ resource "aws_volume_attachment" "data" {
             .into_iter()
             .find(|finding| finding.rule == rule)
             .unwrap();
-        assert_eq!(one.severity, Severity::Warning);
+        assert_eq!(one.severity, LintSeverity::Warning);
         let is_named = |line| one.message.contains(&format!("nomad/main.tf:{line}"));
         assert!(others.iter().all(is_named), "{}", one.message);
     }
@@ -632,7 +632,7 @@ fn broken_by(commands: &str) -> Vec<&'static str> {
     }
     let broken = findings(scratch.path())
         .into_iter()
-        .filter(Finding::is_broken);
+        .filter(LintFinding::is_broken);
     let mut rules = Vec::from_iter(broken.map(|finding| finding.rule));
     rules.dedup();
     rules

@@ -1,8 +1,8 @@
 //! `lint` judges what a script does, however it is written.
 
 use rehearse_plan::aws::AwsCluster;
-use rehearse_plan::lint::{self, Finding};
-use rehearse_terraform::{Inputs, read};
+use rehearse_plan::lint::{self, LintFinding};
+use rehearse_terraform::{VariableInputs, read};
 
 crate::tests! {
     text_that_does_nothing_changes_no_finding: [],
@@ -24,12 +24,12 @@ resource "aws_instance" "a" {
 "#;
 const SETTINGS: &str = "data_center = \"a\"\nclient {\n  enabled = true\n}\n";
 
-fn findings(main: &str, script: &str) -> Vec<Finding> {
+fn findings(main: &str, script: &str) -> Vec<LintFinding> {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path();
     std::fs::write(dir.join("main.tf"), main).unwrap();
     std::fs::write(dir.join("boot.sh"), format!("#!/bin/bash\n{script}\n")).unwrap();
-    let configuration = read(dir, &Inputs::default()).unwrap();
+    let configuration = read(dir, &VariableInputs::default()).unwrap();
     lint::check(&configuration, &AwsCluster::of(&configuration, dir), &[])
 }
 
@@ -80,7 +80,11 @@ fn only_a_command_makes_a_cluster_broken_and_never_a_text() {
     let server = "cat > /etc/nomad.d/server.hcl <<END\ndata_dir = \"/a\"\nserver {\n  enabled = true\n  bootstrap_expect = 1\n}\nEND";
     let broken = |line: &str| {
         let found = findings(&main, &format!("{line}\n{server}")).into_iter();
-        Vec::from_iter(found.filter(Finding::is_broken).map(|finding| finding.rule))
+        Vec::from_iter(
+            found
+                .filter(LintFinding::is_broken)
+                .map(|finding| finding.rule),
+        )
     };
     for (command, rule) in [
         (
@@ -211,7 +215,7 @@ fn a_packer_template_that_cannot_be_read_is_reported_with_its_line() {
         let script = format!("#!/bin/bash\ncat > /etc/nomad.d/client.hcl <<END\n{SETTINGS}END\n");
         std::fs::write(dir.join("boot.sh"), script).unwrap();
         std::fs::write(dir.join(name), text).unwrap();
-        let configuration = read(dir, &Inputs::default()).unwrap();
+        let configuration = read(dir, &VariableInputs::default()).unwrap();
         let mut found = lint::check(&configuration, &AwsCluster::of(&configuration, dir), &[]);
         found.retain(|finding| finding.rule == "image-unreadable");
         assert!(

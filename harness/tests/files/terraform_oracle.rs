@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use rehearse_terraform::{Inputs, read};
+use rehearse_terraform::{VariableInputs, read};
 use serde_json::Value as Json;
 
 use crate::needs::find;
@@ -104,7 +104,7 @@ fn assert_same(name: &str) {
     let scratch = tempfile::tempdir().unwrap();
     copy(&fixture(name), scratch.path());
     let expected = terraform_outputs(scratch.path());
-    let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+    let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
     let ours: BTreeMap<_, _> = configuration
         .outputs
         .iter()
@@ -194,7 +194,7 @@ fn the_user_data_of_the_projects_cluster_is_the_same_as_terraforms() {
         }
         std::fs::write(scratch.path().join("terraform.tfvars"), values).unwrap();
         let expected = terraform_outputs(scratch.path());
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut different = Vec::new();
         differences(
             "user_data",

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use nix::unistd::{AccessFlags, access, geteuid};
-use rehearse_cluster::docker::{self, DockerEngine, labels};
+use rehearse_cluster::docker::{self, AgentRuntime, labels};
 use rehearse_cluster::emulation;
 use rehearse_cluster::engine::{EngineKind, EngineRequest};
-use rehearse_cluster::process::Processes;
+use rehearse_cluster::process::ProcessRuntime;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 
@@ -20,7 +20,7 @@ const MACHINES: &str = "terraform-tls-4.3.0-http-3.6.0";
 
 pub(super) async fn look_for(need: Need) -> Result<(), String> {
     match need {
-        Need::Agents if Processes::is_supported() => Ok(()),
+        Need::Agents if ProcessRuntime::is_supported() => Ok(()),
         Need::Agents | Need::Docker => engine().await.map(drop),
         Need::Routes => routes().await,
         Need::Emulation => emulation().await,
@@ -43,7 +43,7 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
     }
 }
 
-async fn engine() -> Result<impl DockerEngine, String> {
+async fn engine() -> Result<impl AgentRuntime, String> {
     let connected = docker::connect(&Environment::of_process()).await;
     connected.map_err(|error| format!("{error} (hint: start Docker, or set DOCKER_HOST)"))
 }
@@ -90,7 +90,7 @@ async fn namespaces() -> Result<(), String> {
         agent: option_env!("CARGO_BIN_EXE_rehearse").map(PathBuf::from),
         ..Environment::of_process()
     };
-    match Processes::new(&environment).lacks_namespaces().await {
+    match ProcessRuntime::new(&environment).lacks_namespaces().await {
         Some(why) => Err(format!(
             "processes cannot have their own networks and disks: {why} (hint: run the tests as root on Linux)"
         )),

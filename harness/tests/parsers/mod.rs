@@ -11,12 +11,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use nomad_harness::{matrix, settings, terraform};
-use rehearse_plan::aws::{AgentFiles, AwsCluster};
+use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;
-use rehearse_scenario::compare::{Side, Tolerances, compare};
+use rehearse_scenario::compare::{ComparisonSide, Tolerances, compare};
 use rehearse_scenario::scenario;
-use rehearse_terraform::Inputs;
+use rehearse_terraform::VariableInputs;
 
 pub struct Parser {
     /// The name, also of its fuzz target.
@@ -102,9 +102,9 @@ fn read_job(text: &str, _: &Path) {
 
 fn read_terraform(text: &str, folder: &Path) {
     write(folder, "main.tf", text);
-    let inputs = Inputs {
+    let inputs = VariableInputs {
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     if let Ok(configuration) = rehearse_terraform::read(folder, &inputs) {
         let cluster = AwsCluster::of(&configuration, folder);
@@ -123,12 +123,12 @@ fn read_plan_json(text: &str, folder: &Path) {
 fn read_agent_configuration(text: &str, folder: &Path) {
     let path = write(folder, "nomad.hcl", text);
     drop(agent::config::load(&[path]));
-    drop(AgentFiles::of(&[("nomad.hcl".to_owned(), text.to_owned())]).settings());
+    drop(MergedAgentConfig::of(&[("nomad.hcl".to_owned(), text.to_owned())]).settings());
 }
 
 fn read_report(text: &str, folder: &Path) {
     write(folder, "result.json", text);
-    if let Ok(side) = Side::read(folder) {
+    if let Ok(side) = ComparisonSide::read(folder) {
         let other = side.clone();
         drop(rehearse_scenario::compare::to_text(&compare(
             &[side, other],

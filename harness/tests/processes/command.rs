@@ -1,6 +1,6 @@
 //! The command `rehearse` and the library on clusters of plain processes.
 
-use rehearse_cluster::process::Processes;
+use rehearse_cluster::process::ProcessRuntime;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::AgentState;
 
@@ -106,7 +106,7 @@ async fn scenarios_that_need_more_than_processes_are_skipped_with_a_reason() {
     let (code, out, err) = sandbox.run(&run).await;
     assert_eq!(code, 0, "{out}{err}");
     assert!(out.contains("there is no engine to restart"), "{out}{err}");
-    match Processes::new(&sandbox.environment())
+    match ProcessRuntime::new(&sandbox.environment())
         .lacks_namespaces()
         .await
     {

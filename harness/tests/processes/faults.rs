@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::Cluster;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Capability, Target as _};
 use rehearse_scenario::fault::Fault;
@@ -120,8 +120,8 @@ async fn an_agent_with_its_own_network_answers_right_after_a_restart() {
     server.start().await.unwrap();
     let look = || async {
         match server.api().leader().await {
-            Ok(_) => Look::Done(()),
-            Err(error) => Look::Silent(error.to_string()),
+            Ok(_) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::Silent(error.to_string()),
         }
     };
     // This machine remembers a neighbour's hardware address for at least 15 s.

@@ -1,6 +1,6 @@
 //! Runs that are spread over a Nomad cluster: here, one of processes.
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{COMMAND_MAX, Sandbox, TICK};
@@ -75,9 +75,9 @@ async fn runs_whose_reports_were_lost_with_a_node_are_repeated() {
     let look = || async {
         let state = sandbox.run_ok(&status).await;
         if state.contains(", dead") {
-            Look::Done(())
+            PollOutcome::Done(())
         } else {
-            Look::Silent(state)
+            PollOutcome::Silent(state)
         }
     };
     eventually(COMMAND_MAX, TICK, "the job ends", look)

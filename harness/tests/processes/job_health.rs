@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::{Cluster, ClusterBuilder, ClusterExt as _, Job};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 
 use super::needs::find;
 use super::{SOON, Sandbox, TICK};
@@ -98,8 +98,10 @@ async fn checks_decide(options: &[&str]) {
             assert_ne!(code, 0, "{out}{err}");
             let result = out.lines().find(|line| line.starts_with("no result"));
             match result {
-                Some(line) if code == 31 && line.contains("check `is-ready`") => Look::Done(()),
-                _ => Look::NotYet(format!("{code}: {out}{err}")),
+                Some(line) if code == 31 && line.contains("check `is-ready`") => {
+                    PollOutcome::Done(())
+                }
+                _ => PollOutcome::NotYet(format!("{code}: {out}{err}")),
             }
         };
         eventually(3 * SOON, TICK, kind, look).await.unwrap();
@@ -149,8 +151,8 @@ async fn stop_running_job(cluster: &Cluster) {
     let look = || async {
         let all = api.all_allocations().await.unwrap();
         match all.into_iter().find(|alloc| alloc.is_running()) {
-            Some(alloc) => Look::Done(alloc.job_id),
-            None => Look::NotYet("nothing runs".to_owned()),
+            Some(alloc) => PollOutcome::Done(alloc.job_id),
+            None => PollOutcome::NotYet("nothing runs".to_owned()),
         }
     };
     let job = eventually(3 * SOON, TICK, "a task", look).await.unwrap();

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Stdio;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::Target as _;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
@@ -31,8 +31,8 @@ impl Sandbox {
             let left = self.left();
             let is_agent = |line: &&String| line.contains(" supervise ");
             match left.iter().filter(is_agent).count() {
-                found if found >= agents => Look::Done(()),
-                found => Look::NotYet(format!("{found} agents")),
+                found if found >= agents => PollOutcome::Done(()),
+                found => PollOutcome::NotYet(format!("{found} agents")),
             }
         };
         let found = eventually(SOON, TICK, "agents", look).await;
@@ -194,8 +194,8 @@ async fn the_cluster_of_a_successful_up_keeps_running() {
     let look = || async {
         let left = self::guards(&sandbox);
         match left {
-            0 => Look::Done(()),
-            _ => Look::NotYet(format!("{left} guards")),
+            0 => PollOutcome::Done(()),
+            _ => PollOutcome::NotYet(format!("{left} guards")),
         }
     };
     eventually(SOON, TICK, "the guard ends", look)

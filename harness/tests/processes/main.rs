@@ -23,7 +23,7 @@ use std::time::Duration;
 use nomad_harness::{Cluster, ClusterBuilder};
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 
 /// Time limit for a command on a slow machine.
 const COMMAND_MAX: Duration = Duration::from_secs(120);
@@ -215,8 +215,8 @@ impl Sandbox {
     async fn assert_nothing_left(&self) {
         let look = || async {
             match self.left().as_slice() {
-                [] => Look::Done(()),
-                left => Look::NotYet(left.join("\n")),
+                [] => PollOutcome::Done(()),
+                left => PollOutcome::NotYet(left.join("\n")),
             }
         };
         let gone = eventually(SOON, TICK, "nothing is left", look).await;

@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use nomad_harness::prelude::*;
 use rehearse_nomad::client::{ApiError, Query};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 // A program that has imported `ClusterBuilder` through this glob now gets it through both.
 use nomad_harness::*;
 use serde_json::json;
@@ -173,8 +173,8 @@ async fn follow_a_service(cluster: &Cluster, job: Job) -> TestResult {
         .await?;
     let rendered = eventually(3 * SOON, 10 * TICK, "the template", || async {
         match web.exec("t", &["cat", "local/word"]).await.unwrap() {
-            word if word == "two" => Look::Done(()),
-            word => Look::NotYet(word),
+            word if word == "two" => PollOutcome::Done(()),
+            word => PollOutcome::NotYet(word),
         }
     });
     rendered.await?;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use nomad_harness::ClusterExt as _;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpStream;
@@ -120,8 +120,8 @@ async fn the_proxy_accepts_again_after_it_has_run_out_of_file_descriptors() {
                 .unwrap()
                 .count()
             {
-                open if wanted.contains(&open) => Look::Done(()),
-                open => Look::NotYet(format!("{open} open files")),
+                open if wanted.contains(&open) => PollOutcome::Done(()),
+                open => PollOutcome::NotYet(format!("{open} open files")),
             }
         };
         eventually(SOON, TICK, "open files", look).await.unwrap();

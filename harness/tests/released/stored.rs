@@ -3,7 +3,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rehearse_cluster::local::StateRoot;
-use rehearse_live::cluster::{Done, Journal};
+use rehearse_live::cluster::{MachineChange, MachineJournal};
 use rehearse_scenario::report::{Report, Verdict};
 
 crate::tests! {
@@ -40,15 +40,15 @@ fn a_heal_journal_opens() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("journal");
     fs::copy(Path::new(STORED).join("heal-journal"), &path).unwrap();
-    let left = Journal::open(&path).unwrap().unhealed();
+    let left = MachineJournal::open(&path).unwrap().unhealed();
     let left: Vec<_> = left
         .into_iter()
         .map(|entry| (entry.instance_id, entry.done))
         .collect();
     let peers = vec!["10.0.0.4".parse().unwrap()];
     let expected = [
-        ("i-3".to_owned(), Done::Terminate),
-        ("i-2".to_owned(), Done::Isolate { peers }),
+        ("i-3".to_owned(), MachineChange::Terminate),
+        ("i-2".to_owned(), MachineChange::Isolate { peers }),
     ];
     assert_eq!(left, expected);
 }

@@ -8,13 +8,13 @@ use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Role, Subnet}
 use rehearse_nomad::time_scale::TimeScale;
 
 use super::Cluster;
-use super::setup::{Choices, Setup};
+use super::setup::{Choices, TestClusterSetup};
 use crate::docker::ConnectError;
 use crate::engine::companion::Source;
 use crate::engine::{EngineKind, EngineRequest};
 use crate::local::{ClusterRequest, JobNetwork, UpError};
-use crate::process::Runtime;
-use crate::progress::Progress;
+use crate::process::RuntimeChoice;
+use crate::progress::ProgressReporter;
 
 /// Why a cluster did not start.
 #[derive(thiserror::Error)]
@@ -68,7 +68,7 @@ impl StartError {
 #[derive(Clone, Debug)]
 #[must_use = "a builder does nothing until it is started"]
 pub struct ClusterBuilder {
-    setup: Setup,
+    setup: TestClusterSetup,
     choices: Choices,
 }
 
@@ -78,7 +78,7 @@ impl Default for ClusterBuilder {
         let request =
             ClusterRequest::new(ClusterSpec::new("", Arch::Amd64), EngineRequest::default());
         Self {
-            setup: Setup {
+            setup: TestClusterSetup {
                 request,
                 environment: Environment::of_process(),
                 listener: None,
@@ -261,7 +261,7 @@ impl ClusterBuilder {
     }
 
     /// Sets a listener for what happens while the cluster starts. Without one, a line says what runs.
-    pub fn progress(mut self, progress: Progress) -> Self {
+    pub fn progress(mut self, progress: ProgressReporter) -> Self {
         self.setup.listener = Some(progress);
         self
     }
@@ -276,7 +276,7 @@ impl ClusterBuilder {
     /// is no Docker engine. Such a cluster starts faster; for some faults it needs
     /// [`ClusterBuilder::all_faults`].
     pub fn as_processes(mut self) -> Self {
-        self.setup.request.runtime = Some(Runtime::Processes);
+        self.setup.request.runtime = Some(RuntimeChoice::Processes);
         self
     }
 
@@ -313,7 +313,7 @@ impl ClusterBuilder {
 
     /// Fills in what the code has left open.
     #[doc(hidden)]
-    pub fn into_setup(mut self) -> Result<Setup, StartError> {
+    pub fn into_setup(mut self) -> Result<TestClusterSetup, StartError> {
         self.choices
             .complete(&mut self.setup.request, &read_variable)?;
         Ok(self.setup)

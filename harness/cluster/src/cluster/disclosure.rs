@@ -6,7 +6,7 @@ use std::io::{self, Read as _, Write as _};
 use std::sync::{Mutex, PoisonError};
 
 use rehearse_nomad::escape;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 
 use crate::local::saved_logs::{report_root, test_name};
 
@@ -43,7 +43,7 @@ fn append(line: &str) -> io::Result<()> {
     // The tests of one run have the same parent: cargo, or nextest.
     let title = format!(
         "# run {}\n",
-        Owner::of_process(std::os::unix::process::parent_id())
+        OwnerProcess::of_process(std::os::unix::process::parent_id())
     );
     if !before.starts_with(&title) {
         file.set_len(0)?;

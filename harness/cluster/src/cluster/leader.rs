@@ -5,8 +5,8 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use rehearse_nomad::client::{ApiError, Call};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{PollOutcome, eventually};
 
 use super::{Agent, Cluster};
 
@@ -28,7 +28,7 @@ pub(super) async fn wait(cluster: &Cluster) -> Result<Agent<'_>, ApiError> {
     })
 }
 
-async fn look(cluster: &Cluster) -> Look<Agent<'_>> {
+async fn look(cluster: &Cluster) -> PollOutcome<Agent<'_>> {
     let mut answers = FuturesUnordered::new();
     for server in cluster.servers() {
         if server.info.region.is_none() {
@@ -38,20 +38,20 @@ async fn look(cluster: &Cluster) -> Look<Agent<'_>> {
     let mut seen = Vec::new();
     while let Some((server, answer)) = answers.next().await {
         match answer {
-            Ok(true) => return Look::Done(server),
+            Ok(true) => return PollOutcome::Done(server),
             Ok(false) => seen.push(format!("`{}` does not lead", server.name())),
             Err(error) => seen.push(format!("`{}`: {error}", server.name())),
         }
     }
     seen.sort();
-    Look::NotYet(seen.join("; "))
+    PollOutcome::NotYet(seen.join("; "))
 }
 
 async fn leads(server: Agent<'_>) -> Result<bool, ApiError> {
     let api = server
         .api()
         .timeout(server.cluster.engine().slowness.allowed(ANSWER_WITHIN));
-    let agents = Directory::of(server.cluster.inner());
+    let agents = AgentDirectory::of(server.cluster.inner());
     let reported = api.stale().leader().await?;
     let leader = reported.as_ref().and_then(|address| agents.at(address));
     if leader.is_none_or(|leader| leader.info.name != *server.name()) {

@@ -22,7 +22,7 @@ pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
-pub use self::setup::{KEEP_CLUSTER, Setup};
+pub use self::setup::{KEEP_CLUSTER, TestClusterSetup};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::companion::Companion;
@@ -30,10 +30,11 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
 
 use crate::local::reaper::block_on;
-use crate::local::{DockerCluster, LifecycleError, StateRoot, tear_down};
-use crate::local::{folder_for_test, store_secrets};
-use crate::process::Runtime;
-use crate::progress::Progress;
+use crate::local::{
+    LifecycleError, LocalCluster, StateRoot, folder_for_test, store_secrets, tear_down,
+};
+use crate::process::RuntimeChoice;
+use crate::progress::ProgressReporter;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -55,8 +56,8 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 /// When it is dropped, the logs of its agents and tasks are written to [`Cluster::log_folder`], and it is removed. With
 /// `REHEARSE_KEEP_CLUSTER=1`, it stays until `rehearse down`.
 pub struct Cluster {
-    inner: Arc<DockerCluster>,
-    setup: Arc<Setup>,
+    inner: Arc<LocalCluster>,
+    setup: Arc<TestClusterSetup>,
     log_folder: PathBuf,
     turn: Option<Turn>,
     changes: Arc<Mutex<Changes>>,
@@ -123,8 +124,8 @@ impl Drop for Cluster {
 impl Cluster {
     /// Takes over a cluster that was started for this setup.
     #[must_use]
-    pub fn new(inner: DockerCluster, mut setup: Setup) -> Self {
-        setup.request.runtime = Some(Runtime::of(inner.docker().as_ref()));
+    pub fn new(inner: LocalCluster, mut setup: TestClusterSetup) -> Self {
+        setup.request.runtime = Some(RuntimeChoice::of(inner.docker().as_ref()));
         setup.announce(&inner);
         Self {
             inner: Arc::new(inner),
@@ -167,11 +168,11 @@ impl Cluster {
     }
 
     /// Like [`Cluster::target`], for callers that record their [`Changes`] themselves.
-    pub fn inner(&self) -> &DockerCluster {
+    pub fn inner(&self) -> &LocalCluster {
         &self.inner
     }
 
-    pub fn setup(&self) -> &Setup {
+    pub fn setup(&self) -> &TestClusterSetup {
         &self.setup
     }
 
@@ -199,7 +200,7 @@ impl Cluster {
         let root = StateRoot::new(&self.setup.environment.state_root);
         let save = async {
             // Its own connections belong to the test's runtime.
-            let opened = DockerCluster::open(name, &root, docker.clone()).await?;
+            let opened = LocalCluster::open(name, &root, docker.clone()).await?;
             crate::local::saved_logs::write(
                 &opened,
                 self.turn.as_ref().map_or(0, |turn| turn.first_index),
@@ -226,7 +227,7 @@ impl Cluster {
         } else if let Some(turn) = self.turn.as_ref().filter(|_| !self.changes().is_disturbed) {
             turn.file.set_len(1)?;
         } else {
-            tear_down(name, docker.as_ref(), &root, &Progress::silent()).await?;
+            tear_down(name, docker.as_ref(), &root, &ProgressReporter::silent()).await?;
         }
         Ok(())
     }
@@ -260,7 +261,7 @@ impl Cluster {
 
     /// Returns the cluster as the target of faults, probes and scenarios. No other test gets a shared cluster after this.
     #[must_use]
-    pub fn target(&self) -> &DockerCluster {
+    pub fn target(&self) -> &LocalCluster {
         self.changes().is_disturbed = true;
         &self.inner
     }
@@ -355,6 +356,6 @@ impl Cluster {
     pub async fn tear_down(mut self) -> Result<(), LifecycleError> {
         self.is_owner = false;
         self.end_handles();
-        self.inner.remove(&Progress::silent()).await
+        self.inner.remove(&ProgressReporter::silent()).await
     }
 }

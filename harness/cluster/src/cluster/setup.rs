@@ -13,12 +13,12 @@ use rehearse_nomad::spec::{Arch, Role};
 use rehearse_nomad::target::{AgentInfo, Target};
 
 use super::{Cluster, StartError};
-use crate::docker::{ConnectError, DockerEngine};
+use crate::docker::{AgentRuntime, ConnectError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
 use crate::local::as_written::FilesError;
 use crate::local::{ClusterRequest, UpError};
-use crate::process::{self, Runtime};
-use crate::progress::{Event, Progress};
+use crate::process::{self, RuntimeChoice};
+use crate::progress::{ProgressEvent, ProgressReporter};
 
 /// The variable with which a cluster stays after its test.
 pub const KEEP_CLUSTER: &str = "REHEARSE_KEEP_CLUSTER";
@@ -137,7 +137,7 @@ fn check_agent_settings(request: &ClusterRequest) -> Result<(), String> {
 
 /// Makes the choices that are still open: Docker, and real Nomad.
 fn forbid_fallbacks(request: &mut ClusterRequest, variables: Variables<'_>) {
-    request.runtime.get_or_insert(Runtime::Docker);
+    request.runtime.get_or_insert(RuntimeChoice::Docker);
     let engine = &mut request.engine;
     if engine.kind == EngineKind::Auto && !engine.names_nomad() && engine.simulator_only().is_none()
     {
@@ -172,10 +172,10 @@ fn invalid(name: &'static str, why: impl Display) -> StartError {
     .into()
 }
 
-fn parse_runtime(text: &str) -> Result<Option<Runtime>, &'static str> {
+fn parse_runtime(text: &str) -> Result<Option<RuntimeChoice>, &'static str> {
     match text {
-        "docker" => Ok(Some(Runtime::Docker)),
-        "process" => Ok(Some(Runtime::Processes)),
+        "docker" => Ok(Some(RuntimeChoice::Docker)),
+        "process" => Ok(Some(RuntimeChoice::Processes)),
         // These are for `rehearse run`.
         "aws" | "nomad" => Ok(None),
         _ => Err("expected `docker` or `process`"),
@@ -192,22 +192,22 @@ fn parse_switch(text: &str) -> Result<bool, &'static str> {
 
 /// A cluster for a test, and the machine on which it starts.
 #[derive(Clone, Debug)]
-pub struct Setup {
+pub struct TestClusterSetup {
     pub request: ClusterRequest,
     pub environment: Environment,
-    pub(super) listener: Option<Progress>,
+    pub(super) listener: Option<ProgressReporter>,
 }
 
-impl Setup {
+impl TestClusterSetup {
     /// Returns the user's listener, or one whose lines the test runner shows if the test fails.
     #[must_use]
-    pub fn progress(&self) -> Progress {
+    pub fn progress(&self) -> ProgressReporter {
         self.listener.clone().unwrap_or_else(|| {
-            Progress::new(|event| match event {
-                Event::Engine { label, reason, .. } => {
+            ProgressReporter::new(|event| match event {
+                ProgressEvent::Engine { label, reason, .. } => {
                     eprintln!("engine: {label}: {}", escape::line(&reason))
                 }
-                Event::Note(note) => {
+                ProgressEvent::Note(note) => {
                     eprintln!("note: {}", escape::line(&super::with_methods(&note)))
                 }
                 _ => {}
@@ -223,7 +223,7 @@ impl Setup {
             cluster.engine().label(),
             Vec::from_iter(platforms).join(", ")
         );
-        if self.request.runtime == Some(Runtime::Processes) {
+        if self.request.runtime == Some(RuntimeChoice::Processes) {
             line += ", as processes without containers";
         }
         if let Some(annotation) = crate::engine::take_annotation() {
@@ -239,7 +239,7 @@ impl Setup {
         }
     }
 
-    pub async fn connect(&self) -> Result<Arc<dyn DockerEngine>, ConnectError> {
+    pub async fn connect(&self) -> Result<Arc<dyn AgentRuntime>, ConnectError> {
         let report = |note: String| self.progress().note(note);
         process::connect(
             self.request.runtime,
@@ -305,11 +305,11 @@ mod tests {
             ("NO_FALLBACK=0", (EngineKind::Auto, None)),
             (
                 "NO_FALLBACK=1",
-                (EngineKind::Release, Some(Runtime::Docker)),
+                (EngineKind::Release, Some(RuntimeChoice::Docker)),
             ),
             (
                 "NO_FALLBACK=1 ENGINE=simulator TARGET=process",
-                (EngineKind::Simulator, Some(Runtime::Processes)),
+                (EngineKind::Simulator, Some(RuntimeChoice::Processes)),
             ),
         ] {
             let request = complete(Choices::default(), variables).unwrap();

@@ -7,21 +7,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, Exchange, Query, segment};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::files;
-use rehearse_nomad::owner::Owner;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::owner::OwnerProcess;
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::Target as _;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::{Cluster, Error, Setup, StartError, Turn};
-use crate::docker::DockerEngine;
+use super::{Cluster, Error, StartError, TestClusterSetup, Turn};
+use crate::docker::AgentRuntime;
 use crate::local::as_written::FilesError;
 use crate::local::reaper::turn_file;
-use crate::local::{DockerCluster, LifecycleError, StateRoot, UpError, tear_down};
-use crate::process::Runtime;
-use crate::progress::Progress;
+use crate::local::{LifecycleError, LocalCluster, StateRoot, UpError, tear_down};
+use crate::process::RuntimeChoice;
+use crate::progress::ProgressReporter;
 
 /// How long all other tests may keep the cluster.
 const TURN_WITHIN: Duration = Duration::from_secs(3600);
@@ -30,7 +30,7 @@ const CLEAN_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(20);
 
 pub(super) async fn take_turn(
-    mut setup: Setup,
+    mut setup: TestClusterSetup,
     group: Option<String>,
 ) -> Result<Cluster, StartError> {
     // A cluster that is kept must stay as its test has left it.
@@ -39,10 +39,10 @@ pub(super) async fn take_turn(
     }
     // nextest starts a process for each test.
     if std::env::var_os("NEXTEST").is_some() {
-        setup.request.owner = Owner::of_process(std::os::unix::process::parent_id());
+        setup.request.owner = OwnerProcess::of_process(std::os::unix::process::parent_id());
     }
     let docker = setup.connect().await?;
-    setup.request.runtime = Some(Runtime::of(docker.as_ref()));
+    setup.request.runtime = Some(RuntimeChoice::of(docker.as_ref()));
     setup.request.spec.name = group.unwrap_or_default();
     setup.request.spec.name = common_name(&setup);
     let file = lock(&setup).await.map_err(sharing_failed)?;
@@ -62,7 +62,7 @@ fn sharing_failed(error: io::Error) -> UpError {
 }
 
 /// Returns a name that is the same for equal clusters in one run of tests.
-fn common_name(setup: &Setup) -> String {
+fn common_name(setup: &TestClusterSetup) -> String {
     let (request, values) = (&setup.request, &setup.request.companions);
     let description = format!(
         "{} {:?}",
@@ -72,7 +72,7 @@ fn common_name(setup: &Setup) -> String {
     format!("shared-{}", hex::encode(&Sha256::digest(description)[..5]))
 }
 
-async fn lock(setup: &Setup) -> io::Result<File> {
+async fn lock(setup: &TestClusterSetup) -> io::Result<File> {
     crate::process::private_folder(&setup.environment.state_root)?;
     let path = turn_file(&setup.environment.state_root, &setup.request.spec.name);
     let file = File::options()
@@ -90,10 +90,10 @@ async fn lock(setup: &Setup) -> io::Result<File> {
 
 /// Returns the cluster of the last test, with the index of its last allocation, if it is as good as a new one.
 async fn reuse_or_remove(
-    setup: &Setup,
+    setup: &TestClusterSetup,
     file: &File,
-    docker: Arc<dyn DockerEngine>,
-) -> io::Result<Option<(DockerCluster, u64)>> {
+    docker: Arc<dyn AgentRuntime>,
+) -> io::Result<Option<(LocalCluster, u64)>> {
     let name = &setup.request.spec.name;
     let root = StateRoot::new(&setup.environment.state_root);
     let was_given_back = file.metadata()?.len() > 0;
@@ -107,7 +107,7 @@ async fn reuse_or_remove(
                 .note(format!("replacing the shared cluster: {error}")),
         }
     }
-    match tear_down(name, docker.as_ref(), &root, &Progress::silent()).await {
+    match tear_down(name, docker.as_ref(), &root, &ProgressReporter::silent()).await {
         Ok(_) | Err(LifecycleError::Absent { .. }) => Ok(None),
         Err(error) => Err(io::Error::other(error)),
     }
@@ -116,14 +116,14 @@ async fn reuse_or_remove(
 async fn open_and_clean(
     name: &str,
     root: &StateRoot,
-    docker: Arc<dyn DockerEngine>,
-) -> Result<(DockerCluster, u64), Error> {
-    let cluster = DockerCluster::open(name, root, docker).await?;
+    docker: Arc<dyn AgentRuntime>,
+) -> Result<(LocalCluster, u64), Error> {
+    let cluster = LocalCluster::open(name, root, docker).await?;
     if cluster.regions().len() > 1 {
         return Err("it has several regions".into());
     }
     let within = cluster.engine().slowness.allowed(CLEAN_WITHIN);
-    let servers = Directory::of(&cluster);
+    let servers = AgentDirectory::of(&cluster);
     let api = servers.wait_for_server().await?.into_value().api.clone();
     for node in api.nodes().await? {
         if node.scheduling_eligibility != "eligible" {
@@ -143,7 +143,9 @@ async fn open_and_clean(
     {
         return Err("it still has jobs or variables".into());
     }
-    cluster.wait_ready(within, &Progress::silent()).await?;
+    cluster
+        .wait_ready(within, &ProgressReporter::silent())
+        .await?;
     Ok((cluster, index))
 }
 
@@ -155,16 +157,16 @@ async fn remove_jobs(api: &Api, within: Duration) -> Result<u64, Error> {
     let ended = eventually(within, INTERVAL, "the end of all tasks", || async {
         let allocations = match api.in_namespace("*").all_allocations().await {
             Ok(allocations) => allocations,
-            Err(error) => return Look::failed(&error),
+            Err(error) => return PollOutcome::failed(&error),
         };
         let mut last_index = 0;
         for alloc in allocations {
             if matches!(alloc.client_status.as_str(), "pending" | "running") {
-                return Look::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status));
+                return PollOutcome::NotYet(format!("`{}` is {}", alloc.name, alloc.client_status));
             }
             last_index = last_index.max(alloc.create_index);
         }
-        Look::Done(last_index)
+        PollOutcome::Done(last_index)
     });
     Ok(ended.await?)
 }

@@ -17,6 +17,8 @@ use tar::EntryType::{Directory, Regular};
 
 use super::Labels;
 
+pub use crate::compat::in_docker_archive::*;
+
 /// Size of the pieces that are sent to the engine, in bytes.
 const CHUNK: usize = 256 * 1024;
 /// How many pieces may wait for the engine.
@@ -24,7 +26,7 @@ const CHUNKS_WAITING_MAX: usize = 4;
 
 /// Where the content of a file comes from.
 #[derive(Clone, Debug)]
-pub enum Content {
+pub enum ArchiveContent {
     Text(String),
     /// Bytes that are included in this program.
     Bytes(&'static [u8]),
@@ -36,7 +38,7 @@ pub enum Content {
 #[derive(Clone, Debug)]
 enum Kind {
     Folder,
-    File(Content),
+    File(ArchiveContent),
     Link(String),
 }
 
@@ -81,7 +83,7 @@ impl ImageRecipe {
     }
 
     /// Adds a file that belongs to root.
-    pub fn file(&mut self, path: &str, mode: u32, content: Content) {
+    pub fn file(&mut self, path: &str, mode: u32, content: ArchiveContent) {
         self.add(path, mode, 0, Kind::File(content));
     }
 
@@ -136,9 +138,9 @@ impl ImageRecipe {
             match &entry.kind {
                 Kind::Folder => {}
                 Kind::Link(target) => hash.update(target),
-                Kind::File(Content::Text(text)) => hash.update(text),
-                Kind::File(Content::Bytes(bytes)) => hash.update(bytes),
-                Kind::File(Content::File(path)) => {
+                Kind::File(ArchiveContent::Text(text)) => hash.update(text),
+                Kind::File(ArchiveContent::Bytes(bytes)) => hash.update(bytes),
+                Kind::File(ArchiveContent::File(path)) => {
                     let meta = std::fs::metadata(path).map_err(|error| named(path, &error))?;
                     // A new file may get the inode of a removed one. The time of the last change would show that, too,
                     // but each hard link changes it, and every cluster of processes makes some.
@@ -207,15 +209,15 @@ impl ImageRecipe {
                     header.set_entry_type(tar::EntryType::Symlink);
                     tar.append_link(&mut header, &entry.path, target)?;
                 }
-                Kind::File(Content::Text(text)) => {
+                Kind::File(ArchiveContent::Text(text)) => {
                     header.set_size(text.len() as u64);
                     tar.append_data(&mut header, &entry.path, text.as_bytes())?;
                 }
-                Kind::File(Content::Bytes(bytes)) => {
+                Kind::File(ArchiveContent::Bytes(bytes)) => {
                     header.set_size(bytes.len() as u64);
                     tar.append_data(&mut header, &entry.path, *bytes)?;
                 }
-                Kind::File(Content::File(path)) => {
+                Kind::File(ArchiveContent::File(path)) => {
                     let file = std::fs::File::open(path).map_err(|error| named(path, &error))?;
                     let meta = file.metadata().map_err(|error| named(path, &error))?;
                     let identity = (meta.dev(), meta.ino(), entry.mode);
@@ -440,19 +442,19 @@ fn pack<'a>(
 
 /// A file or a link for a container that was not started yet. It belongs to root.
 #[derive(Clone, Debug)]
-pub struct Member {
+pub struct ArchiveMember {
     path: String,
     mode: u32,
     kind: Kind,
 }
 
-impl Member {
+impl ArchiveMember {
     #[must_use]
     pub fn file(path: impl Into<String>, mode: u32, text: &str) -> Self {
         Self {
             path: path.into(),
             mode,
-            kind: Kind::File(Content::Text(text.to_owned())),
+            kind: Kind::File(ArchiveContent::Text(text.to_owned())),
         }
     }
 
@@ -470,7 +472,7 @@ impl Member {
 /// Returns a tar archive of these members. Parent folders must be in the image, or the engine creates
 /// them.
 #[must_use]
-pub fn bundle(members: &[Member]) -> Bytes {
+pub fn bundle(members: &[ArchiveMember]) -> Bytes {
     let mut tar = tar::Builder::new(Vec::new());
     for member in members {
         let mut header = header(member.mode, 0);
@@ -480,7 +482,7 @@ pub fn bundle(members: &[Member]) -> Bytes {
                 header.set_entry_type(tar::EntryType::Symlink);
                 tar.append_link(&mut header, path, target)
             }
-            Kind::File(Content::Text(text)) => {
+            Kind::File(ArchiveContent::Text(text)) => {
                 header.set_size(text.len() as u64);
                 tar.append_data(&mut header, path, text.as_bytes())
             }
@@ -498,11 +500,15 @@ mod tests {
     fn recipe(program: &Path) -> ImageRecipe {
         let mut recipe = ImageRecipe::new(Arch::S390x);
         recipe.folder("/tmp", 0o1777, 0);
-        recipe.file("/bin/program", 0o755, Content::File(program.to_owned()));
+        recipe.file(
+            "/bin/program",
+            0o755,
+            ArchiveContent::File(program.to_owned()),
+        );
         recipe.file(
             "/etc/passwd",
             0o644,
-            Content::Text("root:x:0:0\n".to_owned()),
+            ArchiveContent::Text("root:x:0:0\n".to_owned()),
         );
         recipe
     }
@@ -581,7 +587,11 @@ mod tests {
         for number in 0..56 {
             let name = folder.path().join(number.to_string());
             std::fs::hard_link(&program, &name).unwrap();
-            recipe.file(&format!("/usr/bin/{number}"), 0o755, Content::File(name));
+            recipe.file(
+                &format!("/usr/bin/{number}"),
+                0o755,
+                ArchiveContent::File(name),
+            );
         }
         assert!(recipe.seal("x").unwrap().size() < 2 << 20);
     }

@@ -349,7 +349,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::docker::{ContainerPlan, DockerEngine as _, VolumePlan};
+    use crate::docker::{AgentRuntime as _, ContainerPlan, VolumePlan};
 
     #[test]
     fn docker_host_has_priority_over_the_context() {

@@ -12,9 +12,10 @@ use rehearse_nomad::spec::Subnet;
 use tokio::sync::broadcast;
 
 use super::{
-    Attachment, ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
-    DockerErrorKind, EngineFacts, EngineSaid, ImageFacts, LabelFilter, Labels, LayerPlan, Limits,
-    NetworkFacts, NetworkPlan, Output, Running, VolumeFacts, labels,
+    AgentRuntime, ContainerExit, ContainerFacts, ContainerLimits, ContainerPlan, ContainerState,
+    DockerError, DockerErrorKind, EngineFacts, EngineSaid, ExecChunk, ImageFacts, LabelFilter,
+    Labels, LayerPlan, NetworkAttachment, NetworkFacts, NetworkPlan, RunningExec, VolumeFacts,
+    labels,
 };
 
 /// A container that was made.
@@ -23,7 +24,7 @@ pub(crate) struct FakeContainer {
     pub(crate) plan: ContainerPlan,
     pub(crate) state: ContainerState,
     pub(crate) files: Vec<String>,
-    pub(crate) limits: Limits,
+    pub(crate) limits: ContainerLimits,
 }
 
 #[derive(Default)]
@@ -62,7 +63,7 @@ pub(crate) struct State {
 /// An engine in memory.
 pub(crate) struct FakeDocker {
     pub(crate) state: Mutex<State>,
-    deaths: Mutex<broadcast::Sender<Death>>,
+    deaths: Mutex<broadcast::Sender<ContainerExit>>,
 }
 
 /// An image that reports Nomad 1.8.3 as its version.
@@ -165,7 +166,7 @@ impl FakeDocker {
                 code,
                 oom_killed: false,
             };
-            Death {
+            ContainerExit {
                 container: container.plan.name.clone(),
                 labels: container.plan.labels.clone(),
                 code,
@@ -246,7 +247,7 @@ fn facts(id: &str, container: &FakeContainer) -> ContainerFacts {
 }
 
 #[async_trait]
-impl DockerEngine for FakeDocker {
+impl AgentRuntime for FakeDocker {
     fn has_route_to(&self, _: rehearse_nomad::spec::Subnet) -> bool {
         true
     }
@@ -384,7 +385,7 @@ impl DockerEngine for FakeDocker {
     async fn remove_network(&self, id: &str) -> Result<(), DockerError> {
         self.with(|state| {
             let used = state.containers.values().any(|container| {
-                matches!(&container.plan.network, Attachment::Network { id: of, .. } if of == id)
+                matches!(&container.plan.network, NetworkAttachment::Network { id: of, .. } if of == id)
             });
             if used || state.stuck_networks.iter().any(|stuck| stuck == id) {
                 let reason = "network has active endpoints";
@@ -485,7 +486,7 @@ impl DockerEngine for FakeDocker {
                 plan: plan.clone(),
                 state: ContainerState::Created,
                 files: Vec::new(),
-                limits: Limits::default(),
+                limits: ContainerLimits::default(),
             };
             state.containers.insert(id.clone(), container);
             Ok(id)
@@ -609,7 +610,7 @@ impl DockerEngine for FakeDocker {
     async fn remove_container(&self, id: &str) -> Result<(), DockerError> {
         let network = self.with(|state| {
             let gone = state.containers.remove(&Self::id_of(state, id)?)?;
-            let (ContainerState::Running, Attachment::Network { id, .. }) =
+            let (ContainerState::Running, NetworkAttachment::Network { id, .. }) =
                 (gone.state, gone.plan.network)
             else {
                 return None;
@@ -636,19 +637,19 @@ impl DockerEngine for FakeDocker {
         id: &str,
         _: Option<usize>,
         _: bool,
-    ) -> BoxStream<'static, Result<Output, DockerError>> {
+    ) -> BoxStream<'static, Result<ExecChunk, DockerError>> {
         let text = self.with(|state| {
             let id = Self::id_of(state, id)?;
             let name = &state.containers.get(&id)?.plan.name;
             let output = state.outputs.iter().find(|(part, _)| name.contains(part));
             output.map(|(_, text)| text.clone())
         });
-        let piece = Output::Out(text.unwrap_or_default().into());
+        let piece = ExecChunk::Out(text.unwrap_or_default().into());
         futures::stream::iter([Ok(piece)]).boxed()
     }
 
-    async fn exec(&self, id: &str, _: &[String]) -> Result<Running, DockerError> {
-        self.change("run a command in container", id, |_| Running {
+    async fn exec(&self, id: &str, _: &[String]) -> Result<RunningExec, DockerError> {
+        self.change("run a command in container", id, |_| RunningExec {
             output: futures::stream::empty().boxed(),
             id: "exec".to_owned(),
         })
@@ -658,7 +659,7 @@ impl DockerEngine for FakeDocker {
         Ok(0)
     }
 
-    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death> {
+    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, ContainerExit> {
         let filter = owned(filter);
         let receiver = self
             .deaths

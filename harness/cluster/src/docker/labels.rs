@@ -1,7 +1,7 @@
 //! The labels of every Docker object that `rehearse` creates. There is no other database: leftovers of
 //! a killed `rehearse` are found by these labels, and objects without them are never changed.
 
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 
 use super::{LabelFilter, Labels};
 
@@ -26,7 +26,7 @@ pub(crate) const DEPUTY: &str = "deputy";
 /// The agent's name.
 pub const AGENT: &str = "rehearse.agent";
 /// The process that made it: machine, boot, process ID and start time, as written by
-/// [`rehearse_nomad::owner::Owner`].
+/// [`rehearse_nomad::owner::OwnerProcess`].
 pub const OWNER: &str = "rehearse.owner";
 /// When a cluster that never became ready can be removed by anyone, in seconds since 1970.
 pub const EXPIRES: &str = "rehearse.expires";
@@ -76,7 +76,7 @@ pub fn is_agent(labels: &Labels) -> bool {
 /// sweep finds it by them.
 #[must_use]
 pub fn of_tool(run: &str) -> Labels {
-    let owner = Owner::this();
+    let owner = OwnerProcess::this();
     [
         (RUN, run.to_owned()),
         (ROLE, TOOL.to_owned()),

@@ -16,7 +16,7 @@ const TOKEN: &str = "<token>";
 
 /// A login for pulling images. It is never shown.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Login {
+pub struct RegistryLogin {
     /// The user; empty for a token.
     pub user: String,
     /// The password, or the token.
@@ -32,7 +32,7 @@ fn registry(image: &str) -> &str {
 }
 
 /// Returns the login for an image; `None` if the user is not logged in.
-pub(super) async fn find(folder: &Path, image: &str) -> Option<Login> {
+pub(super) async fn find(folder: &Path, image: &str) -> Option<RegistryLogin> {
     let text = tokio::fs::read_to_string(folder.join("config.json"))
         .await
         .ok()?;
@@ -48,11 +48,11 @@ pub(super) async fn find(folder: &Path, image: &str) -> Option<Login> {
 }
 
 /// Reads a login that is in the file itself.
-fn from_file(entry: &Value) -> Option<Login> {
+fn from_file(entry: &Value) -> Option<RegistryLogin> {
     if let Some(token) = entry["identitytoken"].as_str()
         && !token.is_empty()
     {
-        return Some(Login {
+        return Some(RegistryLogin {
             user: String::new(),
             secret: token.to_owned(),
         });
@@ -62,14 +62,14 @@ fn from_file(entry: &Value) -> Option<Login> {
         .ok()?;
     let both = String::from_utf8(both).ok()?;
     let (user, secret) = both.split_once(':')?;
-    Some(Login {
+    Some(RegistryLogin {
         user: user.to_owned(),
         secret: secret.trim_end_matches('\0').to_owned(),
     })
 }
 
 /// Asks a credential helper, as the docker command does.
-async fn from_helper(helper: &str, registry: &str) -> Option<Login> {
+async fn from_helper(helper: &str, registry: &str) -> Option<RegistryLogin> {
     let mut running = Command::new(format!("docker-credential-{helper}"))
         .arg("get")
         .stdin(Stdio::piped())
@@ -84,7 +84,7 @@ async fn from_helper(helper: &str, registry: &str) -> Option<Login> {
     let output = running.wait_with_output().await.ok()?;
     let reply: Value = serde_json::from_slice(&output.stdout).ok()?;
     let user = reply["Username"].as_str()?;
-    Some(Login {
+    Some(RegistryLogin {
         user: if user == TOKEN {
             String::new()
         } else {

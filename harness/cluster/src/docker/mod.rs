@@ -1,6 +1,6 @@
 //! The Docker engine, with the functions that the harness needs. Inputs and outputs are plain data.
 //!
-//! Everything else uses the trait [`DockerEngine`]. Tests implement it in memory (`fake.rs`), and
+//! Everything else uses the trait [`AgentRuntime`]. Tests implement it in memory (`fake.rs`), and
 //! `crate::process` implements it for plain processes. Nothing outside this module uses the client
 //! library.
 
@@ -38,9 +38,9 @@ pub use connect::{ConnectError, Origin, connect, is_named};
 #[cfg(feature = "simulator")]
 pub(crate) use connect::{DaemonAddress, daemon_address};
 pub use live::Docker;
-pub use login::Login;
+pub use login::RegistryLogin;
 pub(crate) use subnets::{PREFIX as NETWORK_BITS, free_in_range, free_loopback};
-pub use subnets::{SubnetTaken, Surroundings, free_subnets};
+pub use subnets::{SubnetTaken, UsedAddresses, free_subnets};
 
 /// Labels of a Docker object.
 pub type Labels = BTreeMap<String, String>;
@@ -122,7 +122,7 @@ pub struct VolumeFacts {
 
 /// The network of a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Attachment {
+pub enum NetworkAttachment {
     /// No network except its own loopback.
     None,
     /// A network, at a fixed address.
@@ -179,7 +179,7 @@ pub struct ContainerPlan {
     /// Host name; empty if the network is shared.
     pub hostname: String,
     pub labels: Labels,
-    pub network: Attachment,
+    pub network: NetworkAttachment,
     /// Names and their addresses for `/etc/hosts`.
     pub hosts: Vec<(String, Ipv4Addr)>,
     pub volumes: Vec<VolumePlan>,
@@ -209,7 +209,7 @@ impl ContainerPlan {
             user: String::new(),
             hostname: String::new(),
             labels: Labels::new(),
-            network: Attachment::None,
+            network: NetworkAttachment::None,
             hosts: Vec::new(),
             volumes: Vec::new(),
             ports: Vec::new(),
@@ -249,12 +249,12 @@ pub struct ContainerFacts {
     /// The image's name as requested, or its ID if the name was removed.
     pub image: String,
     /// Its limits. In a list they are unknown, and all are `None`.
-    pub limits: Limits,
+    pub limits: ContainerLimits,
 }
 
 /// How much of the machine a container can use; `None` means no limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Limits {
+pub struct ContainerLimits {
     /// Processors.
     pub cpus: Option<f64>,
     /// Bytes of memory.
@@ -263,7 +263,7 @@ pub struct Limits {
 
 /// A container's process ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Death {
+pub struct ContainerExit {
     /// The container's name.
     pub container: String,
     /// The container's labels.
@@ -274,14 +274,14 @@ pub struct Death {
 
 /// A piece of the output of a command in a container.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Output {
+pub enum ExecChunk {
     /// Standard output.
     Out(Bytes),
     /// Standard error.
     Err(Bytes),
 }
 
-impl Output {
+impl ExecChunk {
     /// Returns the bytes of either stream.
     #[must_use]
     pub fn bytes(&self) -> &Bytes {
@@ -299,10 +299,10 @@ impl Output {
 }
 
 /// A command that is running in a container.
-pub struct Running {
+pub struct RunningExec {
     /// Its output, until it ends.
-    pub output: BoxStream<'static, Result<Output, DockerError>>,
-    /// Its ID, for [`DockerEngine::exec_code`].
+    pub output: BoxStream<'static, Result<ExecChunk, DockerError>>,
+    /// Its ID, for [`AgentRuntime::exec_code`].
     pub id: String,
 }
 
@@ -315,9 +315,9 @@ pub type LabelFilter<'a> = &'a [(&'a str, Option<&'a str>)];
 
 /// The functions of an engine that the harness uses. Objects are identified by ID or name.
 #[async_trait]
-pub trait DockerEngine: Send + Sync {
+pub trait AgentRuntime: Send + Sync {
     /// Returns the engine that runs agents as plain processes, if it is that one.
-    fn processes(&self) -> Option<&processes::Processes> {
+    fn processes(&self) -> Option<&processes::ProcessRuntime> {
         None
     }
 
@@ -394,13 +394,17 @@ pub trait DockerEngine: Send + Sync {
     async fn pull_for_job(
         &self,
         reference: &str,
-        _login: Option<Login>,
+        _login: Option<RegistryLogin>,
         _progress: &(dyn Fn(u64, u64) + Send + Sync),
     ) -> Result<(), DockerError> {
         self.pull_image(reference, "").await
     }
     /// Asks the registry of an image for which architectures it has one. Returns `None` if it does not say.
-    async fn registry_archs(&self, _reference: &str, _login: Option<Login>) -> Option<Vec<String>> {
+    async fn registry_archs(
+        &self,
+        _reference: &str,
+        _login: Option<RegistryLogin>,
+    ) -> Option<Vec<String>> {
         None
     }
     /// Removes a tag, and the image with its last tag. This fails while a container uses it.
@@ -460,9 +464,9 @@ pub trait DockerEngine: Send + Sync {
         id: &str,
         tail: Option<usize>,
         follow: bool,
-    ) -> BoxStream<'static, Result<Output, DockerError>>;
+    ) -> BoxStream<'static, Result<ExecChunk, DockerError>>;
     /// Starts a command in a container.
-    async fn exec(&self, id: &str, command: &[String]) -> Result<Running, DockerError>;
+    async fn exec(&self, id: &str, command: &[String]) -> Result<RunningExec, DockerError>;
     /// Starts a command whose input ends when the stream is dropped. The stream belongs to the caller's runtime.
     #[doc(hidden)]
     async fn exec_stream(&self, id: &str, _command: &[String]) -> Result<ExecStream, DockerError> {
@@ -472,7 +476,7 @@ pub trait DockerEngine: Send + Sync {
     /// Returns the exit code of a command that has ended.
     async fn exec_code(&self, exec: &str) -> Result<i64, DockerError>;
     /// Reports each container with these labels whose process ends from now on.
-    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death>;
+    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, ContainerExit>;
 }
 
 /// Removes the containers on which a label has this value.
@@ -481,7 +485,7 @@ pub trait DockerEngine: Send + Sync {
 ///
 /// If the engine does not remove them.
 pub async fn remove_labelled(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     label: &str,
     value: &str,
 ) -> Result<(), DockerError> {
@@ -493,7 +497,7 @@ pub async fn remove_labelled(
 
 /// Runs a container with these files until it ends, and removes it.
 pub(crate) async fn run_and_remove(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     plan: &ContainerPlan,
     files: Option<Bytes>,
 ) -> Result<ExecOutput, DockerError> {
@@ -514,7 +518,7 @@ pub(crate) async fn run_and_remove(
 
 /// Reads a log until it ends.
 pub(crate) async fn read_log(
-    mut log: BoxStream<'static, Result<Output, DockerError>>,
+    mut log: BoxStream<'static, Result<ExecChunk, DockerError>>,
 ) -> Result<String, DockerError> {
     let mut output = Vec::new();
     while let Some(piece) = log.next().await {

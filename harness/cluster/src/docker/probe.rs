@@ -1,14 +1,14 @@
 //! Tests for `doctor`: what the engine reports about itself, and whether containers with different
 //! privileges start and get them.
 //!
-//! These functions are not in the trait [`super::DockerEngine`], because clusters do not need them.
+//! These functions are not in the trait [`super::AgentRuntime`], because clusters do not need them.
 
 use std::time::Duration;
 
 use futures::StreamExt as _;
 
 use super::live::{Docker, ask};
-use super::{ContainerPlan, DockerEngine as _, DockerError, DockerErrorKind, Labels, Output};
+use super::{AgentRuntime as _, ContainerPlan, DockerError, DockerErrorKind, ExecChunk, Labels};
 
 pub use crate::compat::in_docker_probe::*;
 
@@ -37,7 +37,7 @@ pub struct EngineReport {
 
 /// Privileges of a test container.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Privilege {
+pub enum TestContainerPrivilege {
     /// The privileges that every container has.
     Usual,
     /// One additional capability, e.g. `NET_ADMIN`.
@@ -48,7 +48,7 @@ pub enum Privilege {
 
 /// Result of a test.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Trial {
+pub enum TestContainerResult {
     /// The program ran and ended.
     Ran {
         /// Its exit code; 128 + signal if it was killed.
@@ -109,8 +109,8 @@ impl Docker {
         &self,
         specimen: &TestProgram,
         name: &str,
-        privilege: Privilege,
-    ) -> Result<Trial, DockerError> {
+        privilege: TestContainerPrivilege,
+    ) -> Result<TestContainerResult, DockerError> {
         let id = match self.create_trial(specimen, name, privilege).await {
             Ok(id) => id,
             Err(error) => return refused(error),
@@ -119,7 +119,7 @@ impl Docker {
         let removed = self.remove_container(&id).await;
         let trial = match outcome {
             Ok(outcome) => outcome?,
-            Err(_) => Trial::Hung(TRIAL_MAX),
+            Err(_) => TestContainerResult::Hung(TRIAL_MAX),
         };
         removed.map(|()| trial)
     }
@@ -128,7 +128,7 @@ impl Docker {
         &self,
         specimen: &TestProgram,
         name: &str,
-        privilege: Privilege,
+        privilege: TestContainerPrivilege,
     ) -> Result<String, DockerError> {
         let plan = ContainerPlan {
             env: specimen.env.clone(),
@@ -136,8 +136,8 @@ impl Docker {
             user: "0:0".to_owned(),
             labels: specimen.labels.clone(),
             capabilities: match privilege {
-                Privilege::Capability(capability) => vec![capability.to_owned()],
-                Privilege::Usual | Privilege::All => Vec::new(),
+                TestContainerPrivilege::Capability(capability) => vec![capability.to_owned()],
+                TestContainerPrivilege::Usual | TestContainerPrivilege::All => Vec::new(),
             },
             ..ContainerPlan::alone(
                 name.to_owned(),
@@ -147,11 +147,12 @@ impl Docker {
             )
         };
         let mut body = super::request::body(&plan);
-        body.host_config.get_or_insert_default().privileged = Some(privilege == Privilege::All);
+        body.host_config.get_or_insert_default().privileged =
+            Some(privilege == TestContainerPrivilege::All);
         self.create_from(&plan, body).await
     }
 
-    async fn run_trial(&self, id: &str) -> Result<Trial, DockerError> {
+    async fn run_trial(&self, id: &str) -> Result<TestContainerResult, DockerError> {
         if let Err(error) = self.start_container(id).await {
             return refused(error);
         }
@@ -162,18 +163,18 @@ impl Docker {
             let piece = piece?;
             let text = String::from_utf8_lossy(piece.bytes());
             match &piece {
-                Output::Out(_) => out.push_str(&text),
-                Output::Err(_) => err.push_str(&text),
+                ExecChunk::Out(_) => out.push_str(&text),
+                ExecChunk::Err(_) => err.push_str(&text),
             }
         }
-        Ok(Trial::Ran { code, out, err })
+        Ok(TestContainerResult::Ran { code, out, err })
     }
 }
 
 /// Separates an engine that refuses a container from one that does not answer.
-fn refused(error: DockerError) -> Result<Trial, DockerError> {
+fn refused(error: DockerError) -> Result<TestContainerResult, DockerError> {
     match error.trouble {
         DockerErrorKind::Unreachable | DockerErrorKind::Permission => Err(error),
-        _ => Ok(Trial::Refused(error.source.to_string())),
+        _ => Ok(TestContainerResult::Refused(error.source.to_string())),
     }
 }

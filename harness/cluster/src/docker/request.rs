@@ -6,7 +6,7 @@ use std::collections::HashMap;
 
 use bollard::models;
 
-use super::{Attachment, ContainerPlan, VolumePlan};
+use super::{ContainerPlan, NetworkAttachment, VolumePlan};
 
 /// Largest size of a container's log file: enough to find any error, but limited for a cluster that
 /// runs for weeks.
@@ -118,7 +118,7 @@ pub(super) fn in_memory(size: u64) -> HashMap<String, String> {
 }
 
 fn networking(plan: &ContainerPlan) -> Option<models::NetworkingConfig> {
-    let Attachment::Network {
+    let NetworkAttachment::Network {
         id,
         address,
         link_local,

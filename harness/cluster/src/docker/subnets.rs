@@ -30,12 +30,12 @@ const STRIDE: u32 = 379;
 
 /// The addresses that are in use.
 #[derive(Clone, Debug, Default)]
-pub struct Surroundings {
+pub struct UsedAddresses {
     networks: Vec<Subnet>,
     routes: Vec<Subnet>,
 }
 
-impl Surroundings {
+impl UsedAddresses {
     /// Collects the addresses that are used by Docker networks and by the routes of this machine (the
     /// text of `/proc/net/route`, if it exists).
     #[must_use]
@@ -130,19 +130,22 @@ const LOOPBACK: [(Ipv4Addr, u8); 1] = [(Ipv4Addr::new(127, 64, 0, 0), 10)];
 ///
 /// # Errors
 /// If all are in use.
-pub fn free_subnets(around: &Surroundings, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
+pub fn free_subnets(around: &UsedAddresses, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
     free_in(&POOLS, around, seed)
 }
 
 /// Like [`free_subnets`], but with loopback addresses, which no route takes away.
-pub(crate) fn free_loopback(around: &Surroundings, seed: &str) -> Result<Vec<Subnet>, SubnetTaken> {
+pub(crate) fn free_loopback(
+    around: &UsedAddresses,
+    seed: &str,
+) -> Result<Vec<Subnet>, SubnetTaken> {
     free_in(&LOOPBACK, &around.without_routes(), seed)
 }
 
 /// Like [`free_subnets`], in a range that the user has chosen. It wins over this machine's routes.
 pub(crate) fn free_in_range(
     range: Subnet,
-    around: &Surroundings,
+    around: &UsedAddresses,
     seed: &str,
 ) -> Result<Vec<Subnet>, DockerError> {
     let name = range.to_string();
@@ -162,7 +165,7 @@ pub(crate) fn free_in_range(
 
 fn free_in(
     pools: &[(Ipv4Addr, u8)],
-    around: &Surroundings,
+    around: &UsedAddresses,
     seed: &str,
 ) -> Result<Vec<Subnet>, SubnetTaken> {
     let start = seed.bytes().fold(2_166_136_261_u32, |hash, byte| {
@@ -215,7 +218,7 @@ mod tests {
             little_endian([255, 240, 0, 0]),
         );
         let networks = [network("10.96.0.0/12"), network("172.17.0.0/16")];
-        let around = Surroundings::new(&networks, Some(&table));
+        let around = UsedAddresses::new(&networks, Some(&table));
         assert_eq!(around.routes.len(), 1, "the default route takes nothing");
         let offers = free_subnets(&around, "demo").unwrap();
         assert_eq!(offers.len(), OFFERS_MAX);
@@ -226,7 +229,7 @@ mod tests {
         );
     }
 
-    fn with_routes(routes: &[([u8; 4], [u8; 4])]) -> Surroundings {
+    fn with_routes(routes: &[([u8; 4], [u8; 4])]) -> UsedAddresses {
         let mut table = "Iface\n".to_owned();
         for (address, mask) in routes {
             table += &format!(
@@ -235,7 +238,7 @@ mod tests {
                 little_endian(*mask)
             );
         }
-        Surroundings::new(&[], Some(&table))
+        UsedAddresses::new(&[], Some(&table))
     }
 
     #[test]
@@ -267,7 +270,7 @@ mod tests {
 
     #[test]
     fn different_names_get_different_first_networks() {
-        let around = Surroundings::default();
+        let around = UsedAddresses::default();
         let first = |seed| free_subnets(&around, seed).unwrap()[0];
         assert_ne!(first("demo"), first("other"));
         assert_eq!(first("demo"), first("demo"));
@@ -275,7 +278,7 @@ mod tests {
 
     #[test]
     fn it_is_an_error_if_no_network_is_free() {
-        let around = Surroundings::new(&[network("0.0.0.0/0")], None);
+        let around = UsedAddresses::new(&[network("0.0.0.0/0")], None);
         assert_eq!(free_subnets(&around, "demo"), Err(SubnetTaken));
     }
 }

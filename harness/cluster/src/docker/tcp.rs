@@ -212,7 +212,7 @@ fn find_cause<'a, T: Error + 'static>(mut error: &'a (dyn Error + 'static)) -> O
 mod tests {
     use std::fs;
 
-    use rehearse_nomad::tls::Authority;
+    use rehearse_nomad::tls::CertificateAuthority;
     use rustls::ServerConfig;
     use rustls::server::WebPkiClientVerifier;
     use time::OffsetDateTime;
@@ -225,12 +225,12 @@ mod tests {
     const VERSION_RESPONSE: &[u8] =
         b"HTTP/1.1 200 OK\r\nContent-Length: 21\r\n\r\n{\"ApiVersion\":\"1.41\"}";
 
-    fn new_ca() -> Authority {
-        Authority::new("global", OffsetDateTime::now_utc()).unwrap()
+    fn new_ca() -> CertificateAuthority {
+        CertificateAuthority::new("global", OffsetDateTime::now_utc()).unwrap()
     }
 
     /// Serves the version to clients of this CA, as `localhost`. Returns its port.
-    async fn daemon_with_tls(ca: &Authority) -> u16 {
+    async fn daemon_with_tls(ca: &CertificateAuthority) -> u16 {
         let parse = |pem: &str| CertificateDer::from_pem_slice(pem.as_bytes()).unwrap();
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let mut roots = RootCertStore::empty();

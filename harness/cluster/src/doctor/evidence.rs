@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use rehearse_nomad::emulation::{NotWorking, Working};
+use rehearse_nomad::emulation::{BrokenEmulation, WorkingEmulation};
 use rehearse_nomad::spec::Arch;
 use rehearse_tools::grants::Grants;
 use semver::Version;
@@ -51,7 +51,7 @@ pub struct EngineEvidence {
 }
 
 /// Result of running a program of another architecture.
-pub type Emulation = Result<Working, NotWorking>;
+pub type Emulation = Result<WorkingEmulation, BrokenEmulation>;
 
 /// Result of running a test container.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -15,14 +15,14 @@ use super::evidence::{
     Containers, Emulation, EngineEvidence, Evidence, HostEvidence, NoEngine, NomadEvidence,
     Registration, Trial,
 };
-use crate::docker::probe::{self, Privilege, TestProgram};
+use crate::docker::probe::{self, TestContainerPrivilege, TestProgram};
 use crate::docker::{
-    self, Docker, DockerEngine as _, DockerError, Labels, Surroundings, labels, remove_labelled,
+    self, AgentRuntime as _, Docker, DockerError, Labels, UsedAddresses, labels, remove_labelled,
 };
 use crate::emulation::{self, EngineHost, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
 use crate::engine::{EngineRequest, provide};
-use crate::progress::Progress;
+use crate::progress::ProgressReporter;
 
 /// Label of the doctor's containers. Its value is the name of the run.
 pub const LABEL: &str = "rehearse.doctor";
@@ -95,7 +95,7 @@ fn no_engine(error: DockerError) -> NoEngine {
 async fn free_subnet(docker: &Docker) -> Result<String, NoEngine> {
     let networks = docker.networks().await.map_err(no_engine)?;
     let routes = std::fs::read_to_string("/proc/net/route").ok();
-    let around = Surroundings::new(&networks, routes.as_deref());
+    let around = UsedAddresses::new(&networks, routes.as_deref());
     match docker::free_subnets(&around, "doctor") {
         Ok(subnets) => Ok(subnets[0].to_string()),
         Err(error) => Err(match around.blocking_routes() {
@@ -120,12 +120,18 @@ async fn look_at_containers(
         hint: None,
     })?;
     let request = EngineRequest::simulator();
-    let program = provide(&request, arch, environment, docker, &Progress::silent())
-        .await
-        .map_err(|error| NoEngine {
-            reason: with_causes(&error),
-            hint: error.hint(),
-        })?;
+    let program = provide(
+        &request,
+        arch,
+        environment,
+        docker,
+        &ProgressReporter::silent(),
+    )
+    .await
+    .map_err(|error| NoEngine {
+        reason: with_causes(&error),
+        hint: error.hint(),
+    })?;
     let test = TestProgram {
         image: program.image,
         platform: arch.platform(),
@@ -134,19 +140,19 @@ async fn look_at_containers(
         labels: labels_of(run),
     };
     let test = &test;
-    let attempt = |privilege: Privilege| async move {
+    let attempt = |privilege: TestContainerPrivilege| async move {
         let trial = docker
             .try_container(test, &container_name(), privilege)
             .await;
         trial.map(read_trial).map_err(no_engine)
     };
     let single = CAPABILITIES.map(|name| async move {
-        let trial = attempt(Privilege::Capability(name)).await;
+        let trial = attempt(TestContainerPrivilege::Capability(name)).await;
         trial.map(|trial| (name, trial))
     });
     let (usual, privileged, single) = tokio::join!(
-        attempt(Privilege::Usual),
-        attempt(Privilege::All),
+        attempt(TestContainerPrivilege::Usual),
+        attempt(TestContainerPrivilege::All),
         join_all(single)
     );
     Ok(Containers {
@@ -191,20 +197,22 @@ fn labels_of(run: &str) -> Labels {
     own
 }
 
-fn read_trial(trial: probe::Trial) -> Trial {
+fn read_trial(trial: probe::TestContainerResult) -> Trial {
     match trial {
-        probe::Trial::Ran { code: 0, out, .. } => {
+        probe::TestContainerResult::Ran { code: 0, out, .. } => {
             match serde_json::from_str::<Grants>(out.trim()) {
                 Ok(found) => Trial::Ran(Box::new(found)),
                 Err(_) => Trial::Broken(format!("it printed `{}`", out.trim())),
             }
         }
-        probe::Trial::Ran { code, out, err } => {
+        probe::TestContainerResult::Ran { code, out, err } => {
             let last = err.lines().chain(out.lines()).last().unwrap_or("").trim();
             Trial::Broken(format!("it ended with code {code}: {last}"))
         }
-        probe::Trial::Refused(why) => Trial::Refused(why),
-        probe::Trial::Hung(after) => Trial::Broken(format!("it did not end within {after:?}")),
+        probe::TestContainerResult::Refused(why) => Trial::Refused(why),
+        probe::TestContainerResult::Hung(after) => {
+            Trial::Broken(format!("it did not end within {after:?}"))
+        }
     }
 }
 

@@ -1,7 +1,7 @@
 //! What works on this machine, what is missing, what that costs, and how to fix it.
 //!
 //! `look.rs` tries things and records what happened ([`Evidence`]), `judge/` turns that into
-//! [`Finding`]s without any input or output. So each rule can be tested on a healthy machine, and
+//! [`DoctorFinding`]s without any input or output. So each rule can be tested on a healthy machine, and
 //! nothing is guessed: what was not tried is reported as not tried.
 //!
 //! The test containers use the image of a simulated cluster, which is kept for the next `up`. They have
@@ -14,6 +14,7 @@ mod network;
 
 use serde::Serialize;
 
+pub use crate::compat::in_doctor::*;
 pub use evidence::{
     Containers, Emulation, EngineEvidence, Evidence, HostEvidence, NoEngine, NomadEvidence,
     Registration, Trial,
@@ -25,7 +26,7 @@ pub use network::test_network;
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Level {
+pub enum DoctorSeverity {
     /// As it should be.
     Ok,
     /// Good to know. It only affects special uses.
@@ -36,7 +37,7 @@ pub enum Level {
     Fail,
 }
 
-impl Level {
+impl DoctorSeverity {
     /// Returns its name.
     #[must_use]
     pub fn word(self) -> &'static str {
@@ -51,11 +52,11 @@ impl Level {
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Finding {
+pub struct DoctorFinding {
     /// What was checked: a short name that does not change, e.g. `netem`.
     pub subject: String,
     /// How serious it is.
-    pub level: Level,
+    pub level: DoctorSeverity,
     /// What was found.
     pub found: String,
     /// What does not work because of it, if anything.
@@ -64,8 +65,8 @@ pub struct Finding {
     pub mend: Option<String>,
 }
 
-impl Finding {
-    fn new(subject: &str, level: Level, found: impl Into<String>) -> Self {
+impl DoctorFinding {
+    fn new(subject: &str, level: DoctorSeverity, found: impl Into<String>) -> Self {
         Self {
             subject: subject.to_owned(),
             level,
@@ -76,19 +77,19 @@ impl Finding {
     }
 
     fn ok(subject: &str, found: impl Into<String>) -> Self {
-        Self::new(subject, Level::Ok, found)
+        Self::new(subject, DoctorSeverity::Ok, found)
     }
 
     fn note(subject: &str, found: impl Into<String>) -> Self {
-        Self::new(subject, Level::Note, found)
+        Self::new(subject, DoctorSeverity::Note, found)
     }
 
     fn warn(subject: &str, found: impl Into<String>) -> Self {
-        Self::new(subject, Level::Warn, found)
+        Self::new(subject, DoctorSeverity::Warn, found)
     }
 
     fn fail(subject: &str, found: impl Into<String>) -> Self {
-        Self::new(subject, Level::Fail, found)
+        Self::new(subject, DoctorSeverity::Fail, found)
     }
 
     fn hint_of(mut self, missing: &NoEngine) -> Self {
@@ -109,6 +110,8 @@ impl Finding {
 
 /// Returns whether a cluster can start here, as far as this was tried.
 #[must_use]
-pub fn can_start(findings: &[Finding]) -> bool {
-    findings.iter().all(|finding| finding.level != Level::Fail)
+pub fn can_start(findings: &[DoctorFinding]) -> bool {
+    findings
+        .iter()
+        .all(|finding| finding.level != DoctorSeverity::Fail)
 }

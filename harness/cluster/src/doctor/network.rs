@@ -8,20 +8,20 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{Arch, ClusterSpec, HTTP_PORT};
 use rehearse_nomad::target::{Target as _, Traffic, Way};
 
-use super::Finding;
-use crate::docker::DockerEngine;
+use super::DoctorFinding;
+use crate::docker::AgentRuntime;
 use crate::engine::{BUILT_IN, EngineRequest};
-use crate::local::{ClusterRequest, DockerCluster, UpError};
-use crate::progress::Progress;
+use crate::local::{ClusterRequest, LocalCluster, UpError};
+use crate::progress::ProgressReporter;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// Starts a cluster with two simulated agents, tests its network, and removes it. Returns `None` if it was interrupted.
 pub async fn test_network(
     environment: &Environment,
-    docker: Arc<dyn DockerEngine>,
+    docker: Arc<dyn AgentRuntime>,
     interrupt: BoxFuture<'_, ()>,
-) -> Option<Vec<Finding>> {
+) -> Option<Vec<DoctorFinding>> {
     let arch = docker
         .facts()
         .await
@@ -34,35 +34,38 @@ pub async fn test_network(
     (spec.servers, spec.clients) = (1, 1);
     let mut request = ClusterRequest::new(spec, EngineRequest::simulator());
     request.options.ephemeral = true;
-    let silent = Progress::silent();
+    let silent = ProgressReporter::silent();
     let cluster = match request.start(environment, docker, &silent, interrupt).await {
         Ok(cluster) => cluster,
         Err(UpError::Interrupted { .. }) => return None,
         Err(error) => {
             let found = format!("not tried: {}", with_causes(&error));
             return Some(vec![
-                Finding::warn("faults", found).cost("it is unknown whether network faults work"),
+                DoctorFinding::warn("faults", found)
+                    .cost("it is unknown whether network faults work"),
             ]);
         }
     };
     let faults = match test_faults(&cluster).await {
-        Ok(()) => Finding::ok("faults", "packets are rejected in both directions"),
-        Err(error) => Finding::warn("faults", with_causes(error.as_ref()))
+        Ok(()) => DoctorFinding::ok("faults", "packets are rejected in both directions"),
+        Err(error) => DoctorFinding::warn("faults", with_causes(error.as_ref()))
             .cost("scenarios with network faults are skipped or inconclusive"),
     };
     let tasks = match test_way_to_tasks(&cluster).await {
-        Ok(way) => Finding::ok("tasks", way),
-        Err(error) => Finding::warn("tasks", format!("containers cannot be reached: {error}"))
-            .cost("scenarios that send requests to tasks do not pass"),
+        Ok(way) => DoctorFinding::ok("tasks", way),
+        Err(error) => {
+            DoctorFinding::warn("tasks", format!("containers cannot be reached: {error}"))
+                .cost("scenarios that send requests to tasks do not pass")
+        }
     };
     let proxy = match (cluster.own_failure().await, &cluster.record().no_containers) {
         (Some(end), _) => {
-            Finding::fail("docker-proxy", end).cost("jobs with containers cannot run")
+            DoctorFinding::fail("docker-proxy", end).cost("jobs with containers cannot run")
         }
         (None, Some(why)) => {
-            Finding::warn("docker-proxy", why).cost("jobs with containers cannot run")
+            DoctorFinding::warn("docker-proxy", why).cost("jobs with containers cannot run")
         }
-        (None, None) => Finding::ok(
+        (None, None) => DoctorFinding::ok(
             "docker-proxy",
             "it runs, and reaches the engine for the driver `docker`",
         ),
@@ -73,7 +76,7 @@ pub async fn test_network(
 }
 
 /// A connection needs both directions, so it must fail if either one is blocked.
-async fn test_faults(cluster: &DockerCluster) -> Result<(), Error> {
+async fn test_faults(cluster: &LocalCluster) -> Result<(), Error> {
     let [server, client] = cluster.agents() else {
         unreachable!("the cluster has two agents");
     };
@@ -108,8 +111,8 @@ async fn test_faults(cluster: &DockerCluster) -> Result<(), Error> {
     Ok(())
 }
 
-async fn test_way_to_tasks(cluster: &DockerCluster) -> Result<&'static str, Error> {
-    let agents = rehearse_nomad::directory::Directory::of(cluster);
+async fn test_way_to_tasks(cluster: &LocalCluster) -> Result<&'static str, Error> {
+    let agents = rehearse_nomad::directory::AgentDirectory::of(cluster);
     let address = (agents.all()[0].info.address, HTTP_PORT).into();
     let connect = async {
         match agents.relay() {

@@ -5,12 +5,12 @@
 use std::time::Duration;
 
 use futures::TryStreamExt as _;
-use rehearse_nomad::emulation::{End, NotWorking, Working, judge};
+use rehearse_nomad::emulation::{BrokenEmulation, EmulationProbeEnd, WorkingEmulation, judge};
 use rehearse_nomad::spec::Arch;
 
 use super::{EngineHost, repair_command};
-use crate::docker::archive::{Content, ImageRecipe};
-use crate::docker::{ContainerPlan, DockerEngine, DockerError, Labels, labels};
+use crate::docker::archive::{ArchiveContent, ImageRecipe};
+use crate::docker::{AgentRuntime, ContainerPlan, DockerError, Labels, labels};
 
 /// How long the probe may run. Emulated, it takes 0.5 s; a probe that needs longer than this hangs.
 const RUN_MAX: Duration = Duration::from_secs(20);
@@ -26,7 +26,7 @@ const PROGRAM: &str = "/probe";
 pub enum ProbeError {
     /// Programs of this architecture do not work.
     #[error(transparent)]
-    NotWorking(#[from] NotWorking),
+    NotWorking(#[from] BrokenEmulation),
     /// A request to Docker failed.
     #[error(transparent)]
     Docker(#[from] DockerError),
@@ -63,10 +63,10 @@ fn program(arch: Arch) -> &'static [u8] {
 /// # Errors
 /// [`ProbeError`].
 pub async fn probe(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     arch: Arch,
     own: &Labels,
-) -> Result<Working, ProbeError> {
+) -> Result<WorkingEmulation, ProbeError> {
     let image = load_probe_image(docker, arch).await?;
     let plan = container(arch, image, own);
     let id = docker.create_container(&plan).await?;
@@ -78,9 +78,9 @@ pub async fn probe(
 }
 
 /// Loads the probe's image into the engine, if it is not there yet.
-async fn load_probe_image(docker: &dyn DockerEngine, arch: Arch) -> Result<String, ProbeError> {
+async fn load_probe_image(docker: &dyn AgentRuntime, arch: Arch) -> Result<String, ProbeError> {
     let mut recipe = ImageRecipe::new(arch);
-    recipe.file(PROGRAM, 0o755, Content::Bytes(program(arch)));
+    recipe.file(PROGRAM, 0o755, ArchiveContent::Bytes(program(arch)));
     let origin = (labels::ORIGIN.to_owned(), format!("probe {arch}"));
     recipe.labels.extend([origin]);
     let archive = recipe.seal(REPOSITORY).map_err(ProbeError::Image)?;
@@ -103,17 +103,20 @@ fn container(arch: Arch, image: String, own: &Labels) -> ContainerPlan {
 }
 
 /// Runs the container and returns its log and how it ended.
-async fn run(docker: &dyn DockerEngine, id: &str) -> Result<(String, End), DockerError> {
+async fn run(
+    docker: &dyn AgentRuntime,
+    id: &str,
+) -> Result<(String, EmulationProbeEnd), DockerError> {
     if let Err(error) = docker.start_container(id).await {
         // Some runtimes report here what others write to the log.
         return match rehearse_nomad::emulation::fault_in_log(&error.source.0) {
-            Some(_) => Ok((error.source.0, End::Exited(255))),
+            Some(_) => Ok((error.source.0, EmulationProbeEnd::Exited(255))),
             None => Err(error),
         };
     }
     let end = match tokio::time::timeout(RUN_MAX, docker.wait_container(id)).await {
-        Ok(code) => End::Exited(code?),
-        Err(_) => End::StillRunning(RUN_MAX),
+        Ok(code) => EmulationProbeEnd::Exited(code?),
+        Err(_) => EmulationProbeEnd::StillRunning(RUN_MAX),
     };
     let mut output = docker.logs(id, None, false);
     let mut log = Vec::new();

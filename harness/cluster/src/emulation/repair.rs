@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use rehearse_nomad::emulation::Fault;
+use rehearse_nomad::emulation::EmulationFailure;
 use rehearse_nomad::spec::Arch;
 
 use super::probe::REPOSITORY;
@@ -48,8 +48,8 @@ impl EngineHost {
 /// Returns the command to type (or, for GitHub Actions, the line to write in the workflow) that repairs
 /// the fault. A comment after `#` explains it.
 #[must_use]
-pub fn repair_command(fault: &Fault, arch: Arch, place: EngineHost) -> String {
-    if let Fault::OtherArch { .. } = fault {
+pub fn repair_command(fault: &EmulationFailure, arch: Arch, place: EngineHost) -> String {
+    if let EmulationFailure::OtherArch { .. } = fault {
         return format!(
             "docker image rm -f $(docker image ls -q {REPOSITORY})    # a foreign one has {arch}'s name"
         );
@@ -59,14 +59,14 @@ pub fn repair_command(fault: &Fault, arch: Arch, place: EngineHost) -> String {
         EngineHost::GithubActions => format!(
             "uses: docker/setup-qemu-action    # with: {{ image: {BINFMT_IMAGE}, platforms: {arch} }}"
         ),
-        EngineHost::DockerDesktop if *fault != Fault::NotRegistered => {
+        EngineHost::DockerDesktop if *fault != EmulationFailure::NotRegistered => {
             "docker desktop update    # its emulators come with it".to_owned()
         }
         EngineHost::DockerDesktop | EngineHost::Elsewhere => {
             let binfmt = format!("docker run --privileged --rm {BINFMT_IMAGE}");
             let install = format!("{binfmt} --install {arch}");
             match fault {
-                Fault::NotRegistered => install,
+                EmulationFailure::NotRegistered => install,
                 // `--install` skips an architecture that already has an emulator, even a broken one.
                 _ => format!("{binfmt} --uninstall qemu-{} && {install}", qemu_name(arch)),
             }
@@ -97,11 +97,11 @@ mod tests {
     #[test]
     fn every_fault_has_a_command_everywhere() {
         let faults = [
-            Fault::NotRegistered,
-            Fault::WithoutF,
-            Fault::Netlink,
-            Fault::Crash { signal: 11 },
-            Fault::OtherArch {
+            EmulationFailure::NotRegistered,
+            EmulationFailure::WithoutF,
+            EmulationFailure::Netlink,
+            EmulationFailure::Crash { signal: 11 },
+            EmulationFailure::OtherArch {
                 seen: "amd64 little-endian".to_owned(),
             },
         ];
@@ -116,11 +116,19 @@ mod tests {
 
     #[test]
     fn a_broken_emulator_is_removed_before_a_good_one_is_installed() {
-        let command = repair_command(&Fault::Netlink, Arch::S390x, EngineHost::Elsewhere);
+        let command = repair_command(
+            &EmulationFailure::Netlink,
+            Arch::S390x,
+            EngineHost::Elsewhere,
+        );
         let (first, second) = command.split_once(" && ").expect("two commands");
         assert!(first.ends_with("--uninstall qemu-s390x"), "{command}");
         assert!(second.ends_with("--install s390x"), "{command}");
-        let command = repair_command(&Fault::NotRegistered, Arch::Arm64, EngineHost::Elsewhere);
+        let command = repair_command(
+            &EmulationFailure::NotRegistered,
+            Arch::Arm64,
+            EngineHost::Elsewhere,
+        );
         assert!(command.ends_with("--install arm64"), "{command}");
         assert!(!command.contains("--uninstall"), "{command}");
     }

@@ -11,8 +11,8 @@ use super::assembly::{self, NOMAD};
 use super::elf::Elf;
 use super::images::{self, ImageCache};
 use super::{
-    ElfError, EngineContext, EngineError, EngineRequest, Program, fallback, image, shim, simulator,
-    userland,
+    AgentProgram, ElfError, EngineContext, EngineError, EngineRequest, fallback, image, shim,
+    simulator, userland,
 };
 use crate::docker::archive::ImageRecipe;
 
@@ -41,7 +41,7 @@ pub(super) async fn provide(
     context: &EngineContext<'_>,
     request: &EngineRequest,
     reason: &str,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     let path = find(context, request).await?;
     let from = Origin {
         kind: "binary",
@@ -143,7 +143,7 @@ pub(super) async fn provide_file(
     context: &EngineContext<'_>,
     path: &Path,
     from: &Origin<'_>,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     if context.docker.processes().is_some() {
         return as_process(context, path, from).await;
     }
@@ -170,8 +170,8 @@ pub(super) async fn provide_file(
     if tools && has_base {
         tools = image::built_in_runs(context, &fingerprint, known.clone()).await?;
     }
-    let program = Program::new(from.kind, version, known.name, NOMAD, from.reason);
-    Ok(Program { tools, ..program })
+    let program = AgentProgram::new(from.kind, version, known.name, NOMAD, from.reason);
+    Ok(AgentProgram { tools, ..program })
 }
 
 /// Provides a Nomad that runs as a process on this machine.
@@ -179,7 +179,7 @@ async fn as_process(
     context: &EngineContext<'_>,
     path: &Path,
     from: &Origin<'_>,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     let elf = assembly::check_program(context, path)?;
     // Without its loader, starting it fails with "no such file".
     if elf
@@ -192,7 +192,13 @@ async fn as_process(
     let version = native_version(path, context.time_limit()).await?;
     check_version(path.display(), from.expected, &version)?;
     let file = path.display().to_string();
-    Ok(Program::new(from.kind, version, file, NOMAD, from.reason))
+    Ok(AgentProgram::new(
+        from.kind,
+        version,
+        file,
+        NOMAD,
+        from.reason,
+    ))
 }
 
 pub(super) fn check_version(

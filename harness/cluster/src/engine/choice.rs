@@ -7,7 +7,7 @@ use rehearse_nomad::causes::with_causes;
 use semver::Version;
 
 use super::{
-    DEFAULT_VERSION, EngineContext, EngineError, EngineRequest, Program, ReleaseError, binary,
+    AgentProgram, DEFAULT_VERSION, EngineContext, EngineError, EngineRequest, ReleaseError, binary,
     image, license, release, report_version, simulator,
 };
 
@@ -23,7 +23,7 @@ fn failed_servers() -> MutexGuard<'static, BTreeMap<String, String>> {
 pub(super) async fn choose(
     context: &EngineContext<'_>,
     request: &EngineRequest,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     if request.image.is_some() {
         return image::provide(context, request).await;
     }
@@ -51,7 +51,7 @@ pub(super) async fn choose(
 async fn best_release(
     context: &EngineContext<'_>,
     request: &EngineRequest,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     let source = request.releases();
     let known = failed_servers().get(&source.base).cloned();
     let mut accident = None;
@@ -142,7 +142,7 @@ pub(super) async fn wanted_release(
     context: &EngineContext<'_>,
     request: &EngineRequest,
     reason: &str,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     if let Some(version) = &request.version {
         return from_release(context, request, version, reason).await;
     }
@@ -161,7 +161,7 @@ async fn from_release(
     request: &EngineRequest,
     version: &Version,
     reason: &str,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     // Check this before downloading a hundred megabytes.
     license(request, version, context.environment)?;
     if request.version.is_some() && release::available(version, context.arch).is_ok() {

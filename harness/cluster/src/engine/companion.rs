@@ -11,7 +11,8 @@ use rehearse_nomad::spec::Arch;
 
 use super::images::{self, ImageCache};
 use super::{
-    EngineContext, EngineError, EngineRequest, ReleaseError, Supply, assembly, binary, image, shim,
+    EngineContext, EngineError, EngineRequest, ProgramProvider, ReleaseError, assembly, binary,
+    image, shim,
 };
 
 /// Where Consul or Vault comes from. Default: the program on `PATH`, or else the newest known release.
@@ -45,7 +46,7 @@ impl Source {
 
 /// A program in an image.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Installed {
+pub(crate) struct InstalledCompanion {
     pub image: String,
     pub arch: Arch,
     pub version: Version,
@@ -64,7 +65,7 @@ pub(crate) fn path_of(product: Product) -> String {
     format!("/usr/local/bin/{}", product.command())
 }
 
-impl Supply<'_> {
+impl ProgramProvider<'_> {
     /// Finds a program on `PATH` or in the cache.
     pub(crate) fn local_companion(
         &self,
@@ -83,7 +84,7 @@ impl Supply<'_> {
         source: &Source,
         request: &EngineRequest,
         arch: Arch,
-    ) -> Result<Installed, CompanionError> {
+    ) -> Result<InstalledCompanion, CompanionError> {
         let context = self.context(arch);
         let mut local = source.binary.clone();
         if local.is_none() && source.version.is_none() {
@@ -112,7 +113,7 @@ impl Supply<'_> {
                 format!("is {product} {found}, but Nomad needs {oldest} or later")
             }
             (Ok(version), _) => {
-                return Ok(Installed {
+                return Ok(InstalledCompanion {
                     image,
                     arch,
                     version,

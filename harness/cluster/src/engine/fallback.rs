@@ -6,8 +6,8 @@ use std::path::Path;
 use rehearse_nomad::spec::{Arch, Pull};
 
 use super::assembly::{self, BUILT_IN};
-use super::gateway::Gateway;
-use super::{EngineContext, EngineError, Supply, image};
+use super::gateway::PackageGateway;
+use super::{EngineContext, EngineError, ProgramProvider, image};
 use crate::docker::ImageFacts;
 use crate::docker::archive::ImageRecipe;
 
@@ -44,8 +44,8 @@ pub(super) async fn base(
 async fn with_usual_programs(context: &EngineContext<'_>) -> Option<ImageFacts> {
     let script =
         "apt-get update; apt-get install -y --no-install-recommends curl jq openssl procps unzip";
-    let gateway = Gateway::new(&[], None, &context.environment.cache_root).ok()?;
-    let supply = Supply::new(context.environment, context.docker, context.progress);
+    let gateway = PackageGateway::new(&[], None, &context.environment.cache_root).ok()?;
+    let supply = ProgramProvider::new(context.environment, context.docker, context.progress);
     let run = uuid::Uuid::new_v4().simple().to_string();
     match supply
         .with_packages(IMAGE, context.arch, script, &gateway, &run)

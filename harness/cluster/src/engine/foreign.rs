@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Arch;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{EngineContext, EngineError, assembly};
-use crate::progress::Progress;
+use crate::progress::ProgressReporter;
 
 /// The script, in a source tree.
 const SCRIPT: &str = "ci/build-static.sh";
@@ -74,7 +74,11 @@ fn source_tree(program: &Path) -> Option<PathBuf> {
 }
 
 /// Builds the program and reports its progress. If it is up to date, this takes no time.
-async fn build(arch: Arch, tree: &Path, progress: &Progress) -> Result<PathBuf, EngineError> {
+async fn build(
+    arch: Arch,
+    tree: &Path,
+    progress: &ProgressReporter,
+) -> Result<PathBuf, EngineError> {
     let failed = |reason: String| EngineError::NoSimulator { arch, reason };
     let mut script = tokio::process::Command::new(tree.join(SCRIPT))
         .arg(arch.to_string())
@@ -127,7 +131,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;
-    use crate::progress::Event;
+    use crate::progress::ProgressEvent;
 
     fn tree(script: &str) -> tempfile::TempDir {
         let tree = tempfile::tempdir().expect("a folder");
@@ -141,11 +145,12 @@ mod tests {
         tree
     }
 
-    async fn run_build(script: &str) -> (Result<PathBuf, EngineError>, Vec<Event>) {
+    async fn run_build(script: &str) -> (Result<PathBuf, EngineError>, Vec<ProgressEvent>) {
         let tree = tree(script);
         let events = std::sync::Arc::new(std::sync::Mutex::new(Vec::new()));
         let listener = std::sync::Arc::clone(&events);
-        let progress = Progress::new(move |event| listener.lock().expect("unpoisoned").push(event));
+        let progress =
+            ProgressReporter::new(move |event| listener.lock().expect("unpoisoned").push(event));
         let outcome = build(Arch::S390x, tree.path(), &progress).await;
         let events = events.lock().expect("unpoisoned").clone();
         (outcome, events)
@@ -160,7 +165,10 @@ mod tests {
             path.ends_with("target/static/s390x/rehearse-agent"),
             "{path:?}"
         );
-        assert_eq!(events, [Event::Note("building for s390x".to_owned())]);
+        assert_eq!(
+            events,
+            [ProgressEvent::Note("building for s390x".to_owned())]
+        );
     }
 
     #[tokio::test]

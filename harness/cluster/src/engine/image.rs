@@ -6,16 +6,16 @@ use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
 use super::images::{self, ImageCache, ImageRecord};
-use super::{EngineContext, EngineError, EngineRequest, Program, binary, simulator};
-use crate::docker::archive::{Content, ImageRecipe, downloaded_text};
+use super::{AgentProgram, EngineContext, EngineError, EngineRequest, binary, simulator};
+use crate::docker::archive::{ArchiveContent, ImageRecipe, downloaded_text};
 use crate::docker::{ContainerPlan, DockerErrorKind, ImageFacts, labels, run_and_remove};
-use crate::progress::Event;
+use crate::progress::ProgressEvent;
 
 /// Provides the image that was given.
 pub(super) async fn provide(
     context: &EngineContext<'_>,
     request: &EngineRequest,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     let reference = request.image.as_deref().ok_or(EngineError::NoImage)?;
     let image = get_image(context, reference).await?;
     let memory = ImageCache::of(context);
@@ -37,12 +37,12 @@ pub(super) async fn provide(
     let tools = with_tools.is_some();
     // Use the ID: the same name may refer to another image for another architecture.
     let image = with_tools.unwrap_or(image.id);
-    Ok(Program {
+    Ok(AgentProgram {
         tools,
         // HashiCorp's entry point prints a warning and sleeps. Agents do not use it, but other tools
         // that wrap it may.
         env: vec!["NOMAD_SKIP_DOCKER_IMAGE_WARN=1".to_owned()],
-        ..Program::new("image", version, image, "nomad", "an image was given")
+        ..AgentProgram::new("image", version, image, "nomad", "an image was given")
     })
 }
 
@@ -118,7 +118,7 @@ pub(super) async fn add_user(
             .lines()
             .chain([assembly::ACCOUNT])
             .map(|line| format!("{line}\n"));
-        recipe.file(ACCOUNTS, 0o644, Content::Text(lines.collect()));
+        recipe.file(ACCOUNTS, 0o644, ArchiveContent::Text(lines.collect()));
     }
     Ok(())
 }
@@ -146,7 +146,7 @@ pub(super) async fn built_in_runs(
 }
 
 async fn pull(context: &EngineContext<'_>, reference: &str) -> Result<ImageFacts, EngineError> {
-    context.progress.report(Event::Image {
+    context.progress.report(ProgressEvent::Image {
         name: reference.to_owned(),
         bytes: None,
     });

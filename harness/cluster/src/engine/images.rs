@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{EngineContext, EngineError};
 use crate::docker::archive::{ImageArchive, ImageRecipe};
 use crate::docker::{LayerPlan, labels};
-use crate::progress::Event;
+use crate::progress::ProgressEvent;
 
 /// How many images are remembered. Older ones are made again.
 const REMEMBERED_MAX: usize = 64;
@@ -129,7 +129,7 @@ async fn is_there(context: &EngineContext<'_>, name: &str) -> Result<bool, Engin
 
 async fn load(context: &EngineContext<'_>, archive: ImageArchive) -> Result<(), EngineError> {
     let name = archive.name().to_owned();
-    context.progress.report(Event::Image {
+    context.progress.report(ProgressEvent::Image {
         name: name.clone(),
         bytes: Some(archive.size()),
     });

@@ -43,14 +43,15 @@ use rehearse_nomad::time_scale::TimeScale;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::docker::DockerEngine;
-use crate::progress::{Event, Progress};
+use crate::docker::AgentRuntime;
+use crate::progress::{ProgressEvent, ProgressReporter};
 
 #[doc(hidden)]
 pub use choice::take_annotation;
 
 pub use self::error::EngineError;
 
+pub use crate::compat::in_engine::*;
 pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};
 pub use cloud::asks_aws;
 pub use elf::ElfError;
@@ -58,7 +59,7 @@ pub use license::{License, LicenseError, license};
 pub(crate) use next::next_of;
 #[doc(hidden)]
 pub use next::unsupported as unsupported_upgrade;
-pub use next::{Next, provide_next};
+pub use next::{UpgradeProgram, provide_next};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;
 #[doc(hidden)]
@@ -216,7 +217,7 @@ impl EngineRequest {
 
 /// The agents' program, ready to run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Program {
+pub struct AgentProgram {
     /// Its kind and version, as shown in every output.
     pub info: EngineInfo,
     /// The version of its configuration and API.
@@ -233,7 +234,7 @@ pub struct Program {
     pub reason: String,
 }
 
-impl Program {
+impl AgentProgram {
     /// Returns a real Nomad at this path of an image that has the built-in program, too.
     fn new(kind: &str, version: Version, image: String, path: &str, reason: &str) -> Self {
         Self {
@@ -259,8 +260,8 @@ impl Program {
 pub(crate) struct EngineContext<'a> {
     pub(crate) arch: Arch,
     pub(crate) environment: &'a Environment,
-    pub(crate) docker: &'a dyn DockerEngine,
-    pub(crate) progress: &'a Progress,
+    pub(crate) docker: &'a dyn AgentRuntime,
+    pub(crate) progress: &'a ProgressReporter,
     pull: Pull,
     timeout: Option<Duration>,
     why_newer: Option<&'a str>,
@@ -268,17 +269,17 @@ pub(crate) struct EngineContext<'a> {
 }
 
 impl EngineContext<'_> {
-    fn report_download(&self, download: release::Progress) {
+    fn report_download(&self, download: release::DownloadProgress) {
         let (received, total) = (download.received, download.total);
         self.progress.report(match download.stage {
-            release::Stage::Waiting => Event::Note(
+            release::DownloadStage::Waiting => ProgressEvent::Note(
                 "another process is downloading this release; waiting for it".to_owned(),
             ),
-            release::Stage::Downloading => Event::Download { received, total },
-            release::Stage::Unpacking => {
-                Event::Note("checking and unpacking the download".to_owned())
+            release::DownloadStage::Downloading => ProgressEvent::Download { received, total },
+            release::DownloadStage::Unpacking => {
+                ProgressEvent::Note("checking and unpacking the download".to_owned())
             }
-            release::Stage::Verifying => return,
+            release::DownloadStage::Verifying => return,
         });
     }
 
@@ -289,10 +290,10 @@ impl EngineContext<'_> {
 
 /// Provides programs and images, within what the user allows.
 #[non_exhaustive]
-pub struct Supply<'a> {
+pub struct ProgramProvider<'a> {
     environment: &'a Environment,
-    docker: &'a dyn DockerEngine,
-    progress: &'a Progress,
+    docker: &'a dyn AgentRuntime,
+    progress: &'a ProgressReporter,
     /// Whether an image may be pulled that the user did not name.
     pub pull: Pull,
     /// Raises the time limits for programs of this machine.
@@ -303,12 +304,12 @@ pub struct Supply<'a> {
     pub(crate) client_archs: BTreeSet<Arch>,
 }
 
-impl<'a> Supply<'a> {
+impl<'a> ProgramProvider<'a> {
     #[must_use]
     pub fn new(
         environment: &'a Environment,
-        docker: &'a dyn DockerEngine,
-        progress: &'a Progress,
+        docker: &'a dyn AgentRuntime,
+        progress: &'a ProgressReporter,
     ) -> Self {
         Self {
             environment,
@@ -339,7 +340,7 @@ impl<'a> Supply<'a> {
         &self,
         request: &EngineRequest,
         arch: Arch,
-    ) -> Result<Program, EngineError> {
+    ) -> Result<AgentProgram, EngineError> {
         let (context, progress) = (self.context(arch), self.progress);
         if context.docker.processes().is_some()
             && let Some(what) = needs_containers(request, arch)
@@ -360,7 +361,7 @@ impl<'a> Supply<'a> {
             (EngineKind::Image, None) => image::provide(&context, request).await,
             (EngineKind::Auto, None) => choice::choose(&context, request).await,
         }?;
-        progress.report(Event::Engine {
+        progress.report(ProgressEvent::Engine {
             label: program.info.label(),
             arch,
             reason: program.reason.clone(),
@@ -380,7 +381,7 @@ impl<'a> Supply<'a> {
         &self,
         request: &EngineRequest,
         archs: &BTreeSet<Arch>,
-    ) -> Result<BTreeMap<Arch, Program>, EngineError> {
+    ) -> Result<BTreeMap<Arch, AgentProgram>, EngineError> {
         let mut programs = BTreeMap::new();
         for arch in archs {
             programs.insert(*arch, self.provide(request, *arch).await?);
@@ -406,10 +407,10 @@ pub async fn provide(
     request: &EngineRequest,
     arch: Arch,
     environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
-) -> Result<Program, EngineError> {
-    Supply::new(environment, docker, progress)
+    docker: &dyn AgentRuntime,
+    progress: &ProgressReporter,
+) -> Result<AgentProgram, EngineError> {
+    ProgramProvider::new(environment, docker, progress)
         .provide(request, arch)
         .await
 }
@@ -427,14 +428,14 @@ fn needs_containers(request: &EngineRequest, arch: Arch) -> Option<String> {
 }
 
 /// Reports that a version is untested, or why it should be avoided.
-fn report_version(version: &Version, progress: &Progress) {
+fn report_version(version: &Version, progress: &ProgressReporter) {
     if !TESTED.contains(version) {
         progress.note(tested_text(version));
     }
     report_cautions(version, progress);
 }
 
-fn report_cautions(version: &Version, progress: &Progress) {
+fn report_cautions(version: &Version, progress: &ProgressReporter) {
     for caution in rehearse_nomad::advisories::cautions(version) {
         progress.note(caution);
     }
@@ -449,10 +450,10 @@ pub async fn provide_each(
     request: &EngineRequest,
     archs: &BTreeSet<Arch>,
     environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
-) -> Result<BTreeMap<Arch, Program>, EngineError> {
-    Supply::new(environment, docker, progress)
+    docker: &dyn AgentRuntime,
+    progress: &ProgressReporter,
+) -> Result<BTreeMap<Arch, AgentProgram>, EngineError> {
+    ProgramProvider::new(environment, docker, progress)
         .provide_each(request, archs)
         .await
 }

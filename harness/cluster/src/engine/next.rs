@@ -11,17 +11,17 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use super::{EngineError, EngineKind, EngineRequest, Program, Supply, release};
-use crate::docker::DockerEngine;
-use crate::progress::Progress;
+use super::{AgentProgram, EngineError, EngineKind, EngineRequest, ProgramProvider, release};
+use crate::docker::AgentRuntime;
+use crate::progress::ProgressReporter;
 
 /// The program for an upgrade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Next {
+pub struct UpgradeProgram {
     /// The version that upgraded agents report.
     pub version: Version,
     /// The programs for each architecture of the cluster.
-    pub programs: BTreeMap<Arch, Program>,
+    pub programs: BTreeMap<Arch, AgentProgram>,
 }
 
 /// Provides the program that agents with the programs `now` can be upgraded to; `None` if none was
@@ -31,20 +31,25 @@ pub struct Next {
 /// [`EngineError`].
 pub async fn provide_next(
     request: &EngineRequest,
-    now: &BTreeMap<Arch, Program>,
+    now: &BTreeMap<Arch, AgentProgram>,
     environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
-) -> Result<Option<Next>, EngineError> {
-    next_of(&Supply::new(environment, docker, progress), request, now).await
+    docker: &dyn AgentRuntime,
+    progress: &ProgressReporter,
+) -> Result<Option<UpgradeProgram>, EngineError> {
+    next_of(
+        &ProgramProvider::new(environment, docker, progress),
+        request,
+        now,
+    )
+    .await
 }
 
 /// See [`provide_next`].
 pub(crate) async fn next_of(
-    supply: &Supply<'_>,
+    supply: &ProgramProvider<'_>,
     request: &EngineRequest,
-    now: &BTreeMap<Arch, Program>,
-) -> Result<Option<Next>, EngineError> {
+    now: &BTreeMap<Arch, AgentProgram>,
+) -> Result<Option<UpgradeProgram>, EngineError> {
     let requested = request.upgrade_to.as_deref();
     let Some((arch, first)) = now.first_key_value() else {
         return Ok(None);
@@ -67,13 +72,13 @@ pub(crate) async fn next_of(
                 rehearse_jobspec::version::ANNOUNCED
             ));
         }
-        Next { version, programs }
+        UpgradeProgram { version, programs }
     } else if let Some(requested) = requested {
         let archs = now.keys().copied().collect();
         let other = request_for(request, first, &archs, requested);
         let programs = supply.provide_each(&other, &archs).await?;
         let version = programs[arch].version.clone();
-        Next { version, programs }
+        UpgradeProgram { version, programs }
     } else {
         return Ok(None);
     };
@@ -86,7 +91,7 @@ pub(crate) async fn next_of(
 /// Returns the request for another version of the same kind of program.
 fn request_for(
     request: &EngineRequest,
-    now: &Program,
+    now: &AgentProgram,
     archs: &BTreeSet<Arch>,
     requested: &str,
 ) -> EngineRequest {

@@ -6,8 +6,8 @@ use futures::TryStreamExt as _;
 use rehearse_nomad::spec::{Arch, Pull};
 use sha2::{Digest as _, Sha256};
 
-use super::gateway::Gateway;
-use super::{EngineError, Supply, image, images};
+use super::gateway::PackageGateway;
+use super::{EngineError, ProgramProvider, image, images};
 use crate::docker::{ContainerPlan, DockerError, LayerPlan, labels};
 
 const BEFORE: &str = r#"until [ -e /rehearse/door/ready ]; do sleep 0.1; done
@@ -32,14 +32,14 @@ pub enum PackagesError {
     Docker(#[from] DockerError),
 }
 
-impl Supply<'_> {
+impl ProgramProvider<'_> {
     /// Returns the image that `script` makes of `base`. It is built only once. `run` labels the container.
     pub async fn with_packages(
         &self,
         base: &str,
         arch: Arch,
         script: &str,
-        gateway: &Gateway,
+        gateway: &PackageGateway,
         run: &str,
     ) -> Result<String, PackagesError> {
         let context = self.context(arch);
@@ -96,7 +96,7 @@ impl Supply<'_> {
         &self,
         id: &str,
         layer: &LayerPlan,
-        gateway: &Gateway,
+        gateway: &PackageGateway,
     ) -> Result<(), PackagesError> {
         let missed = Mutex::default();
         self.docker.start_container(id).await?;

@@ -10,8 +10,8 @@ use semver::Version;
 
 use super::assembly::{self, BUILT_IN};
 use super::{
-    EngineContext, EngineError, EngineRequest, Program, fallback, foreign, image, images, release,
-    userland,
+    AgentProgram, EngineContext, EngineError, EngineRequest, fallback, foreign, image, images,
+    release, userland,
 };
 use crate::docker::archive::ImageRecipe;
 
@@ -20,7 +20,7 @@ pub(super) async fn provide(
     context: &EngineContext<'_>,
     request: &EngineRequest,
     reason: &str,
-) -> Result<Program, EngineError> {
+) -> Result<AgentProgram, EngineError> {
     let (version, notes) = simulated_version(request);
     for note in notes {
         context.progress.note(note);
@@ -31,11 +31,11 @@ pub(super) async fn provide(
         Some(_) => program.display().to_string(),
         None => make_image(context, &program, request).await?,
     };
-    let mut program = Program::new("simulator", version, image, BUILT_IN, reason);
+    let mut program = AgentProgram::new("simulator", version, image, BUILT_IN, reason);
     program.info.simulated = true;
     program.info.time_scale = request.time_scale;
     program.info.planted = request.plant.clone();
-    Ok(Program { env, ..program })
+    Ok(AgentProgram { env, ..program })
 }
 
 /// Makes the agents' image and returns its name.

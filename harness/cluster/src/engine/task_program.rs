@@ -5,10 +5,10 @@ use std::path::Path;
 use rehearse_nomad::spec::Arch;
 use sha2::{Digest as _, Sha256};
 
-use super::{EngineError, Supply, assembly, images, userland};
+use super::{EngineError, ProgramProvider, assembly, images, userland};
 use crate::docker::archive;
 
-impl Supply<'_> {
+impl ProgramProvider<'_> {
     /// Returns the name of an image that has the program at the path `at`, its libraries, and the usual tools.
     pub(crate) async fn task_image(
         &self,

@@ -5,7 +5,9 @@ use super::*;
 use crate::docker::fake::FakeDocker;
 
 /// Requests a program. Returns it and the calls to Docker.
-async fn request_program(request: &EngineRequest) -> (Result<Program, EngineError>, Vec<String>) {
+async fn request_program(
+    request: &EngineRequest,
+) -> (Result<AgentProgram, EngineError>, Vec<String>) {
     let docker = FakeDocker::new();
     let cache = tempfile::tempdir().unwrap();
     let environment = Environment {
@@ -20,7 +22,7 @@ async fn request_program(request: &EngineRequest) -> (Result<Program, EngineErro
         ),
         ..Environment::default()
     };
-    let silent = Progress::silent();
+    let silent = ProgressReporter::silent();
     let program = provide(request, Arch::Amd64, &environment, &docker, &silent).await;
     (program, docker.with(|state| state.calls.clone()))
 }

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use rehearse_nomad::spec::Arch;
 
 use super::{EngineContext, assembly, shim};
-use crate::docker::archive::{Content, ImageRecipe};
+use crate::docker::archive::{ArchiveContent, ImageRecipe};
 
 /// Programs that scripts expect: those of POSIX, and others that every distribution has.
 pub(super) const PROGRAMS: &[&str] = &[
@@ -123,7 +123,7 @@ pub(super) fn add(recipe: &mut ImageRecipe, context: &EngineContext<'_>) {
 /// Adds the programs that are short shell scripts.
 pub(super) fn add_scripts(recipe: &mut ImageRecipe) {
     for (name, text) in SCRIPTS {
-        let content = Content::Text((*text).to_owned());
+        let content = ArchiveContent::Text((*text).to_owned());
         recipe.file(&format!("{BIN}/{name}"), 0o755, content);
     }
 }

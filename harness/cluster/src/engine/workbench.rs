@@ -5,12 +5,12 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 
 use super::{
-    EngineContext, EngineError, EngineKind, EngineRequest, Supply, assembly, binary, fallback,
-    image, images, userland,
+    EngineContext, EngineError, EngineKind, EngineRequest, ProgramProvider, assembly, binary,
+    fallback, image, images, userland,
 };
-use crate::docker::DockerEngine;
-use crate::docker::archive::{Content, ImageRecipe};
-use crate::progress::Progress;
+use crate::docker::AgentRuntime;
+use crate::docker::archive::{ArchiveContent, ImageRecipe};
+use crate::progress::ProgressReporter;
 
 /// Folders that every distribution has, and that scripts write to.
 const FOLDERS: &[&str] = &[
@@ -171,15 +171,15 @@ pub async fn workbench(
     base: Option<&str>,
     arch: Arch,
     environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
+    docker: &dyn AgentRuntime,
+    progress: &ProgressReporter,
 ) -> Result<String, EngineError> {
-    Supply::new(environment, docker, progress)
+    ProgramProvider::new(environment, docker, progress)
         .workbench(base, arch)
         .await
 }
 
-impl Supply<'_> {
+impl ProgramProvider<'_> {
     /// See [`workbench`].
     pub async fn workbench(&self, base: Option<&str>, arch: Arch) -> Result<String, EngineError> {
         let context = self.context(arch);
@@ -251,14 +251,22 @@ fn usual_files(arch: Arch) -> ImageRecipe {
         users += &format!("{name}:x:{id}:{id}::/home/{name}:/bin/bash\n");
         groups += &format!("{name}:x:{id}:\n");
     }
-    recipe.file("/etc/passwd", 0o644, Content::Text(users + SYSTEM_USERS));
-    recipe.file("/etc/group", 0o644, Content::Text(groups + SYSTEM_GROUPS));
+    recipe.file(
+        "/etc/passwd",
+        0o644,
+        ArchiveContent::Text(users + SYSTEM_USERS),
+    );
+    recipe.file(
+        "/etc/group",
+        0o644,
+        ArchiveContent::Text(groups + SYSTEM_GROUPS),
+    );
     for (name, id) in USERS {
         recipe.folder(&format!("/home/{name}"), 0o755, *id);
         recipe.folder(&format!("/home/{name}/.ssh"), 0o700, *id);
     }
     for file in FILES {
-        recipe.file(file, 0o644, Content::Text(String::new()));
+        recipe.file(file, 0o644, ArchiveContent::Text(String::new()));
     }
     for (file, text) in [
         (
@@ -271,7 +279,7 @@ fn usual_files(arch: Arch) -> ImageRecipe {
         ("/rehearse/workbench", ""),
         ("/etc/timezone", "Etc/UTC\n"),
     ] {
-        recipe.file(file, 0o644, Content::Text(text.to_owned()));
+        recipe.file(file, 0o644, ArchiveContent::Text(text.to_owned()));
     }
     assembly::set_origin(&mut recipe, "workbench", &[]);
     recipe

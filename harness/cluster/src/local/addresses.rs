@@ -6,13 +6,13 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use rehearse_nomad::agent_config::{self, DATA_DIR, Secrets};
+use rehearse_nomad::agent_config::{self, DATA_DIR, ServerSecrets};
 use rehearse_nomad::spec::{AgentName, AgentPlan, RPC_PORT, Role, other_address};
 use rehearse_tools::cloud::Endpoint;
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::certificates::PaperError;
 use super::plan::{FilesError, config_path};
 use crate::docker::DockerErrorKind;
@@ -32,7 +32,7 @@ impl Moved {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Gives servers their second addresses and, if `renamed`, new names. Writes the configuration of all agents.
     pub(super) async fn move_servers(
         &self,
@@ -80,7 +80,7 @@ impl DockerCluster {
             }
         }
         let gossip_key = self.folder.read_gossip_key()?;
-        let secrets = Secrets {
+        let secrets = ServerSecrets {
             gossip_key: &gossip_key,
             replication_token: None,
         };

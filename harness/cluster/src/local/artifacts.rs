@@ -3,17 +3,17 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_tools::artifacts::{FOLDER, PORT, READY};
 use reqwest::Url;
 use reqwest::redirect::Policy;
 use sha2::{Digest as _, Sha256};
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::tool::log_end;
-use crate::docker::{Attachment, ContainerPlan, archive, labels};
+use crate::docker::{ContainerPlan, NetworkAttachment, archive, labels};
 use crate::engine::AGENT_USER;
-use crate::engine::release::Fetcher;
+use crate::engine::release::ReleaseClient;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -51,7 +51,7 @@ fn set_query(url: &mut Url, pairs: &[(String, String)]) {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Downloads the source of an artifact, and returns the source at which clients find it. Returns `None` for a kind of
     /// source that only Nomad can get.
     #[doc(hidden)]
@@ -59,7 +59,8 @@ impl DockerCluster {
         let Some((url, options)) = parse(source) else {
             return Ok(None);
         };
-        let fetcher = Fetcher::with_redirects(ANSWERS_WITHIN, ANSWERS_WITHIN, Policy::default)?;
+        let fetcher =
+            ReleaseClient::with_redirects(ANSWERS_WITHIN, ANSWERS_WITHIN, Policy::default)?;
         let content = fetcher.get_small(url.as_str(), BYTES_MAX).await?;
         // Other users of this machine can reach the server, but cannot guess this.
         let key = hex::encode(Sha256::digest(format!("{} {url}", self.record.run)));
@@ -89,7 +90,7 @@ impl DockerCluster {
             let mut of_cluster = self.common_of(&self.agents[0].name).await?.labels;
             of_cluster.retain(|key, _| ![labels::AGENT, labels::ENGINE].contains(&key.as_str()));
             let plan = ContainerPlan {
-                network: Attachment::Network {
+                network: NetworkAttachment::Network {
                     id: self.network().await?,
                     address: self.record.subnet.responder(),
                     link_local: None,
@@ -102,8 +103,8 @@ impl DockerCluster {
         let what = "the server for artifacts";
         eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
             match log_end(self.docker.as_ref(), &name).await {
-                log if log.contains(READY) => Look::Done(()),
-                log => Look::NotYet(log),
+                log if log.contains(READY) => PollOutcome::Done(()),
+                log => PollOutcome::NotYet(log),
             }
         })
         .await?;

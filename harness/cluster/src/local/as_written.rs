@@ -12,7 +12,7 @@ use rehearse_nomad::companion::Product;
 use rehearse_nomad::poll::rest;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, ExecOutput, Target as _};
-use rehearse_nomad::tls::{Authority, Pair};
+use rehearse_nomad::tls::{CertificateAndKey, CertificateAuthority};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use serde::{Deserialize, Serialize};
@@ -20,8 +20,8 @@ use x509_parser::prelude::{FromDer as _, GeneralName, X509Certificate};
 
 use super::companions::container_of;
 use super::tool::last_lines;
-use super::{DockerCluster, Record, UpError};
-use crate::docker::{DockerEngine, DockerError};
+use super::{ClusterRecord, LocalCluster, UpError};
+use crate::docker::{AgentRuntime, DockerError};
 use crate::engine::companion::path_of;
 
 pub use super::bring_up::error::blocking_rule;
@@ -38,14 +38,14 @@ const LOG_LINES: usize = 5000;
 const READ_LOGS_AGAIN: Duration = Duration::from_secs(1);
 
 /// The machines of a configuration, after their user data has run.
-pub trait Machines: Send + Sync {
+pub trait AdoptedMachines: Send + Sync {
     /// Returns their files, once addresses and program are known. The secrets are for those that only AWS knows.
     fn prepare(
         &self,
-        record: &Record,
-        authority: &Authority,
+        record: &ClusterRecord,
+        authority: &CertificateAuthority,
         gossip_key: &str,
-    ) -> Result<Prepared, FilesError>;
+    ) -> Result<PreparedAgents, FilesError>;
 
     /// Returns whether their own Consul agents run, too.
     fn need_consul(&self) -> bool;
@@ -55,11 +55,11 @@ pub trait Machines: Send + Sync {
 }
 
 #[derive(Default)]
-pub struct Prepared {
+pub struct PreparedAgents {
     pub agents: BTreeMap<AgentName, OwnAgent>,
     /// The authority, and a certificate that the agents accept.
-    pub certificates: Option<(String, Pair)>,
-    pub access: Access,
+    pub certificates: Option<(String, CertificateAndKey)>,
+    pub access: AdoptedClusterAccess,
 }
 
 pub struct OwnAgent {
@@ -82,7 +82,7 @@ pub struct OwnConsul {
 
 /// How to get into the cluster. It is stored in the cluster's folder.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Access {
+pub struct AdoptedClusterAccess {
     pub has_acls: bool,
     /// For each agent that serves HTTPS, a name in its certificate.
     pub tls_names: BTreeMap<AgentName, String>,
@@ -119,7 +119,7 @@ fn is_domain(name: &str) -> bool {
     })
 }
 
-impl Access {
+impl AdoptedClusterAccess {
     /// Returns the client for an agent at this address.
     pub(super) fn api(
         &self,
@@ -135,9 +135,9 @@ impl Access {
     }
 }
 
-impl Prepared {
+impl PreparedAgents {
     /// Returns the certificates, unless no client can be made of them. The agents will say what is wrong with them.
-    pub(super) fn usable_certificates(&self) -> Option<&(String, Pair)> {
+    pub(super) fn usable_certificates(&self) -> Option<&(String, CertificateAndKey)> {
         self.certificates.as_ref().filter(|(authority, pair)| {
             Api::new(ApiConfig {
                 addr: "https://127.0.0.1".to_owned(),
@@ -152,8 +152,8 @@ impl Prepared {
 }
 
 pub(super) async fn logs(
-    docker: &dyn DockerEngine,
-    record: &Record,
+    docker: &dyn AgentRuntime,
+    record: &ClusterRecord,
 ) -> BTreeMap<AgentName, String> {
     let logs = record.agents.iter().map(|agent| async {
         (
@@ -164,11 +164,11 @@ pub(super) async fn logs(
     join_all(logs).await.into_iter().collect()
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns how to get into the cluster, if its agents run with their own files.
     #[doc(hidden)]
     #[must_use]
-    pub fn as_written(&self) -> Option<&Access> {
+    pub fn as_written(&self) -> Option<&AdoptedClusterAccess> {
         self.as_written.as_ref()
     }
 
@@ -242,7 +242,7 @@ impl DockerCluster {
 
     /// Records that only the logs showed that the cluster came up.
     pub(super) fn note_judged_by_logs(&self) -> Result<(), UpError> {
-        let access = Access {
+        let access = AdoptedClusterAccess {
             is_judged_by_logs: true,
             ..self.as_written.clone().unwrap_or_default()
         };

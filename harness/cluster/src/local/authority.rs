@@ -4,10 +4,10 @@ use rehearse_nomad::agent_config::{CONFIG_DIR, TLS_DIR};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, CertificateKind, Signer, Target as _};
-use rehearse_nomad::tls::{Authority, CA_FILE};
+use rehearse_nomad::tls::{CA_FILE, CertificateAuthority};
 use time::OffsetDateTime;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::certificates::PaperError;
 
 /// The authority could not be replaced.
@@ -21,7 +21,7 @@ pub enum AuthorityError {
     Api(#[from] ApiError),
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the authority for this kind of certificate, with a certificate for callers.
     pub(super) fn signer_of(&self, kind: CertificateKind) -> Result<Signer, PaperError> {
         let authority = self.authority_for(kind)?;
@@ -49,7 +49,7 @@ impl DockerCluster {
         }
         let region = &self.record.spec.region;
         let now = OffsetDateTime::now_utc();
-        let reopened = Authority::reopen(region, authority.clone(), now);
+        let reopened = CertificateAuthority::reopen(region, authority.clone(), now);
         let reopened = reopened.map_err(PaperError::from)?;
         let key = self.folder.read_gossip_key().map_err(PaperError::from)?;
         let written = self.folder.write_secrets(region, &reopened, caller, &key);

@@ -3,15 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::agent_config::{self, DATA_DIR, Secrets};
+use rehearse_nomad::agent_config::{self, DATA_DIR, ServerSecrets};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
 use rehearse_nomad::target::CertificateKind;
-use rehearse_nomad::tls::{self, Authority, Pair};
+use rehearse_nomad::tls::{self, CertificateAndKey, CertificateAuthority};
 use time::{Duration, OffsetDateTime};
 
-use super::DockerCluster;
-use super::folder::FolderError;
+use super::LocalCluster;
+use super::folder::ClusterFolderError;
 use super::plan::{FilesError, config_path, leaf_files};
 use crate::docker::{DockerError, archive};
 use crate::engine::AGENT_USER;
@@ -27,7 +27,7 @@ pub enum PaperError {
     Made(#[from] FilesError),
     /// The cluster's folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// The Docker engine refused a request.
     #[error(transparent)]
     Docker(#[from] DockerError),
@@ -39,22 +39,28 @@ impl From<tls::TlsError> for PaperError {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns an authority that signs certificates of this kind.
-    pub(super) fn authority_for(&self, kind: CertificateKind) -> Result<Authority, PaperError> {
+    pub(super) fn authority_for(
+        &self,
+        kind: CertificateKind,
+    ) -> Result<CertificateAuthority, PaperError> {
         let region = self.record.spec.region.as_str();
         let now = OffsetDateTime::now_utc();
         let (region, now) = match kind {
-            CertificateKind::Foreign => return Ok(Authority::new(region, now)?),
+            CertificateKind::Foreign => return Ok(CertificateAuthority::new(region, now)?),
             CertificateKind::Own => (region, now),
             CertificateKind::Expired => (region, now - EXPIRED_SINCE),
             CertificateKind::OtherRegion => ("elsewhere", now),
         };
         let own = self.folder.read_authority()?;
-        Ok(Authority::reopen(region, own, now)?)
+        Ok(CertificateAuthority::reopen(region, own, now)?)
     }
 
-    pub(super) fn caller_leaf(&self, kind: CertificateKind) -> Result<Pair, PaperError> {
+    pub(super) fn caller_leaf(
+        &self,
+        kind: CertificateKind,
+    ) -> Result<CertificateAndKey, PaperError> {
         Ok(self.authority_for(kind)?.cli_leaf()?)
     }
 
@@ -85,7 +91,7 @@ impl DockerCluster {
         };
         let own = self.plan(agent);
         let token = self.replication_token(own)?;
-        let secrets = Secrets {
+        let secrets = ServerSecrets {
             gossip_key: key,
             replication_token: token.as_ref().map(Token::secret),
         };
@@ -132,7 +138,7 @@ impl DockerCluster {
     pub(super) fn replication_token(
         &self,
         agent: &AgentPlan,
-    ) -> Result<Option<Token>, FolderError> {
+    ) -> Result<Option<Token>, ClusterFolderError> {
         let further = agent.region.is_some() && agent.role == Role::Server;
         further.then(|| self.folder.read_token()).transpose()
     }

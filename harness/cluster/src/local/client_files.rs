@@ -1,11 +1,10 @@
 //! Copies files of this machine to the clients. The originals are only read.
 
-use std::fs;
-use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
+use std::{fs, io};
 
-use super::DockerCluster;
+use super::LocalCluster;
 use crate::engine::AGENT_USER;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
@@ -13,7 +12,7 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 /// The copy is made in memory.
 const BYTES_MAX: u64 = 1 << 30;
 
-impl DockerCluster {
+impl LocalCluster {
     /// Copies a file or a folder to this path of all clients. With `is_shared`, any user of a container may change the
     /// copy. Otherwise, only the agent's user has access.
     #[doc(hidden)]

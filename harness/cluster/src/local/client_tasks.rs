@@ -10,7 +10,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::ClientTask;
 use serde::Deserialize;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use crate::docker::{ContainerState, DockerError, DockerErrorKind};
 use crate::engine::{BUILT_IN, NOMAD};
 
@@ -19,7 +19,7 @@ type Error = Box<dyn std::error::Error + Send + Sync>;
 /// The output of the tool `client-state`.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Report {
+struct ClientStateOutput {
     state: State,
     /// In seconds since 1970, by process ID.
     process_starts: BTreeMap<u32, i64>,
@@ -47,12 +47,12 @@ struct Alloc {
     namespace: String,
     task_group: String,
     create_time: i64,
-    job: Job,
+    job: JobInClientState,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct Job {
+struct JobInClientState {
     #[serde(rename = "ID")]
     id: String,
     #[serde(rename = "ParentID")]
@@ -77,13 +77,13 @@ struct Task {
 #[derive(Default, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct StoredTask {
-    remote_state: Option<TaskState>,
+    remote_state: Option<TaskStateOnClient>,
     driver_state: Option<DriverState>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
-struct TaskState {
+struct TaskStateOnClient {
     events: Option<Vec<TaskEvent>>,
 }
 
@@ -96,7 +96,7 @@ struct DriverState {
     container_id: Option<String>,
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// See [`Target::client_tasks`](rehearse_nomad::target::Target::client_tasks).
     pub(super) async fn read_client_tasks(
         &self,
@@ -146,7 +146,7 @@ impl DockerCluster {
         Ok(Some(tasks))
     }
 
-    async fn read_client_state(&self, client: &AgentName) -> Result<Report, Error> {
+    async fn read_client_state(&self, client: &AgentName) -> Result<ClientStateOutput, Error> {
         const KEY: &str = "client.state_dir";
         let changes = self.changes().get(client).cloned().unwrap_or_default();
         let directory = match changes.get(KEY).or(self.record.spec.set.get(KEY)) {

@@ -2,10 +2,10 @@
 
 use rehearse_nomad::spec::AgentName;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use crate::docker::{DockerError, DockerErrorKind, archive};
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the text of the agent's configuration file, which contains the gossip key. The agent
     /// does not have to run.
     ///

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use async_trait::async_trait;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::finding::{Finding, Kind, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 use rehearse_nomad::poll::rest;
 use rehearse_nomad::spec::{AgentName, HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 use rehearse_nomad::target::{
@@ -17,7 +17,7 @@ use rehearse_nomad::target::{
 use semver::Version;
 use tokio::time::Instant;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::tool::ToolError;
 use crate::docker::{ContainerState, DockerError, DockerErrorKind, read_log};
 use crate::engine::AGENT_USER;
@@ -41,7 +41,7 @@ struct WrongState {
     expected: &'static str,
 }
 
-impl DockerCluster {
+impl LocalCluster {
     pub(super) fn failed<E>(
         &self,
         action: &'static str,
@@ -180,7 +180,7 @@ impl DockerCluster {
 }
 
 #[async_trait]
-impl Target for DockerCluster {
+impl Target for LocalCluster {
     fn name(&self) -> &str {
         &self.record.spec.name
     }
@@ -296,16 +296,16 @@ impl Target for DockerCluster {
         to_notes(&self.findings())
     }
 
-    fn findings(&self) -> Vec<Finding> {
+    fn findings(&self) -> Vec<RunFinding> {
         let mut findings = Vec::new();
         if let Some(adoption) = &self.record.spec.adoption {
             if self.as_written.is_some() {
-                findings.push(Kind::Note.with(format!(
+                findings.push(RunFindingKind::Note.with(format!(
                     "the agents run with the files that the user data of {} wrote",
                     adoption.source
                 )));
             } else {
-                findings.push(Kind::Note.with(adoption.note()));
+                findings.push(RunFindingKind::Note.with(adoption.note()));
                 let products = Vec::from_iter(self.companions().iter().map(|own| own.product));
                 findings.extend(rehearse_nomad::agent_config::originals::findings(
                     &adoption.agents,
@@ -314,10 +314,10 @@ impl Target for DockerCluster {
             }
         }
         if let Some(label) = self.companions_label() {
-            findings.push(Kind::Note.with(format!("with real {label}")));
+            findings.push(RunFindingKind::Note.with(format!("with real {label}")));
         }
         if self.has_snapshot() {
-            findings.push(Kind::Note.with(super::snapshot::NOTE));
+            findings.push(RunFindingKind::Note.with(super::snapshot::NOTE));
         }
         findings
     }

@@ -1,13 +1,16 @@
 //! A reaper inside a container is killed with that container, e.g. at the end of a CI job. So it has a deputy on the
 //! engine's machine, which removes the cluster when the reaper's connection ends.
 
-use super::Record;
+use super::ClusterRecord;
 use super::relay::{self, Error};
-use crate::docker::{ContainerPlan, DockerEngine, ExecStream, labels};
+use crate::docker::{AgentRuntime, ContainerPlan, ExecStream, labels};
 use crate::engine::BUILT_IN;
 
 /// Starts the deputy for a cluster that has a relay. It removes the cluster when the result is dropped.
-pub(crate) async fn start(docker: &dyn DockerEngine, record: &Record) -> Result<ExecStream, Error> {
+pub(crate) async fn start(
+    docker: &dyn AgentRuntime,
+    record: &ClusterRecord,
+) -> Result<ExecStream, Error> {
     let tools = record.tools.as_ref().ok_or("no image has the tools")?;
     let socket = docker.socket().ok_or("the engine's socket is unknown")?;
     let of_cluster = docker.container(&relay::name(record)).await?.labels;

@@ -5,10 +5,10 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
 use futures::StreamExt as _;
-use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::poll::{self, PollError, PollOutcome};
 use rehearse_nomad::target::Capability;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use crate::docker::labels;
 
 /// How long the command may take. An engine gives containers 15 s to end (`--shutdown-timeout`), and
@@ -52,7 +52,7 @@ pub enum RestartError {
     Silent(#[from] PollError),
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Allows scenarios to restart the engine with a shell command (`/bin/sh -c`). This stops all
     /// containers of the engine, including those of other users.
     pub fn allow_engine_restart(&mut self, command: String) {
@@ -101,8 +101,8 @@ impl DockerCluster {
         let what = "the Docker daemon responds";
         poll::eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
             match self.docker.facts().await {
-                Ok(_) => Look::Done(()),
-                Err(error) => Look::NotYet(error.with_source()),
+                Ok(_) => PollOutcome::Done(()),
+                Err(error) => PollOutcome::NotYet(error.with_source()),
             }
         })
         .await

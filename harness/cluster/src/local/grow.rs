@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
 use rehearse_nomad::target::{Capability, Target as _};
 
-use super::folder::{AgentRecord, Record};
-use super::{DockerCluster, plan, proxy};
+use super::folder::{AgentRecord, ClusterRecord};
+use super::{LocalCluster, plan, proxy};
 use crate::docker::labels;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
@@ -18,7 +18,7 @@ const SERVERS_MAX: usize = 9;
 /// Steps may add agents at the same time.
 static GROWING: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the cluster with all agents that were added.
     pub(super) fn latest(&self) -> &Self {
         self.grown.get().map_or(self, |grown| grown.latest())
@@ -91,7 +91,7 @@ impl DockerCluster {
 }
 
 /// Returns a new agent, and its position among the others.
-fn plan_one_more(record: &mut Record, role: Role) -> Result<(usize, AgentPlan), Error> {
+fn plan_one_more(record: &mut ClusterRecord, role: Role) -> Result<(usize, AgentPlan), Error> {
     let (subnet, mut spec) = (record.subnet, record.spec.clone());
     if role == Role::Server {
         // The record keeps the number of servers that form the cluster.

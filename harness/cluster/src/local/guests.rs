@@ -1,11 +1,11 @@
 //! Faults for a container of the user that has joined the cluster's network.
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::plan::network_name;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-impl DockerCluster {
+impl LocalCluster {
     pub(crate) fn network_for_guests(&self) -> Result<String, Error> {
         if self.docker.processes().is_some() {
             return Err("its agents are processes of this machine, not containers".into());

@@ -8,10 +8,10 @@ use futures::StreamExt as _;
 use rehearse_nomad::spec::{AgentName, FIRST_CLOSED_PORT};
 use rehearse_tools::docker::{BlockedEgress, CLIENT, CLOSED, WATCHES_EGRESS};
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::tool::ToolError;
 use crate::docker::{
-    Attachment, ContainerPlan, ContainerState, DockerError, Labels, labels, read_log,
+    ContainerPlan, ContainerState, DockerError, Labels, NetworkAttachment, labels, read_log,
 };
 use crate::engine::BUILT_IN;
 
@@ -105,7 +105,7 @@ fn allowed_hosts(labels: &Labels) -> Option<Vec<(String, Ipv4Addr)>> {
     Some(hosts.collect())
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Makes the container of a client wait until its way out is closed, if the cluster is a closed one.
     pub(super) fn wait_until_closed(&self, agent: &AgentName, plan: &mut ContainerPlan) {
         let Some(allowed) = allowed_hosts(&plan.labels) else {
@@ -157,7 +157,7 @@ impl DockerCluster {
             return Ok(());
         }
         let mut plan = self.tool_plan(client, "net", &["egress".to_owned(), client.to_string()])?;
-        plan.network = Attachment::Shared {
+        plan.network = NetworkAttachment::Shared {
             container: container.to_owned(),
         };
         plan.capabilities = vec!["NET_RAW".to_owned()];

@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use rehearse_nomad::agent_config::CONFIG_DIR;
-use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Killed, STOP_WITHIN};
 use rehearse_tools::tools::unit::STOPPED;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::tool::ToolError;
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the exit code of an agent that has ended in a running container.
     pub(super) async fn code_of_stopped(&self, agent: &AgentName) -> Option<i64> {
         // This is asked every second, and reading a container's file is slow.
@@ -62,9 +62,9 @@ impl DockerCluster {
         let what = if wanted { "its end" } else { "its start" };
         eventually(within, LOOK_AGAIN, what, || async {
             if self.code_of_stopped(agent).await.is_some() == wanted {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet("no change".to_owned())
+                PollOutcome::NotYet("no change".to_owned())
             }
         })
         .await

@@ -7,21 +7,21 @@ use futures::future::{join_all, try_join_all};
 use rehearse_nomad::cause_of_end::{LINES_READ, since_last_start};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::emulation::NotWorking;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::emulation::BrokenEmulation;
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::{Killed, STOP_WITHIN, Target as _};
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::bring_up::{end_text, signal};
-use super::conditions::{self, Unready};
-use super::folder::{FolderError, StateRoot};
-use super::sweep::{self, Health, SweepError, Swept};
+use super::conditions::{self, NotReadyError};
+use super::folder::{ClusterFolderError, StateRoot};
+use super::sweep::{self, LocalClusterState, RemovedObjects, SweepError};
 use super::tool::{ToolError, last_lines};
-use crate::docker::{ContainerState, DockerEngine, DockerError, DockerErrorKind, labels};
+use crate::docker::{AgentRuntime, ContainerState, DockerError, DockerErrorKind, labels};
 use crate::emulation::{self, ProbeError};
 use crate::log_excerpt::last_text;
-use crate::progress::{Event, Progress};
+use crate::progress::{ProgressEvent, ProgressReporter};
 
 /// How long an agent without emulation may take from its start to its first answer. Real Nomad takes
 /// one or two seconds.
@@ -99,7 +99,7 @@ pub enum LifecycleError {
         /// The end of its log, which contains the cause.
         log: String,
         /// What is wrong with the emulation, if it no longer works.
-        emulation: Option<NotWorking>,
+        emulation: Option<BrokenEmulation>,
     },
     /// The ports that an agent's security groups block could not be blocked. The agent waits for this.
     #[error("cannot block the ports that the security groups of {agent} block")]
@@ -119,11 +119,11 @@ pub enum LifecycleError {
         /// The cluster.
         name: String,
         /// The unmet conditions.
-        unready: Unready,
+        unready: NotReadyError,
     },
     /// Its folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// The Docker engine refused a request.
     #[error(transparent)]
     Docker(#[from] DockerError),
@@ -187,7 +187,7 @@ impl LifecycleError {
 }
 
 /// Removes all objects of one run.
-pub(crate) async fn remove_run(docker: &dyn DockerEngine, run: &str) -> Result<(), SweepError> {
+pub(crate) async fn remove_run(docker: &dyn AgentRuntime, run: &str) -> Result<(), SweepError> {
     for found in sweep::collect(docker, &[(labels::RUN, Some(run))]).await? {
         sweep::remove_objects(docker, found).await?;
     }
@@ -201,10 +201,10 @@ pub(crate) async fn remove_run(docker: &dyn DockerEngine, run: &str) -> Result<(
 /// [`LifecycleError`], e.g. `Absent` if there is nothing with this name.
 pub async fn tear_down(
     name: &str,
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     root: &StateRoot,
-    progress: &Progress,
-) -> Result<Vec<Swept>, LifecycleError> {
+    progress: &ProgressReporter,
+) -> Result<Vec<RemovedObjects>, LifecycleError> {
     let _lock = root.lock_if_possible(name)?;
     let runs = sweep::collect(docker, &[(labels::CLUSTER, Some(name))]).await?;
     let folder = root.cluster(name);
@@ -233,7 +233,7 @@ pub async fn tear_down(
         folder.begin_removal(record);
     }
     join_all(runs.iter().map(|run| run.remove_ready_marker(docker))).await;
-    progress.report(Event::TearingDown {
+    progress.report(ProgressEvent::TearingDown {
         cluster: name.to_owned(),
     });
     let removals = runs.into_iter().map(|run| run.remove(docker));
@@ -254,7 +254,7 @@ pub async fn tear_down(
 /// [`LifecycleError::Broken`], and errors of Docker.
 pub async fn check(
     name: &str,
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     root: &StateRoot,
 ) -> Result<(), LifecycleError> {
     let found = sweep::list(docker, root).await?;
@@ -262,18 +262,20 @@ pub async fn check(
         return Ok(());
     };
     match found.health {
-        Health::Broken { missing } => Err(LifecycleError::Broken {
+        LocalClusterState::Broken { missing } => Err(LifecycleError::Broken {
             name: name.to_owned(),
             missing,
         }),
-        Health::Garbage | Health::Gone => tear_down(name, docker, root, &Progress::silent())
-            .await
-            .map(drop),
+        LocalClusterState::Garbage | LocalClusterState::Gone => {
+            tear_down(name, docker, root, &ProgressReporter::silent())
+                .await
+                .map(drop)
+        }
         _ => Ok(()),
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the agents with these names; all agents if the list is empty.
     ///
     /// # Errors
@@ -285,7 +287,7 @@ impl DockerCluster {
         )
     }
 
-    /// Like [`DockerCluster::named`], including Consul and Vault.
+    /// Like [`LocalCluster::named`], including Consul and Vault.
     pub fn named_with_companions(
         &self,
         names: &[String],
@@ -327,7 +329,7 @@ impl DockerCluster {
         self.stop_or_kill_agents(agents).await.map(drop)
     }
 
-    /// Like [`DockerCluster::stop_agents`], and returns the agents that had to be killed.
+    /// Like [`LocalCluster::stop_agents`], and returns the agents that had to be killed.
     ///
     /// # Errors
     /// [`LifecycleError::Agent`] for the first agent that failed.
@@ -368,7 +370,7 @@ impl DockerCluster {
         self.heal_and_start(agents, &stopped).await
     }
 
-    /// Like [`DockerCluster::start_agents`], but heals the networks of all agents except the `unhealed`.
+    /// Like [`LocalCluster::start_agents`], but heals the networks of all agents except the `unhealed`.
     #[doc(hidden)]
     pub async fn heal_and_start(
         &self,
@@ -421,19 +423,19 @@ impl DockerCluster {
         &self,
         agent: &AgentName,
         api: &Api,
-    ) -> Look<Result<Option<i64>, DockerError>> {
+    ) -> PollOutcome<Result<Option<i64>, DockerError>> {
         let error = match api.leader().await {
             Ok(_) | Err(ApiError::Status { .. } | ApiError::TimedOut { .. }) => {
-                return Look::Done(Ok(None));
+                return PollOutcome::Done(Ok(None));
             }
             Err(error) => error,
         };
         match self.docker.container(self.container(agent)).await {
             Ok(container) => match container.state {
-                ContainerState::Exited { code, .. } => Look::Done(Ok(Some(code))),
-                _ => Look::NotYet(error.to_string()),
+                ContainerState::Exited { code, .. } => PollOutcome::Done(Ok(Some(code))),
+                _ => PollOutcome::NotYet(error.to_string()),
             },
-            Err(error) => Look::Done(Err(error)),
+            Err(error) => PollOutcome::Done(Err(error)),
         }
     }
 
@@ -476,15 +478,15 @@ impl DockerCluster {
         why.is_some_and(|why| {
             matches!(
                 why.fault,
-                rehearse_nomad::emulation::Fault::NotRegistered
-                    | rehearse_nomad::emulation::Fault::WithoutF
+                rehearse_nomad::emulation::EmulationFailure::NotRegistered
+                    | rehearse_nomad::emulation::EmulationFailure::WithoutF
             )
         })
     }
 
     /// Checks whether programs for this architecture still work, because emulation can break at any
     /// time.
-    async fn emulation_fault(&self, arch: Arch) -> Option<NotWorking> {
+    async fn emulation_fault(&self, arch: Arch) -> Option<BrokenEmulation> {
         let own = labels::of_tool(&self.record.run);
         match emulation::probe(self.docker.as_ref(), arch, &own).await {
             Err(ProbeError::NotWorking(why)) => Some(why),
@@ -544,7 +546,7 @@ impl DockerCluster {
     pub async fn wait_ready(
         &self,
         timeout: Duration,
-        progress: &Progress,
+        progress: &ProgressReporter,
     ) -> Result<(), LifecycleError> {
         let token = self.folder.read_token()?;
         conditions::again(self, &token, timeout, progress)
@@ -569,11 +571,11 @@ impl DockerCluster {
     ///
     /// # Errors
     /// [`LifecycleError`].
-    pub async fn tear_down(self, progress: &Progress) -> Result<(), LifecycleError> {
+    pub async fn tear_down(self, progress: &ProgressReporter) -> Result<(), LifecycleError> {
         self.remove(progress).await
     }
 
-    pub(crate) async fn remove(&self, progress: &Progress) -> Result<(), LifecycleError> {
+    pub(crate) async fn remove(&self, progress: &ProgressReporter) -> Result<(), LifecycleError> {
         let root = self.folder.root();
         tear_down(self.name(), self.docker.as_ref(), &root, progress).await?;
         Ok(())

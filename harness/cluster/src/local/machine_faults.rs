@@ -10,7 +10,7 @@ use rehearse_nomad::target::{ControlError, FaultInterrupted};
 use serde::{Deserialize, Serialize};
 
 use super::tool::ToolError;
-use super::{DockerCluster, FolderError};
+use super::{ClusterFolderError, LocalCluster};
 use crate::docker::{ContainerState, DockerError};
 
 /// Steps may change the faults of one agent at the same time.
@@ -29,12 +29,12 @@ pub(super) struct MachineFaults {
     is_held: bool,
 }
 
-impl DockerCluster {
+impl LocalCluster {
     pub(super) fn record_faults(
         &self,
         agent: &AgentName,
         change: impl FnOnce(&mut MachineFaults),
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         let _lock = RECORDING.lock().unwrap_or_else(PoisonError::into_inner);
         let mut faults = self.folder.read_faults(agent)?;
         change(&mut faults);

@@ -1,17 +1,17 @@
 //! Finds out which parts of a cluster were removed without `rehearse`. Only a new cluster brings them
 //! back.
 
-use super::folder::{Folder, FolderError, Phase, Record};
-use super::sweep::Run;
+use super::folder::{ClusterFolder, ClusterFolderError, ClusterRecord, StartPhase};
+use super::sweep::ClusterObjects;
 
 const NETWORK: &str = "its network";
 
 /// Returns what is missing, e.g. `its network is gone`; `None` if everything exists, or if the folder
 /// belongs to another run.
-pub(super) fn find_missing(run: &Run, folder: &Folder) -> Option<String> {
+pub(super) fn find_missing(run: &ClusterObjects, folder: &ClusterFolder) -> Option<String> {
     let record = match folder.read() {
         Ok(record) if record.run == run.run => record,
-        Err(FolderError::Absent { .. }) if run.folder.as_deref() == Some(folder.path()) => {
+        Err(ClusterFolderError::Absent { .. }) if run.folder.as_deref() == Some(folder.path()) => {
             return Some(format!("{} are gone", keys(folder)));
         }
         Ok(_) | Err(_) => return None,
@@ -33,7 +33,7 @@ pub(super) fn find_missing(run: &Run, folder: &Folder) -> Option<String> {
 }
 
 /// Returns the agents that are gone, and whether one name stands for all of them.
-fn agents(run: &Run, record: &Record) -> (Vec<String>, bool) {
+fn agents(run: &ClusterObjects, record: &ClusterRecord) -> (Vec<String>, bool) {
     let mut gone = Vec::new();
     for agent in &record.agents {
         let is_there = run
@@ -50,15 +50,15 @@ fn agents(run: &Run, record: &Record) -> (Vec<String>, bool) {
     (gone, false)
 }
 
-fn has_keys(folder: &Folder, record: &Record) -> bool {
+fn has_keys(folder: &ClusterFolder, record: &ClusterRecord) -> bool {
     let files = folder.cli_files(&record.spec.region);
     let is_there = [&files.ca, &files.certificate, &files.key]
         .iter()
         .all(|path| path.exists());
     // A cluster that did not become ready may never have had a token.
-    is_there && (record.phase != Phase::Ready || folder.has_token())
+    is_there && (record.phase != StartPhase::Ready || folder.has_token())
 }
 
-fn keys(folder: &Folder) -> String {
+fn keys(folder: &ClusterFolder) -> String {
     format!("its keys (in `{}`)", folder.path().display())
 }

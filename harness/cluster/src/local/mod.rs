@@ -56,34 +56,39 @@ use std::time::SystemTime;
 use rehearse_nomad::client::{Api, ApiConfig, ApiError, Token};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentInfo, Capability, EngineInfo, Target as _};
-use route::Reach;
 
-use crate::docker::{DockerEngine, DockerError};
+use crate::docker::{AgentRuntime, DockerError};
 use addresses::Moved;
 use relay::RelayContainer;
+use route::ClusterRoute;
 
 pub use self::saved_logs::{folder_for_test, store_secrets};
 pub use crate::compat::in_local::*;
-pub use bring_up::{Options, UpError, bring_up};
+pub use bring_up::{BringUpOptions, UpError, bring_up};
 pub use certificates::PaperError;
-pub use conditions::{Missing, Unready};
+pub use conditions::{Missing, NotReadyError};
 pub use engine_restart::RestartError;
-pub use folder::{AgentRecord, CliFiles, Folder, FolderError, Lock, Phase, Record, StateRoot};
+pub use folder::{
+    AgentRecord, CliFiles, ClusterFolder, ClusterFolderError, ClusterLock, ClusterRecord,
+    StartPhase, StateRoot,
+};
 #[doc(hidden)]
 pub use job_network::{CloseError, JobNetwork};
 pub use lifecycle::{LifecycleError, check, recreate_hint, tear_down};
 pub use request::ClusterRequest;
 #[doc(hidden)]
-pub use route::ReachError;
-pub use sweep::{ClusterSummary, Health, Sweep, SweepError, Swept, list, sweep};
+pub use route::ClusterUnreachable;
+pub use sweep::{
+    ClusterSummary, LocalClusterState, RemovedObjects, SweepError, SweepResult, list, sweep,
+};
 pub use upgrade::UpgradeError;
 
 /// A running cluster on the local Docker.
-pub struct DockerCluster {
-    docker: Arc<dyn DockerEngine>,
-    record: Record,
-    folder: Folder,
-    reach: Reach,
+pub struct LocalCluster {
+    docker: Arc<dyn AgentRuntime>,
+    record: ClusterRecord,
+    folder: ClusterFolder,
+    reach: ClusterRoute,
     agents: Vec<AgentInfo>,
     apis: BTreeMap<AgentName, Api>,
     capabilities: BTreeSet<Capability>,
@@ -91,9 +96,9 @@ pub struct DockerCluster {
     restart_engine_with: Option<String>,
     /// Whether runs record their changes in a journal.
     keeps_journal: bool,
-    as_written: Option<as_written::Access>,
-    stored: companions::Stored,
-    members: Vec<companions::Member>,
+    as_written: Option<as_written::AdoptedClusterAccess>,
+    stored: companions::CompanionState,
+    members: Vec<companions::CompanionContainer>,
     grown: std::sync::OnceLock<Box<Self>>,
     moved: Moved,
     /// The settings that scenarios have given to each agent.
@@ -102,7 +107,7 @@ pub struct DockerCluster {
     restarts: Mutex<BTreeMap<AgentName, SystemTime>>,
 }
 
-impl std::fmt::Debug for DockerCluster {
+impl std::fmt::Debug for LocalCluster {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("DockerCluster")
             .field("record", &self.record)
@@ -115,7 +120,7 @@ impl std::fmt::Debug for DockerCluster {
 pub enum OpenError {
     /// Its folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// It never became ready, or its removal was interrupted.
     #[error("cluster `{name}` was only partly created or partly removed")]
     HalfMade { name: String },
@@ -152,7 +157,7 @@ impl OpenError {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Opens an existing cluster, whatever the state of its agents.
     ///
     /// # Errors
@@ -160,11 +165,11 @@ impl DockerCluster {
     pub async fn open(
         name: &str,
         root: &StateRoot,
-        docker: Arc<dyn DockerEngine>,
+        docker: Arc<dyn AgentRuntime>,
     ) -> Result<Self, OpenError> {
         let folder = root.cluster(name);
         let record = folder.read()?;
-        if record.phase == Phase::ComingUp {
+        if record.phase == StartPhase::ComingUp {
             return Err(OpenError::HalfMade {
                 name: name.to_owned(),
             });
@@ -177,7 +182,7 @@ impl DockerCluster {
             });
         }
         let token = match record.phase {
-            Phase::Kept if !folder.has_token() => None,
+            StartPhase::Kept if !folder.has_token() => None,
             _ => Some(folder.read_token()?),
         };
         let relay = RelayContainer {
@@ -186,7 +191,7 @@ impl DockerCluster {
             folder: &folder,
             labels: None,
         };
-        let reach = Box::pin(Reach::find(&relay)).await;
+        let reach = Box::pin(ClusterRoute::find(&relay)).await;
         let api_error = |source| OpenError::Api {
             name: name.to_owned(),
             source,
@@ -195,11 +200,11 @@ impl DockerCluster {
     }
 
     /// Creates the value from the content of the folder.
-    fn assemble<E: From<FolderError>>(
-        docker: Arc<dyn DockerEngine>,
-        record: Record,
-        folder: Folder,
-        reach: Reach,
+    fn assemble<E: From<ClusterFolderError>>(
+        docker: Arc<dyn AgentRuntime>,
+        record: ClusterRecord,
+        folder: ClusterFolder,
+        reach: ClusterRoute,
         token: Option<Token>,
         api_error: impl Fn(ApiError) -> E,
     ) -> Result<Self, E> {
@@ -291,13 +296,13 @@ impl DockerCluster {
 
     /// Returns the description of the cluster.
     #[must_use]
-    pub fn record(&self) -> &Record {
+    pub fn record(&self) -> &ClusterRecord {
         &self.record
     }
 
     /// Returns the cluster's folder.
     #[must_use]
-    pub fn folder(&self) -> &Folder {
+    pub fn folder(&self) -> &ClusterFolder {
         &self.folder
     }
 
@@ -308,7 +313,7 @@ impl DockerCluster {
 
     /// Returns the Docker engine.
     #[must_use]
-    pub fn docker(&self) -> &Arc<dyn DockerEngine> {
+    pub fn docker(&self) -> &Arc<dyn AgentRuntime> {
         &self.docker
     }
 
@@ -321,7 +326,7 @@ impl DockerCluster {
     /// Returns the name of an agent's container.
     ///
     /// # Panics
-    /// If there is no such agent. Use names from [`Record::agents`].
+    /// If there is no such agent. Use names from [`ClusterRecord::agents`].
     #[must_use]
     pub fn container(&self, agent: &AgentName) -> &str {
         if let Some(member) = self.member(agent) {
@@ -351,7 +356,7 @@ impl DockerCluster {
     }
 }
 
-fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capability> {
+fn capabilities(docker: &dyn AgentRuntime, record: &ClusterRecord) -> BTreeSet<Capability> {
     let mut capabilities = BTreeSet::from([
         Capability::Kill,
         Capability::StopStart,
@@ -395,10 +400,10 @@ fn capabilities(docker: &dyn DockerEngine, record: &Record) -> BTreeSet<Capabili
 
 /// Returns what agents with the user's own files cannot do.
 fn capabilities_with_our_files(
-    record: &Record,
-    folder: &Folder,
-    stored: &companions::Stored,
-) -> Result<Vec<Capability>, FolderError> {
+    record: &ClusterRecord,
+    folder: &ClusterFolder,
+    stored: &companions::CompanionState,
+) -> Result<Vec<Capability>, ClusterFolderError> {
     let mut capabilities = Vec::new();
     if stored.consul.is_some() {
         capabilities.push(Capability::Consul);
@@ -415,7 +420,7 @@ fn capabilities_with_our_files(
     Ok(capabilities)
 }
 
-fn can_grow(record: &Record, folder: &Folder) -> bool {
+fn can_grow(record: &ClusterRecord, folder: &ClusterFolder) -> bool {
     let spec = &record.spec;
     !folder.has_snapshot()
         && spec.adoption.is_none()

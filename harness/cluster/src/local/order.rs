@@ -6,13 +6,13 @@ use std::time::Duration;
 use futures::future::{BoxFuture, Shared, ready, try_join_all};
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
 use rehearse_nomad::client::Exchange;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 use semver::Version;
 use serde_json::Value;
 
-use super::{AgentRecord, DockerCluster, UpError};
+use super::{AgentRecord, LocalCluster, UpError};
 
 /// How many clients start at the same time. More would take processor time from the servers, so that
 /// they lose their leader repeatedly.
@@ -34,7 +34,7 @@ pub(super) type Turn<'a> = Shared<BoxFuture<'a, ()>>;
 /// Starts agents, and returns the results of `start` in the order of the agents, servers first. Clients wait until the
 /// servers can accept them. If there are many, they start a few at a time.
 pub(super) async fn start_all<'a, F>(
-    cluster: &'a DockerCluster,
+    cluster: &'a LocalCluster,
     agents: impl Iterator<Item = &'a AgentRecord>,
     start: impl Fn(&'a AgentRecord, Turn<'a>) -> F,
 ) -> Result<Vec<u16>, UpError>
@@ -78,31 +78,31 @@ where
     Ok(ports)
 }
 
-async fn wait_for_leader(cluster: &DockerCluster, server: &AgentRecord) {
+async fn wait_for_leader(cluster: &LocalCluster, server: &AgentRecord) {
     let api = cluster.api(&server.plan.name).stale();
     let waited = eventually(WITHIN, LOOK_AGAIN, "a leader", || async {
         match api.leader().await {
-            Ok(Some(_)) => Look::Done(()),
-            Ok(None) => Look::NotYet("no leader".to_owned()),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(Some(_)) => PollOutcome::Done(()),
+            Ok(None) => PollOutcome::NotYet("no leader".to_owned()),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     });
     drop(waited.await);
 }
 
 /// Waits until a server lists the public part of a root key, which needs no token.
-async fn wait_for_root_key(cluster: &DockerCluster, server: &AgentRecord) {
+async fn wait_for_root_key(cluster: &LocalCluster, server: &AgentRecord) {
     let api = cluster.api(&server.plan.name);
     let request = Exchange::at_root("GET", "/.well-known/jwks.json?stale");
     let waited = eventually(WITHIN, LOOK_AGAIN, "a root key", || async {
         let body = match api.exchange(&request).await {
             Ok(answer) => answer.body,
-            Err(error) => return Look::NotYet(error.to_string()),
+            Err(error) => return PollOutcome::NotYet(error.to_string()),
         };
         let listed: Value = serde_json::from_slice(&body).unwrap_or_default();
         match listed["keys"].get(0) {
-            Some(_) => Look::Done(()),
-            None => Look::NotYet("no key".to_owned()),
+            Some(_) => PollOutcome::Done(()),
+            None => PollOutcome::NotYet("no key".to_owned()),
         }
     });
     drop(waited.await);
@@ -111,8 +111,8 @@ async fn wait_for_root_key(cluster: &DockerCluster, server: &AgentRecord) {
 async fn wait_for_port(address: SocketAddr) {
     let waited = eventually(WITHIN, LOOK_AGAIN, "a client that listens", || async {
         match tokio::net::TcpStream::connect(address).await {
-            Ok(_) => Look::Done(()),
-            Err(error) => Look::NotYet(error.to_string()),
+            Ok(_) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::NotYet(error.to_string()),
         }
     });
     drop(waited.await);

@@ -10,10 +10,10 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target as _};
 use semver::Version;
 
-use super::folder::{AgentRecord, Record};
+use super::folder::{AgentRecord, ClusterRecord};
 use super::tool::last_lines;
-use super::{DockerCluster, plan};
-use crate::docker::{DockerEngine, archive};
+use super::{LocalCluster, plan};
+use crate::docker::{AgentRuntime, archive};
 use crate::engine::tested_instead_of;
 
 /// An agent refuses a setting that the user has not asked for.
@@ -33,8 +33,8 @@ pub struct RefusedSetting {
 impl RefusedSetting {
     /// Reads the log and the files of an agent that has ended. `changed` are the keys that a scenario has set.
     pub(super) async fn find(
-        docker: &dyn DockerEngine,
-        record: &Record,
+        docker: &dyn AgentRuntime,
+        record: &ClusterRecord,
         agent: &AgentRecord,
         changed: Vec<String>,
     ) -> Option<Self> {
@@ -107,7 +107,7 @@ fn named_part<'k>(key: &'k str, message: &str) -> Option<&'k str> {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Looks at all agents that have ended.
     pub(super) async fn refused_setting(&self) -> Option<RefusedSetting> {
         // Only the file says which agents were upgraded.

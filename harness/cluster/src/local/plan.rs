@@ -5,20 +5,20 @@ use std::net::TcpListener;
 
 use rand::seq::SliceRandom as _;
 use rehearse_nomad::agent_config::{
-    self, CONFIG_DIR, CONFIG_FILE, ConfigError, DATA_DIR, Secrets, TLS_DIR,
+    self, CONFIG_DIR, CONFIG_FILE, ConfigError, DATA_DIR, ServerSecrets, TLS_DIR,
 };
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentPlan, ClusterSpec, DataSize, HTTP_PORT, RPC_PORT, Role};
-use rehearse_nomad::tls::{self, Authority, TlsError};
+use rehearse_nomad::tls::{self, CertificateAuthority, TlsError};
 use sha2::{Digest as _, Sha256};
 
 use super::as_written::{OwnAgent, START_FILE};
-use super::folder::{AgentRecord, Record, ToolImage};
+use super::folder::{AgentRecord, ClusterRecord, ToolImage};
 use super::{proxy, responder};
 use crate::docker::{
-    Attachment, ContainerPlan, Labels, PublishedPort, VolumePlan, archive, labels,
+    ContainerPlan, Labels, NetworkAttachment, PublishedPort, VolumePlan, archive, labels,
 };
-use crate::engine::{AGENT_USER, BUILT_IN, Program};
+use crate::engine::{AGENT_USER, AgentProgram, BUILT_IN};
 
 /// Ports for the agents' APIs. They are below the range that the kernel uses for outgoing connections
 /// (32768 and above), so that the ports of a stopped cluster are rarely in use when it starts again.
@@ -63,7 +63,7 @@ pub(super) struct Common {
 impl Common {
     pub(super) fn new(spec: &ClusterSpec, folder: &std::path::Path, ephemeral: bool) -> Self {
         let run = labels::new_run();
-        let owner = Owner::this();
+        let owner = OwnerProcess::this();
         let mut labels: Labels = [
             (labels::CLUSTER, spec.name.clone()),
             (labels::RUN, run.clone()),
@@ -128,7 +128,7 @@ pub(super) fn free_ports(count: usize) -> Vec<u16> {
 }
 
 /// See [`Target::runs_tasks`](rehearse_nomad::target::Target::runs_tasks).
-pub(super) fn runs_tasks(record: &Record, agent: &AgentRecord) -> bool {
+pub(super) fn runs_tasks(record: &ClusterRecord, agent: &AgentRecord) -> bool {
     let adoption = record.spec.adoption.as_ref();
     agent.plan.role == Role::Client
         || adoption.is_some_and(|adoption| adoption.is_both(&agent.plan.name))
@@ -141,9 +141,9 @@ const UNIT: [&str; 4] = [BUILT_IN, "unit", CONFIG_DIR, "--"];
 /// conditions: until the ports that its security groups block are blocked, and, at a client's first
 /// start, until all servers accept connections.
 fn command(
-    program: &Program,
+    program: &AgentProgram,
     agent: &AgentRecord,
-    record: &Record,
+    record: &ClusterRecord,
     is_sealed: bool,
     own: Option<&OwnAgent>,
 ) -> Vec<String> {
@@ -215,9 +215,9 @@ pub(super) fn fit_to_older_cluster(command: &mut Vec<String>, role: Role) {
 /// container also becomes like its machine.
 pub(super) fn seal(
     container: &mut ContainerPlan,
-    program: &Program,
+    program: &AgentProgram,
     agent: &AgentRecord,
-    record: &Record,
+    record: &ClusterRecord,
     own: Option<&OwnAgent>,
 ) {
     let interface = own.map_or("eth0", |own| &own.interface);
@@ -233,7 +233,7 @@ pub(super) fn seal(
 }
 
 /// Returns the labels of an agent's container and volume.
-pub(super) fn tags(common: &Common, program: &Program, agent: &AgentRecord) -> Labels {
+pub(super) fn tags(common: &Common, program: &AgentProgram, agent: &AgentRecord) -> Labels {
     let mut tags = common.labels.clone();
     tags.insert(labels::ROLE.to_owned(), agent.plan.role.to_string());
     tags.insert(labels::AGENT.to_owned(), agent.plan.name.to_string());
@@ -242,7 +242,7 @@ pub(super) fn tags(common: &Common, program: &Program, agent: &AgentRecord) -> L
 }
 
 /// Returns the plan of an agent's volume.
-fn data(agent: &AgentRecord, record: &Record, path: String, labels: Labels) -> VolumePlan {
+fn data(agent: &AgentRecord, record: &ClusterRecord, path: String, labels: Labels) -> VolumePlan {
     VolumePlan {
         name: agent.container.clone(),
         path,
@@ -256,7 +256,7 @@ fn data(agent: &AgentRecord, record: &Record, path: String, labels: Labels) -> V
 pub(super) fn keeper(
     common: &Common,
     tools: &ToolImage,
-    record: &Record,
+    record: &ClusterRecord,
     tags: &dyn Fn(&AgentRecord) -> Labels,
 ) -> ContainerPlan {
     let arguments = ["data", "keep"];
@@ -271,9 +271,9 @@ pub(super) fn keeper(
 /// Returns the plan of an agent's container.
 pub(super) fn container(
     common: &Common,
-    program: &Program,
+    program: &AgentProgram,
     agent: &AgentRecord,
-    record: &Record,
+    record: &ClusterRecord,
     network: &str,
 ) -> ContainerPlan {
     let tags = tags(common, program, agent);
@@ -299,7 +299,7 @@ pub(super) fn container(
         user: AGENT_USER.to_string(),
         hostname: agent.plan.name.to_string(),
         labels: tags.clone(),
-        network: Attachment::Network {
+        network: NetworkAttachment::Network {
             id: network.to_owned(),
             address: agent.plan.address,
             link_local: cloud.map(|_| agent.plan.link_local()),
@@ -340,7 +340,7 @@ pub enum FilesError {
     /// A way from this process to its API.
     #[doc(hidden)]
     #[error(transparent)]
-    Reach(super::ReachError),
+    Reach(super::ClusterUnreachable),
     /// The state of another cluster.
     #[error(transparent)]
     Snapshot(super::snapshot::SnapshotError),
@@ -366,10 +366,10 @@ pub enum FilesError {
 
 /// Returns a tar archive with an agent's configuration and certificates.
 pub(super) fn files(
-    record: &Record,
+    record: &ClusterRecord,
     agent: &AgentPlan,
-    authority: &Authority,
-    secrets: Secrets<'_>,
+    authority: &CertificateAuthority,
+    secrets: ServerSecrets<'_>,
     license: Option<&str>,
     changes: &BTreeMap<String, String>,
 ) -> Result<bytes::Bytes, FilesError> {
@@ -408,9 +408,9 @@ pub(super) fn config_path() -> String {
 
 /// Returns the files with an agent's certificate and key.
 pub(super) fn leaf_files<'a>(
-    record: &Record,
+    record: &ClusterRecord,
     agent: &AgentPlan,
-    leaf: &'a tls::Pair,
+    leaf: &'a tls::CertificateAndKey,
 ) -> [(String, &'a str); 2] {
     let (certificate, key) = tls::leaf_files(record.spec.region_of(agent), agent.role.into());
     [

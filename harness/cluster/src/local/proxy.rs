@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::environment::DOCKER_SOCKET;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::{AgentPlan, Arch, Pull, Subnet};
@@ -13,12 +13,12 @@ use rehearse_nomad::target::Target as _;
 use rehearse_tools::docker::{CLIENT_DIR, CLIENTS_DIR, ENGINE_VERSION, SOCKET};
 use semver::Version;
 
-use super::DockerCluster;
-use super::folder::{AgentRecord, Record};
+use super::LocalCluster;
+use super::folder::{AgentRecord, ClusterRecord};
 use super::plan::{Common, runs_tasks};
 use super::tool::last_lines;
-use crate::docker::{ContainerPlan, ContainerState, DockerEngine, DockerError, VolumePlan, labels};
-use crate::engine::{BUILT_IN, Program};
+use crate::docker::{AgentRuntime, ContainerPlan, ContainerState, DockerError, VolumePlan, labels};
+use crate::engine::{AgentProgram, BUILT_IN};
 
 /// Versions of Nomad whose Docker driver only works for root (`drivers/docker/fingerprint.go`). Agents
 /// here do not run as root.
@@ -26,10 +26,10 @@ const ROOT_ONLY: std::ops::RangeInclusive<Version> = Version::new(1, 7, 0)..=Ver
 /// The prefix length of the smallest range for tasks, which has 16 addresses.
 const TASK_PREFIX_MAX: u8 = 28;
 
-/// Begins [`Record::no_containers`] if the cause is a failure, and not the kind of cluster.
+/// Begins [`ClusterRecord::no_containers`] if the cause is a failure, and not the kind of cluster.
 const REFUSED: &str = "the engine has rejected the Docker proxy: ";
 
-/// Returns the value of [`Record::no_containers`] for a proxy that could not be started.
+/// Returns the value of [`ClusterRecord::no_containers`] for a proxy that could not be started.
 pub(super) fn refusal(error: &DockerError) -> String {
     format!(
         "{REFUSED}{} (if the daemon's socket has another path on its own host, set {DOCKER_SOCKET})",
@@ -43,7 +43,7 @@ pub(super) fn client_socket() -> String {
 }
 
 /// Returns the environment variables for a client's driver.
-pub(super) fn environment(record: &Record) -> Vec<String> {
+pub(super) fn environment(record: &ClusterRecord) -> Vec<String> {
     let mut pairs = vec![format!("DOCKER_HOST=unix://{}", client_socket())];
     if record.no_containers.is_none() {
         pairs.push(format!("{ENGINE_VERSION}={}", record.docker_version));
@@ -75,8 +75,8 @@ pub(super) fn addresses(subnet: Subnet, plan: &[AgentPlan]) -> Option<Subnet> {
 
 /// Returns why clients cannot run containers on this engine; `None` if they can.
 pub(super) fn obstacle(
-    docker: &dyn DockerEngine,
-    programs: &BTreeMap<Arch, Program>,
+    docker: &dyn AgentRuntime,
+    programs: &BTreeMap<Arch, AgentProgram>,
     has_tools: bool,
 ) -> Option<String> {
     if docker.processes().is_some() {
@@ -107,7 +107,7 @@ pub(super) fn obstacle(
 /// Returns the volume with a client's socket, if it has one.
 pub(super) fn volume(
     common: &Common,
-    record: &Record,
+    record: &ClusterRecord,
     agent: &AgentRecord,
     path: String,
 ) -> Option<VolumePlan> {
@@ -122,7 +122,7 @@ pub(super) fn volume(
 /// Returns the plan of its container; `None` if clients cannot run containers.
 pub(super) fn container(
     common: &Common,
-    record: &Record,
+    record: &ClusterRecord,
     socket: Option<String>,
 ) -> Option<ContainerPlan> {
     let tools = record
@@ -153,7 +153,7 @@ pub(super) fn container(
     })
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns how it has ended, if the cluster has one that no longer runs.
     pub(super) async fn end_of_proxy(&self) -> Option<String> {
         let name = name(self.name());
@@ -198,7 +198,7 @@ impl DockerCluster {
         if has_own_drivers || spec.adoption.is_some() || self.has_snapshot() {
             return None;
         }
-        let nodes = Directory::of(self)
+        let nodes = AgentDirectory::of(self)
             .ask(|api| async move { api.nodes().await })
             .await
             .ok()?;

@@ -12,16 +12,18 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 use waitpid_any::WaitHandle;
 
 use super::lifecycle::remove_run;
-use super::{ClusterRequest, DockerCluster, Phase, Record, StateRoot, deputy, saved_logs};
-use crate::docker::{DaemonAddress, DockerEngine, ExecStream, daemon_address};
-use crate::process::Processes;
-use crate::progress::Progress;
+use super::{
+    ClusterRecord, ClusterRequest, LocalCluster, StartPhase, StateRoot, deputy, saved_logs,
+};
+use crate::docker::{AgentRuntime, DaemonAddress, ExecStream, daemon_address};
+use crate::process::ProcessRuntime;
+use crate::progress::ProgressReporter;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
@@ -68,8 +70,8 @@ pub(crate) fn watch(
     request: &ClusterRequest,
     run: &str,
     environment: &Environment,
-    docker: &dyn DockerEngine,
-    progress: &Progress,
+    docker: &dyn AgentRuntime,
+    progress: &ProgressReporter,
 ) -> Option<ChildStdin> {
     if !request.options.ephemeral {
         return None;
@@ -98,7 +100,7 @@ pub(crate) fn watch(
 /// Starts the reaper of the containers that have this run in their labels. The error is a warning for the user.
 #[cfg(feature = "testcontainers")]
 pub(crate) fn watch_containers(run: &str, environment: &Environment) -> Result<(), String> {
-    let reaper = Reaper::new(run, &Owner::this(), environment);
+    let reaper = Reaper::new(run, &OwnerProcess::this(), environment);
     let started = reaper.spawn_for_docker(environment);
     started.map(drop).map_err(|error| no_reaper(&error))
 }
@@ -109,7 +111,7 @@ fn no_reaper(error: &io::Error) -> String {
 
 /// Returns the kernel's handle of a process, or `None` if that has ended. A pipe or a lock would not do: the owner of a
 /// shared cluster may be nextest, which holds none of ours.
-fn handle_of(owner: &Owner) -> io::Result<Option<WaitHandle>> {
+fn handle_of(owner: &OwnerProcess) -> io::Result<Option<WaitHandle>> {
     match WaitHandle::open(owner.pid().cast_signed()) {
         Err(error) if error.raw_os_error() == Some(Errno::ESRCH as i32) => Ok(None),
         // Another process has got its ID.
@@ -119,7 +121,7 @@ fn handle_of(owner: &Owner) -> io::Result<Option<WaitHandle>> {
 }
 
 impl Reaper {
-    fn new(run: &str, owner: &Owner, environment: &Environment) -> Self {
+    fn new(run: &str, owner: &OwnerProcess, environment: &Environment) -> Self {
         Self {
             cluster: None,
             run: run.to_owned(),
@@ -138,7 +140,7 @@ impl Reaper {
     /// It keeps `held` open until it ends.
     fn spawn(&self, held: Stdio) -> io::Result<ChildStdin> {
         // The reaper could not report that this system has no such handles.
-        handle_of(&Owner::this())?;
+        handle_of(&OwnerProcess::this())?;
         let mut command = Command::new(std::env::current_exe()?);
         // If the program did reach `main`, it must not run the tests again.
         command
@@ -187,7 +189,7 @@ impl Reaper {
         self.reap(cluster).await
     }
 
-    async fn start_deputy(&self, record: &Record) -> Option<ExecStream> {
+    async fn start_deputy(&self, record: &ClusterRecord) -> Option<ExecStream> {
         // A later cluster may have the same name.
         if record.run != self.run {
             return None;
@@ -214,13 +216,13 @@ impl Reaper {
         let record = folder.read().ok().filter(|record| record.run == self.run);
         if let Some(log_folder) = log_folder.filter(|_| record.is_some()) {
             let save = async {
-                let opened = DockerCluster::open(cluster, &root, docker.clone()).await?;
+                let opened = LocalCluster::open(cluster, &root, docker.clone()).await?;
                 saved_logs::write(&opened, 0, log_folder).await
             };
             // Without logs, the cluster must still go.
             drop(tokio::time::timeout(LOGS_WITHIN, save).await);
         }
-        let was_starting = record.is_some_and(|record| record.phase == Phase::ComingUp);
+        let was_starting = record.is_some_and(|record| record.phase == StartPhase::ComingUp);
         let removed = self.remove_objects(docker.as_ref(), was_starting).await;
         if folder.read().is_ok_and(|record| record.run == self.run) {
             let _lock = root.lock(cluster)?;
@@ -229,7 +231,7 @@ impl Reaper {
         removed
     }
 
-    async fn connect(&self) -> Result<Arc<dyn DockerEngine>, Error> {
+    async fn connect(&self) -> Result<Arc<dyn AgentRuntime>, Error> {
         if let Some(daemon) = &self.daemon {
             return Ok(Arc::new(daemon.connect(None).await?));
         }
@@ -237,12 +239,12 @@ impl Reaper {
             state_root: self.state_root.clone(),
             ..Environment::of_process()
         };
-        Ok(Arc::new(Processes::new(&environment)))
+        Ok(Arc::new(ProcessRuntime::new(&environment)))
     }
 
     async fn remove_objects(
         &self,
-        docker: &dyn DockerEngine,
+        docker: &dyn AgentRuntime,
         was_starting: bool,
     ) -> Result<(), Error> {
         let removed = remove_run(docker, &self.run).await;

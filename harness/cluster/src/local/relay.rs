@@ -6,26 +6,26 @@ use std::sync::Arc;
 
 use rehearse_tools::relay::{FOLDER, PORT, SECRET_FILE};
 
-use super::folder::{Folder, Record, RelayAccess, ToolImage};
+use super::folder::{ClusterFolder, ClusterRecord, RelayAccess, ToolImage};
 use super::{plan, upgrade};
 use crate::docker::{
-    Attachment, ContainerPlan, ContainerState, DockerEngine, DockerErrorKind, Labels,
+    AgentRuntime, ContainerPlan, ContainerState, DockerErrorKind, Labels, NetworkAttachment,
     PublishedPort, archive, labels,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 
 pub(crate) type Error = Box<dyn std::error::Error + Send + Sync>;
 
-pub(super) fn name(record: &Record) -> String {
+pub(super) fn name(record: &ClusterRecord) -> String {
     // Names of agents never contain a full stop.
     format!("rehearse-{}.relay", record.spec.name)
 }
 
 /// The relay's container, which need not exist yet.
 pub(super) struct RelayContainer<'a> {
-    pub docker: &'a Arc<dyn DockerEngine>,
-    pub record: &'a Record,
-    pub folder: &'a Folder,
+    pub docker: &'a Arc<dyn AgentRuntime>,
+    pub record: &'a ClusterRecord,
+    pub folder: &'a ClusterFolder,
     /// The labels of a new cluster. An existing one has them on its agents.
     pub labels: Option<&'a Labels>,
 }
@@ -88,7 +88,7 @@ impl RelayContainer<'_> {
         of_cluster.retain(|key, _| ![labels::AGENT, labels::ENGINE].contains(&key.as_str()));
         let arguments = ["relay", &self.record.subnet.to_string()];
         Ok(ContainerPlan {
-            network: Attachment::Network {
+            network: NetworkAttachment::Network {
                 id: upgrade::network_of(self.docker.as_ref(), self.record).await?,
                 address: self.record.subnet.relay(),
                 link_local: None,

@@ -5,15 +5,15 @@ use std::fmt;
 use std::sync::Arc;
 
 use rehearse_jobspec::config::keys::Key;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, Role, Subnet};
 
-use super::as_written::Machines;
+use super::as_written::AdoptedMachines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
-use super::{JobNetwork, Options, UpError};
+use super::{BringUpOptions, JobNetwork, UpError};
 use crate::engine::{DEFAULT_VERSION, EngineRequest, release};
-use crate::process::Runtime;
+use crate::process::RuntimeChoice;
 
 /// A cluster to start. Unlike the released types in it, it may get more fields.
 #[derive(Clone)]
@@ -31,14 +31,14 @@ pub struct ClusterRequest {
     pub has_arch: bool,
     pub engine: EngineRequest,
     /// Where the agents run. Default: in Docker, if there is one.
-    pub runtime: Option<Runtime>,
+    pub runtime: Option<RuntimeChoice>,
     pub companions: CompanionRequest,
     /// The agents run with the files that these have.
-    pub machines: Option<Arc<dyn Machines>>,
+    pub machines: Option<Arc<dyn AdoptedMachines>>,
     pub snapshot: Option<Arc<Snapshot>>,
     /// The range from which the cluster's network is taken.
     pub subnet: Option<Subnet>,
-    pub options: Options,
+    pub options: BringUpOptions,
     pub job_network: JobNetwork,
     /// Where the logs of an ephemeral cluster go if its process is killed.
     #[doc(hidden)]
@@ -49,7 +49,7 @@ pub struct ClusterRequest {
     /// The roles whose number of agents the user has chosen. Scenarios and jobs may change the others.
     fixed_counts: Vec<Role>,
     /// The process with which an ephemeral cluster ends.
-    pub(crate) owner: Owner,
+    pub(crate) owner: OwnerProcess,
 }
 
 impl fmt::Debug for ClusterRequest {
@@ -78,12 +78,12 @@ impl ClusterRequest {
             machines: None,
             snapshot: None,
             subnet: None,
-            options: Options::default(),
+            options: BringUpOptions::default(),
             job_network: JobNetwork::default(),
             log_folder: None,
             why_newer: None,
             fixed_counts: Vec::new(),
-            owner: Owner::this(),
+            owner: OwnerProcess::this(),
         }
     }
 

@@ -6,16 +6,16 @@
 use std::net::Ipv4Addr;
 
 use rehearse_nomad::spec::{Adoption, Arch, CloudMachine};
-use rehearse_nomad::tls::{Authority, TlsError};
+use rehearse_nomad::tls::{CertificateAuthority, TlsError};
 use rehearse_tools::cloud::{
     AUTHORITY_FILE, CERTIFICATE_FILE, Cloud, KEY_FILE, MACHINES_FILE, METADATA, Machine,
 };
 
-use super::DockerCluster;
-use super::folder::{Record, ToolImage};
+use super::LocalCluster;
+use super::folder::{ClusterRecord, ToolImage};
 use super::plan::Common;
 use super::tool::ToolError;
-use crate::docker::{Attachment, ContainerPlan, archive, labels, read_log};
+use crate::docker::{ContainerPlan, NetworkAttachment, archive, labels, read_log};
 use crate::engine::{AGENT_USER, BUILT_IN};
 
 /// The folder for its files, in its container.
@@ -26,26 +26,26 @@ pub(super) const TRUST_FILE: &str = "/etc/ssl/certs/rehearse-aws.pem";
 const LOG_LINES: usize = 50;
 
 /// Returns the data for its answers; `None` if the agents do not use AWS.
-pub(super) fn cloud(record: &Record) -> Option<&rehearse_nomad::spec::Cloud> {
+pub(super) fn cloud(record: &ClusterRecord) -> Option<&rehearse_nomad::spec::Cloud> {
     record.spec.adoption.as_ref().and_then(Adoption::answered)
 }
 
 /// Returns the name of its container. Names of agents never contain a full stop.
-fn name(record: &Record) -> String {
+fn name(record: &ClusterRecord) -> String {
     format!("rehearse-{}.aws", record.spec.name)
 }
 
 /// Returns the plan of its container.
 pub(super) fn container(
     common: &Common,
-    record: &Record,
+    record: &ClusterRecord,
     tools: &ToolImage,
     network: &str,
 ) -> ContainerPlan {
     let arguments = ["cloud", "serve", FOLDER];
     ContainerPlan {
         hostname: "aws".to_owned(),
-        network: Attachment::Network {
+        network: NetworkAttachment::Network {
             id: network.to_owned(),
             address: record.subnet.responder(),
             link_local: Some(METADATA),
@@ -59,9 +59,9 @@ pub(super) fn container(
 /// Returns a tar archive with its files: the machines, and a certificate for EC2's names, signed by the
 /// cluster's own authority.
 pub(super) fn files(
-    record: &Record,
+    record: &ClusterRecord,
     cloud: &rehearse_nomad::spec::Cloud,
-    authority: &Authority,
+    authority: &CertificateAuthority,
 ) -> Result<bytes::Bytes, TlsError> {
     let answered = Cloud {
         region: cloud.region.clone(),
@@ -83,7 +83,7 @@ pub(super) fn files(
     Ok(archive::upload(AGENT_USER, &[(FOLDER, 0o700)], &files))
 }
 
-fn machine_of(record: &Record, machine: &CloudMachine) -> Option<Machine> {
+fn machine_of(record: &ClusterRecord, machine: &CloudMachine) -> Option<Machine> {
     let agent = record.agent(&machine.agent)?;
     let architecture = match agent.plan.arch {
         Arch::Arm64 => "arm64",
@@ -107,7 +107,7 @@ fn machine_of(record: &Record, machine: &CloudMachine) -> Option<Machine> {
     })
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Starts the container that answers in place of AWS, if the cluster has one, and waits until it
     /// answers. It must start before the agents: up to 1.9.3, Nomad never repeats a request that
     /// failed.

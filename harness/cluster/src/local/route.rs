@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::poll::{Look, eventually, rest};
+use rehearse_nomad::poll::{PollOutcome, eventually, rest};
 use rehearse_nomad::relay::Relay;
 use rehearse_nomad::spec::HTTP_PORT;
 use tokio::net::TcpStream;
@@ -15,8 +15,8 @@ use tokio::time::timeout;
 
 use super::relay::{self, Error, RelayContainer};
 use super::tunnel::Tunnel;
-use super::{AgentRecord, DockerCluster, Record};
-use crate::docker::{ContainerState, DockerEngine};
+use super::{AgentRecord, ClusterRecord, LocalCluster};
+use crate::docker::{AgentRuntime, ContainerState};
 
 /// How long the relay may take to start.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
@@ -29,7 +29,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// How this process reaches a cluster.
 #[derive(Clone)]
-pub(super) enum Reach {
+pub(super) enum ClusterRoute {
     /// APIs at their published ports, and tasks at their own addresses.
     Routed,
     /// APIs at their published ports, and tasks through the relay, as with Docker Desktop and rootless Docker.
@@ -48,12 +48,12 @@ pub(super) enum Reach {
     "cannot reach cluster `{cluster}`: Docker publishes its ports on another 127.0.0.1 than this process has, as in a \
      container or with a remote daemon, and the relay for that case failed: {why}"
 )]
-pub struct ReachError {
+pub struct ClusterUnreachable {
     cluster: String,
     why: String,
 }
 
-impl ReachError {
+impl ClusterUnreachable {
     /// Returns what avoids it.
     #[must_use]
     pub fn hint(&self) -> String {
@@ -61,7 +61,7 @@ impl ReachError {
     }
 }
 
-impl Reach {
+impl ClusterRoute {
     /// Starts the relay if it is needed. If that fails, the cluster may work without it, and runs that send requests to
     /// tasks say why they are inconclusive.
     pub async fn find(relay: &RelayContainer<'_>) -> Self {
@@ -144,7 +144,11 @@ impl Reach {
     }
 
     /// Ends if the agents of a cluster that is starting turn out to be out of reach.
-    pub async fn failure(&self, docker: &dyn DockerEngine, record: &Record) -> ReachError {
+    pub async fn failure(
+        &self,
+        docker: &dyn AgentRuntime,
+        record: &ClusterRecord,
+    ) -> ClusterUnreachable {
         if let Self::NoRelay(_) = self {
             while running_ports(docker, record).await.is_empty() {
                 rest(LOOK_AGAIN).await;
@@ -156,11 +160,15 @@ impl Reach {
         }
     }
 
-    async fn check(&self, docker: &dyn DockerEngine, record: &Record) -> Result<(), ReachError> {
+    async fn check(
+        &self,
+        docker: &dyn AgentRuntime,
+        record: &ClusterRecord,
+    ) -> Result<(), ClusterUnreachable> {
         match self {
             Self::Routed | Self::Published(_) | Self::Tunnel(_) => Ok(()),
             Self::NoRelay(_) if are_ports_here(docker, record).await => Ok(()),
-            Self::NoRelay(why) | Self::Closed(why) => Err(ReachError {
+            Self::NoRelay(why) | Self::Closed(why) => Err(ClusterUnreachable {
                 cluster: record.spec.name.clone(),
                 why: why.clone(),
             }),
@@ -175,16 +183,16 @@ async fn answers(relay: &Relay) -> bool {
 async fn answers_soon(relay: &Relay, container: &RelayContainer<'_>) -> bool {
     let waited = eventually(PUBLISHED_WITHIN, LOOK_AGAIN, "a response", || async {
         match relay.check().await {
-            Ok(()) => Look::Done(()),
-            Err(error) if container.runs().await => Look::NotYet(error.to_string()),
-            Err(error) => Look::Never(error.to_string()),
+            Ok(()) => PollOutcome::Done(()),
+            Err(error) if container.runs().await => PollOutcome::NotYet(error.to_string()),
+            Err(error) => PollOutcome::Never(error.to_string()),
         }
     });
     waited.await.is_ok()
 }
 
 /// Returns false if the ports of all running agents refuse connections. Docker accepts them even before an agent listens.
-async fn are_ports_here(docker: &dyn DockerEngine, record: &Record) -> bool {
+async fn are_ports_here(docker: &dyn AgentRuntime, record: &ClusterRecord) -> bool {
     let ports = running_ports(docker, record).await;
     if ports.is_empty() || docker.has_route_to(record.subnet) {
         return true;
@@ -193,15 +201,15 @@ async fn are_ports_here(docker: &dyn DockerEngine, record: &Record) -> bool {
         for port in &ports {
             let connected = TcpStream::connect((Ipv4Addr::LOCALHOST, *port)).await;
             if connected.is_ok() {
-                return Look::Done(());
+                return PollOutcome::Done(());
             }
         }
-        Look::NotYet("all are closed".to_owned())
+        PollOutcome::NotYet("all are closed".to_owned())
     });
     waited.await.is_ok()
 }
 
-async fn running_ports(docker: &dyn DockerEngine, record: &Record) -> Vec<u16> {
+async fn running_ports(docker: &dyn AgentRuntime, record: &ClusterRecord) -> Vec<u16> {
     let mut ports = Vec::new();
     for agent in &record.agents {
         let found = docker.container(&agent.container).await;
@@ -212,10 +220,10 @@ async fn running_ports(docker: &dyn DockerEngine, record: &Record) -> Vec<u16> {
     ports
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Checks that something leads from this process to the agents. Their logs and containers need no such way.
     #[doc(hidden)]
-    pub async fn check_reach(&self) -> Result<(), ReachError> {
+    pub async fn check_reach(&self) -> Result<(), ClusterUnreachable> {
         self.reach.check(self.docker.as_ref(), &self.record).await
     }
 
@@ -223,7 +231,7 @@ impl DockerCluster {
     #[doc(hidden)]
     #[must_use]
     pub fn is_tunnelled(&self) -> bool {
-        matches!(self.reach, Reach::Tunnel(_))
+        matches!(self.reach, ClusterRoute::Tunnel(_))
     }
 
     /// Starts the relay again, after a restart of the engine. If that fails, the first request finds it out.

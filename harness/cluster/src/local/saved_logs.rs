@@ -10,13 +10,13 @@ use futures::future::join_all;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::client::{Api, Stream};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target as _;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
-use super::DockerCluster;
+use super::LocalCluster;
 
 const SECRETS: &str = "secrets.json";
 const AGENT_LINES: usize = 2000;
@@ -87,7 +87,7 @@ fn file_name(text: &str) -> String {
 
 /// Adds to what the saved logs must not show. It is in a file, because a reaper may write them.
 #[doc(hidden)]
-pub fn store_secrets(cluster: &DockerCluster, secrets: &RunSecrets) -> io::Result<()> {
+pub fn store_secrets(cluster: &LocalCluster, secrets: &RunSecrets) -> io::Result<()> {
     let mut all = stored_secrets(cluster)?;
     all.add_all(secrets);
     rehearse_nomad::files::replace(
@@ -96,7 +96,7 @@ pub fn store_secrets(cluster: &DockerCluster, secrets: &RunSecrets) -> io::Resul
     )
 }
 
-fn stored_secrets(cluster: &DockerCluster) -> io::Result<RunSecrets> {
+fn stored_secrets(cluster: &LocalCluster) -> io::Result<RunSecrets> {
     match fs::read(cluster.folder().path().join(SECRETS)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(RunSecrets::default()),
         json => Ok(serde_json::from_slice(&json?)?),
@@ -105,7 +105,7 @@ fn stored_secrets(cluster: &DockerCluster) -> io::Result<RunSecrets> {
 
 /// Leaves out the allocations up to `first_index`.
 pub(crate) async fn write(
-    opened: &DockerCluster,
+    opened: &LocalCluster,
     first_index: u64,
     folder: &Path,
 ) -> Result<(), Error> {
@@ -123,7 +123,7 @@ pub(crate) async fn write(
     Ok(())
 }
 
-async fn agent_log(cluster: &DockerCluster, agent: &AgentName) -> (String, String) {
+async fn agent_log(cluster: &LocalCluster, agent: &AgentName) -> (String, String) {
     let log = cluster.logs(agent, AGENT_LINES).await;
     (
         format!("{agent}.log"),
@@ -132,8 +132,10 @@ async fn agent_log(cluster: &DockerCluster, agent: &AgentName) -> (String, Strin
 }
 
 /// Returns a file for each job, with its name.
-async fn task_logs(cluster: &DockerCluster, first_index: u64) -> BTreeMap<String, String> {
-    let servers = Directory::of(cluster).of_region(None).in_namespace("*");
+async fn task_logs(cluster: &LocalCluster, first_index: u64) -> BTreeMap<String, String> {
+    let servers = AgentDirectory::of(cluster)
+        .of_region(None)
+        .in_namespace("*");
     let list = |api: Api| async move { api.all_allocations().await };
     let mut allocations = match servers.read_or_stale(ANSWER_WITHIN, list).await {
         Ok(allocations) => allocations.into_value(),
@@ -153,7 +155,7 @@ async fn task_logs(cluster: &DockerCluster, first_index: u64) -> BTreeMap<String
     files
 }
 
-async fn allocation_log(cluster: &DockerCluster, alloc: &AllocStub) -> String {
+async fn allocation_log(cluster: &LocalCluster, alloc: &AllocStub) -> String {
     // A client answers without a leader, too.
     let client = cluster
         .agent(&AgentName(alloc.node_name.clone()))

@@ -4,8 +4,8 @@ use futures::TryStreamExt as _;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::ExecOutput;
 
-use super::DockerCluster;
-use crate::docker::{DockerError, Output};
+use super::LocalCluster;
+use crate::docker::{DockerError, ExecChunk};
 
 /// Takes over the folder and the variables of a task without a container.
 const LIKE_TASK: &str = r#"for process in /proc/[0-9]*; do
@@ -15,7 +15,7 @@ const LIKE_TASK: &str = r#"for process in /proc/[0-9]*; do
 done
 echo "found no process of the task"; exit 125"#;
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the exit code, and the pieces of both streams in the order in which they arrived.
     #[doc(hidden)]
     pub async fn exec_in_task(
@@ -23,7 +23,7 @@ impl DockerCluster {
         client: &AgentName,
         [alloc, task]: [&str; 2],
         command: &[&str],
-    ) -> Result<(i64, Vec<Output>), DockerError> {
+    ) -> Result<(i64, Vec<ExecChunk>), DockerError> {
         let own = self
             .task_container(client, &format!("{task}-{alloc}"))
             .await;
@@ -44,7 +44,7 @@ impl DockerCluster {
         command: &[String],
     ) -> Result<ExecOutput, DockerError> {
         let (code, pieces) = self.run_to_end(container, command).await?;
-        let text = Output::text_of(&pieces);
+        let text = ExecChunk::text_of(&pieces);
         Ok(ExecOutput { code, text })
     }
 
@@ -52,7 +52,7 @@ impl DockerCluster {
         &self,
         container: &str,
         command: &[String],
-    ) -> Result<(i64, Vec<Output>), DockerError> {
+    ) -> Result<(i64, Vec<ExecChunk>), DockerError> {
         let running = self.docker.exec(container, command).await?;
         let pieces = running.output.try_collect().await?;
         Ok((self.docker.exec_code(&running.id).await?, pieces))

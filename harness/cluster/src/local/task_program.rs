@@ -7,18 +7,18 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use super::folder::disk;
 use super::upgrade::UpgradeError;
-use crate::engine::{EngineError, Supply};
-use crate::progress::Progress;
+use crate::engine::{EngineError, ProgramProvider};
+use crate::progress::ProgressReporter;
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
 /// In the cluster's folder: the archives that all clients have got.
 const UPLOADED: &str = "task-programs";
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the path at which a task finds the program, and the image for a task in a container.
     #[doc(hidden)]
     pub async fn provide_program(
@@ -34,8 +34,8 @@ impl DockerCluster {
         }
         let clients = Vec::from_iter(self.task_runners());
         let arch = clients.first().ok_or("the cluster has no client")?.arch;
-        let (environment, progress) = (Environment::of_process(), Progress::silent());
-        let supply = Supply::new(&environment, self.docker.as_ref(), &progress);
+        let (environment, progress) = (Environment::of_process(), ProgressReporter::silent());
+        let supply = ProgramProvider::new(&environment, self.docker.as_ref(), &progress);
         if in_container {
             let at = format!("/usr/local/bin/{name}");
             let image = supply.task_image(arch, &program, &at).await;

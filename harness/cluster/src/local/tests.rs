@@ -7,19 +7,19 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::environment::Environment;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec};
 use rehearse_nomad::target::{AgentState, Capability, ControlError, Target as _};
 use semver::Version;
 
-use super::folder::Folder;
+use super::folder::ClusterFolder;
 use super::*;
 use crate::docker::fake::{FakeContainer, FakeDocker, NOMAD_IMAGE};
 use crate::docker::{
-    ContainerPlan, DockerEngine as _, DockerErrorKind, Labels, NetworkFacts, NetworkPlan, labels,
+    AgentRuntime as _, ContainerPlan, DockerErrorKind, Labels, NetworkFacts, NetworkPlan, labels,
 };
-use crate::engine::{EngineKind, EngineRequest, Next, Program};
-use crate::progress::{Event, Progress};
+use crate::engine::{AgentProgram, EngineKind, EngineRequest, UpgradeProgram};
+use crate::progress::{ProgressEvent, ProgressReporter};
 
 struct TestEngine {
     docker: Arc<FakeDocker>,
@@ -68,7 +68,9 @@ impl TestEngine {
     /// answers.
     async fn with_cluster() -> Self {
         let engine = Self::new();
-        let outcome = engine.up_with(&spec(), true, &Progress::silent()).await;
+        let outcome = engine
+            .up_with(&spec(), true, &ProgressReporter::silent())
+            .await;
         outcome.unwrap_err();
         engine
     }
@@ -77,22 +79,22 @@ impl TestEngine {
         StateRoot::new(&self.environment.state_root)
     }
 
-    async fn open(&self) -> DockerCluster {
+    async fn open(&self) -> LocalCluster {
         let root = self.root();
-        let cluster = DockerCluster::open("demo", &root, self.docker.clone());
+        let cluster = LocalCluster::open("demo", &root, self.docker.clone());
         cluster.await.unwrap()
     }
 
-    async fn up(&self, spec: &ClusterSpec) -> Result<DockerCluster, UpError> {
-        self.up_with(spec, false, &Progress::silent()).await
+    async fn up(&self, spec: &ClusterSpec) -> Result<LocalCluster, UpError> {
+        self.up_with(spec, false, &ProgressReporter::silent()).await
     }
 
     async fn up_with(
         &self,
         spec: &ClusterSpec,
         keep: bool,
-        progress: &Progress,
-    ) -> Result<DockerCluster, UpError> {
+        progress: &ProgressReporter,
+    ) -> Result<LocalCluster, UpError> {
         let never = Box::pin(std::future::pending());
         self.up_until(spec, keep, progress, never).await
     }
@@ -101,15 +103,15 @@ impl TestEngine {
         &self,
         spec: &ClusterSpec,
         keep: bool,
-        progress: &Progress,
+        progress: &ProgressReporter,
         interrupt: futures::future::BoxFuture<'_, ()>,
-    ) -> Result<DockerCluster, UpError> {
+    ) -> Result<LocalCluster, UpError> {
         let request = EngineRequest {
             kind: EngineKind::Image,
             image: Some(NOMAD_IMAGE.to_owned()),
             ..EngineRequest::default()
         };
-        let options = Options {
+        let options = BringUpOptions {
             timeout: Some(self.timeout),
             keep,
             ephemeral: false,
@@ -149,7 +151,7 @@ fn spec_of_fixed_size() -> ClusterSpec {
 
 /// Returns labels of a run whose process is gone.
 fn tags_of_the_dead(run: &str, cluster: &str) -> Labels {
-    let this = Owner::this().to_string();
+    let this = OwnerProcess::this().to_string();
     let dead = this.rsplit_once('/').unwrap().0.to_owned() + "/1";
     [
         (labels::RUN, run),
@@ -202,7 +204,9 @@ async fn data_of_a_fixed_size_need_the_built_in_program() {
 async fn data_of_a_fixed_size_are_kept_by_a_container_that_is_removed_with_the_cluster() {
     let engine = TestEngine::with_built_in();
     let spec = spec_of_fixed_size();
-    let kept = engine.up_with(&spec, true, &Progress::silent()).await;
+    let kept = engine
+        .up_with(&spec, true, &ProgressReporter::silent())
+        .await;
     kept.unwrap_err();
     let root = engine.root();
     let cluster = engine.open().await;
@@ -230,7 +234,10 @@ async fn data_of_a_fixed_size_are_kept_by_a_container_that_is_removed_with_the_c
     }
 
     let listed = list(engine.docker.as_ref(), &root).await.unwrap();
-    assert_eq!((listed[0].agents, &listed[0].health), (6, &Health::Running));
+    assert_eq!(
+        (listed[0].agents, &listed[0].health),
+        (6, &LocalClusterState::Running)
+    );
     assert!(cluster.capabilities().contains(&Capability::Fill));
     assert_eq!(cluster.lacks(Capability::Fill).await, None);
 
@@ -246,7 +253,7 @@ async fn data_of_a_fixed_size_are_kept_by_a_container_that_is_removed_with_the_c
         "the data of cluster `demo` were in memory (`--data-size`) and are lost"
     );
     assert!(error.hint().unwrap().starts_with("rehearse down demo"));
-    let silent = Progress::silent();
+    let silent = ProgressReporter::silent();
     tear_down("demo", engine.docker.as_ref(), &root, &silent)
         .await
         .unwrap();
@@ -286,7 +293,7 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
     let mut engine = TestEngine::new();
     engine.timeout = UNTIL_ASKED;
     let error = engine
-        .up_with(&spec(), true, &Progress::silent())
+        .up_with(&spec(), true, &ProgressReporter::silent())
         .await
         .unwrap_err();
     assert_eq!(error.hint().unwrap(), "rehearse logs demo server-1");
@@ -294,7 +301,7 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
     assert_eq!(swept.swept, [], "a kept cluster is not garbage");
     let root = engine.root();
     assert_eq!(engine.open().await.agents().len(), 6);
-    let silent = Progress::silent();
+    let silent = ProgressReporter::silent();
     // Its process has ended, and `docker volume prune` removes the volume that marks it as ready.
     engine.docker.with(|state| {
         let dead = tags_of_the_dead("", "")[labels::OWNER].clone();
@@ -330,9 +337,9 @@ async fn a_kept_cluster_can_be_inspected_and_removed() {
 }
 
 /// Gives a cluster a version to upgrade to.
-fn add_next_version(folder: &Folder, tools: bool) {
+fn add_next_version(folder: &ClusterFolder, tools: bool) {
     let mut record = folder.read().unwrap();
-    let program = Program {
+    let program = AgentProgram {
         info: record.engine.clone(),
         version: Version::new(1, 9, 4),
         image: "nomad:newer".to_owned(),
@@ -341,7 +348,7 @@ fn add_next_version(folder: &Folder, tools: bool) {
         tools,
         reason: "requested".to_owned(),
     };
-    record.next = Some(Next {
+    record.next = Some(UpgradeProgram {
         version: program.version.clone(),
         programs: [(Arch::Amd64, program)].into(),
     });
@@ -434,8 +441,10 @@ async fn an_upgrade_changes_only_the_agents_program() {
 }
 
 /// Returns a cluster whose first server is isolated and killed.
-async fn with_isolated_and_killed_server(engine: &TestEngine) -> (DockerCluster, AgentName) {
-    let outcome = engine.up_with(&spec(), true, &Progress::silent()).await;
+async fn with_isolated_and_killed_server(engine: &TestEngine) -> (LocalCluster, AgentName) {
+    let outcome = engine
+        .up_with(&spec(), true, &ProgressReporter::silent())
+        .await;
     outcome.unwrap_err();
     let cluster = engine.open().await;
     let server = cluster.agents()[0].name.clone();
@@ -579,7 +588,9 @@ async fn the_engine_is_restarted_only_with_a_command_that_really_stops_it() {
 async fn the_engine_is_not_restarted_if_data_are_in_memory() {
     let engine = TestEngine::with_built_in();
     let spec = spec_of_fixed_size();
-    let kept = engine.up_with(&spec, true, &Progress::silent()).await;
+    let kept = engine
+        .up_with(&spec, true, &ProgressReporter::silent())
+        .await;
     kept.unwrap_err();
     let mut cluster = engine.open().await;
     cluster.allow_engine_restart("true".to_owned());
@@ -667,7 +678,7 @@ async fn a_subnet_in_use_is_skipped() {
         state.hidden_subnets = vec!["10.208.0.0/13".parse().unwrap()];
     });
     let error = engine
-        .up_with(&spec(), true, &Progress::silent())
+        .up_with(&spec(), true, &ProgressReporter::silent())
         .await
         .unwrap_err();
     assert!(matches!(error, UpError::NotReady { .. }), "{error}");
@@ -679,7 +690,7 @@ async fn a_subnet_in_use_is_skipped() {
         state.containers.values().map(of).collect::<Vec<_>>()
     });
     for attachment in addresses {
-        let crate::docker::Attachment::Network { address, .. } = attachment else {
+        let crate::docker::NetworkAttachment::Network { address, .. } = attachment else {
             panic!("{attachment:?}");
         };
         let own = rehearse_nomad::spec::Subnet::new(address, 32).unwrap();
@@ -692,7 +703,7 @@ async fn a_port_in_use_is_replaced_and_recorded() {
     let engine = TestEngine::new();
     engine.docker.with(|state| state.ports_refused = 2);
     let error = engine
-        .up_with(&spec(), true, &Progress::silent())
+        .up_with(&spec(), true, &ProgressReporter::silent())
         .await
         .unwrap_err();
     assert!(matches!(error, UpError::NotReady { .. }), "{error}");
@@ -719,8 +730,8 @@ async fn nothing_is_left_after_an_interrupt() {
     let engine = TestEngine::new();
     let (sender, receiver) = tokio::sync::oneshot::channel::<()>();
     let sender = std::sync::Mutex::new(Some(sender));
-    let progress = Progress::new(move |event| {
-        if matches!(event, Event::Started { .. })
+    let progress = ProgressReporter::new(move |event| {
+        if matches!(event, ProgressEvent::Started { .. })
             && let Some(sender) = sender.lock().unwrap().take()
         {
             sender.send(()).unwrap();
@@ -738,8 +749,8 @@ async fn nothing_is_left_after_an_interrupt() {
 #[tokio::test]
 async fn nothing_is_left_after_a_panic() {
     let engine = TestEngine::new();
-    let progress = Progress::new(|event| {
-        assert!(!matches!(event, Event::Started { .. }), "planted");
+    let progress = ProgressReporter::new(|event| {
+        assert!(!matches!(event, ProgressEvent::Started { .. }), "planted");
     });
     let spec = spec();
     let up = engine.up_with(&spec, false, &progress);
@@ -768,8 +779,8 @@ async fn garbage_that_cannot_be_removed_is_reported_and_does_not_block_others() 
     });
     let notes = Arc::new(std::sync::Mutex::new(String::new()));
     let sink = notes.clone();
-    let progress = Progress::new(move |event| {
-        if let Event::Note(note) = event {
+    let progress = ProgressReporter::new(move |event| {
+        if let ProgressEvent::Note(note) = event {
             sink.lock().unwrap().push_str(&note);
         }
     });
@@ -840,7 +851,7 @@ async fn only_the_leftovers_of_a_killed_up_are_swept() {
         .create_volume("rehearse-demo-server-1", &tags)
         .await
         .unwrap();
-    let Sweep { swept, stays } = sweep(engine.docker.as_ref(), &engine.root()).await.unwrap();
+    let SweepResult { swept, stays } = sweep(engine.docker.as_ref(), &engine.root()).await.unwrap();
     assert_eq!((swept.len(), stays.len()), (1, 0));
     assert_eq!(
         swept[0].to_string(),
@@ -896,7 +907,7 @@ async fn containers_are_made_as_planned() {
     let record = engine.root().cluster("demo").read().unwrap();
     for (text, word) in [
         (record.run.clone(), "RUN"),
-        (Owner::this().to_string(), "OWNER"),
+        (OwnerProcess::this().to_string(), "OWNER"),
         (engine.environment.state_root.display().to_string(), "STATE"),
     ] {
         shown = shown.replace(&text, word);
@@ -945,7 +956,7 @@ async fn an_enterprise_build_needs_a_licence_and_only_servers_get_it() {
     engine.environment.license_path = Some(path);
     // No agent answers here, and the cluster is kept for inspection.
     engine
-        .up_with(&spec(), true, &Progress::silent())
+        .up_with(&spec(), true, &ProgressReporter::silent())
         .await
         .unwrap_err();
     let containers = engine.docker.with(|state| state.containers.clone());

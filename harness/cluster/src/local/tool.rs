@@ -3,15 +3,15 @@
 
 use futures::future::try_join_all;
 use rehearse_nomad::agent_config::DATA_DIR;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, DataSize, Filter};
 use rehearse_nomad::target::{ExecOutput, Target as _};
 use rehearse_tools::docker;
 
-use super::DockerCluster;
+use super::LocalCluster;
 use crate::docker::{
-    Attachment, ContainerPlan, ContainerState, DockerEngine, DockerError, Labels, VolumePlan,
-    archive, labels, read_log, run_and_remove,
+    AgentRuntime, ContainerPlan, ContainerState, DockerError, Labels, NetworkAttachment,
+    VolumePlan, archive, labels, read_log, run_and_remove,
 };
 use crate::engine::{AGENT_USER, BUILT_IN};
 use crate::log_excerpt::LOG_LINES;
@@ -33,7 +33,7 @@ pub enum ToolError {
     Companion(#[from] Box<crate::engine::companion::CompanionError>),
     /// The cluster's folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] super::FolderError),
+    Folder(#[from] super::ClusterFolderError),
     /// The agent did not stop or start in its container.
     #[error(transparent)]
     Late(#[from] rehearse_nomad::poll::PollError),
@@ -48,7 +48,7 @@ pub enum ToolError {
     },
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Runs `rehearse-agent net ARGUMENTS` in the agent's network, and returns its output.
     pub(super) async fn net_tool(
         &self,
@@ -125,7 +125,7 @@ impl DockerCluster {
         arguments: &[String],
     ) -> Result<String, ToolError> {
         let mut plan = self.tool_plan(agent, "net", arguments)?;
-        plan.network = Attachment::Shared {
+        plan.network = NetworkAttachment::Shared {
             container: container.to_owned(),
         };
         plan.capabilities = vec!["NET_ADMIN".to_owned()];
@@ -249,7 +249,7 @@ impl DockerCluster {
         labels::set(&mut plan.labels, labels::CLUSTER, &self.record.spec.name);
         labels::set(&mut plan.labels, labels::RUN, &self.record.run);
         labels::set(&mut plan.labels, labels::AGENT, agent);
-        labels::set(&mut plan.labels, labels::OWNER, Owner::this());
+        labels::set(&mut plan.labels, labels::OWNER, OwnerProcess::this());
         Ok(plan)
     }
 
@@ -286,13 +286,13 @@ impl DockerCluster {
 }
 
 /// Returns the last lines of a container's log, or a text that says why they cannot be read.
-pub(super) async fn log_end(docker: &dyn DockerEngine, container: &str) -> String {
+pub(super) async fn log_end(docker: &dyn AgentRuntime, container: &str) -> String {
     last_lines(docker, container, LOG_LINES).await
 }
 
 /// Returns this many of the last lines of a container's log, or a text that says why they cannot be
 /// read.
-pub(super) async fn last_lines(docker: &dyn DockerEngine, container: &str, lines: usize) -> String {
+pub(super) async fn last_lines(docker: &dyn AgentRuntime, container: &str, lines: usize) -> String {
     let log = docker.logs(container, Some(lines), false);
     let read = read_log(log).await;
     read.unwrap_or_else(|error| format!("(its log cannot be read: {error})"))

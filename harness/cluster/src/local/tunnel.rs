@@ -20,7 +20,7 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::time::timeout;
 
-use crate::docker::{ContainerState, DockerEngine, labels};
+use crate::docker::{AgentRuntime, ContainerState, labels};
 use crate::engine::BUILT_IN;
 
 /// How often it looks whether a container has started.
@@ -34,7 +34,7 @@ static KEPT: Mutex<BTreeMap<String, Arc<Tunnel>>> = Mutex::new(BTreeMap::new());
 
 pub(super) struct Tunnel {
     pub relay: Relay,
-    ports: Arc<Ports>,
+    ports: Arc<ForwardedPorts>,
     runtime: Handle,
     /// The thread ends when this is dropped.
     _lifeline: oneshot::Sender<()>,
@@ -43,19 +43,19 @@ pub(super) struct Tunnel {
 impl Tunnel {
     /// Returns once the relay in this container listens.
     pub async fn open(
-        docker: &Arc<dyn DockerEngine>,
+        docker: &Arc<dyn AgentRuntime>,
         run: &str,
         container: String,
         secret: String,
     ) -> io::Result<Self> {
-        let ports = Arc::new(Ports {
+        let ports = Arc::new(ForwardedPorts {
             docker: docker.clone(),
             run: run.to_owned(),
             forwarded: Mutex::default(),
             added: Notify::new(),
             running: watch::Sender::default(),
         });
-        let session = Arc::new(Session {
+        let session = Arc::new(TunnelSession {
             docker: docker.clone(),
             container,
             near_end: tokio::sync::Mutex::default(),
@@ -77,7 +77,7 @@ impl Tunnel {
         lock(&KEPT).get(run).cloned()
     }
 
-    /// Keeps it open until its cluster is removed, because the clients of agents outlive a `DockerCluster`.
+    /// Keeps it open until its cluster is removed, because the clients of agents outlive a `LocalCluster`.
     pub fn keep(self) -> Arc<Self> {
         let run = self.ports.run.clone();
         lock(&KEPT).entry(run).or_insert(self.into()).clone()
@@ -132,13 +132,13 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// The command in the relay's container that carries all connections. One for each would take 100 ms to start.
-struct Session {
-    docker: Arc<dyn DockerEngine>,
+struct TunnelSession {
+    docker: Arc<dyn AgentRuntime>,
     container: String,
     near_end: tokio::sync::Mutex<Option<NearEnd>>,
 }
 
-impl Session {
+impl TunnelSession {
     /// Opens a port on 127.0.0.1 that leads to the relay.
     async fn open_entrance(self: Arc<Self>) -> io::Result<SocketAddr> {
         if let Err(error) = self.near_end().await?.open().await {
@@ -182,8 +182,8 @@ impl Session {
 }
 
 /// The ports of a tunnel, and which of their containers run.
-struct Ports {
-    docker: Arc<dyn DockerEngine>,
+struct ForwardedPorts {
+    docker: Arc<dyn AgentRuntime>,
     run: String,
     /// By the names of their containers.
     forwarded: Mutex<BTreeMap<String, u16>>,
@@ -192,18 +192,18 @@ struct Ports {
 }
 
 /// What a look at the containers of a cluster has shown.
-enum Sight {
+enum ContainersState {
     AllRun,
     SomeAreDown,
     Removed,
     NoAnswer,
 }
 
-impl Ports {
+impl ForwardedPorts {
     async fn follow_containers(self: Arc<Self>) {
         loop {
             match self.look().await {
-                Sight::AllRun => {
+                ContainersState::AllRun => {
                     let mut deaths = self.docker.deaths(&[(labels::RUN, Some(&self.run))]);
                     tokio::select! {
                         _ = timeout(LOOK_ANYWAY, deaths.next()) => {}
@@ -211,18 +211,18 @@ impl Ports {
                     }
                     rest(LOOK_AGAIN).await;
                 }
-                Sight::SomeAreDown => rest(LOOK_AGAIN).await,
-                Sight::NoAnswer => rest(LOOK_ANYWAY).await,
-                Sight::Removed => break,
+                ContainersState::SomeAreDown => rest(LOOK_AGAIN).await,
+                ContainersState::NoAnswer => rest(LOOK_ANYWAY).await,
+                ContainersState::Removed => break,
             }
         }
         lock(&KEPT).remove(&self.run);
     }
 
-    async fn look(&self) -> Sight {
+    async fn look(&self) -> ContainersState {
         let filter = [(labels::RUN, Some(self.run.as_str()))];
         let Ok(containers) = self.docker.containers(&filter).await else {
-            return Sight::NoAnswer;
+            return ContainersState::NoAnswer;
         };
         let is_removed = containers.is_empty();
         let mut running = BTreeSet::new();
@@ -236,11 +236,11 @@ impl Ports {
             .all(|container| running.contains(container));
         self.running.send_replace(running);
         if is_removed {
-            Sight::Removed
+            ContainersState::Removed
         } else if all_run {
-            Sight::AllRun
+            ContainersState::AllRun
         } else {
-            Sight::SomeAreDown
+            ContainersState::SomeAreDown
         }
     }
 }

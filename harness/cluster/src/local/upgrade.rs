@@ -4,19 +4,19 @@
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
-use rehearse_nomad::agent_config::{CONFIG_DIR, Secrets};
+use rehearse_nomad::agent_config::{CONFIG_DIR, ServerSecrets};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::spec::{AgentName, Arch};
 use rehearse_nomad::target::{CertificateKind, STOP_WITHIN};
 use rehearse_tools::tools::unit::ENVIRONMENT;
 
 use super::certificates::PaperError;
-use super::folder::{AgentRecord, FolderError, Record};
+use super::folder::{AgentRecord, ClusterFolderError, ClusterRecord};
 use super::plan::{self, Common, FilesError};
 use super::tool::ToolError;
-use super::{DockerCluster, hold};
-use crate::docker::{DockerEngine, DockerError, DockerErrorKind, archive, labels};
-use crate::engine::{NOMAD, Next, Program};
+use super::{LocalCluster, hold};
+use crate::docker::{AgentRuntime, DockerError, DockerErrorKind, archive, labels};
+use crate::engine::{AgentProgram, NOMAD, UpgradeProgram};
 
 /// Several agents may be upgraded at the same time, and all are recorded in one file.
 static RECORD: Mutex<()> = Mutex::new(());
@@ -38,7 +38,7 @@ pub enum UpgradeError {
     Papers(#[from] PaperError),
     /// The cluster's folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// The ports that its security groups block could not be blocked.
     #[error(transparent)]
     Ports(#[from] ToolError),
@@ -47,7 +47,7 @@ pub enum UpgradeError {
     Docker(#[from] DockerError),
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Stops the agent and starts it with the next program, or with the first one.
     pub(super) async fn replace_program(
         &self,
@@ -93,7 +93,7 @@ impl DockerCluster {
     async fn read_nomad(
         &self,
         agent: &AgentName,
-        program: &Program,
+        program: &AgentProgram,
     ) -> Result<Option<Vec<u8>>, ToolError> {
         if self.docker.processes().is_some() {
             return Ok(tokio::fs::read(&program.image).await.ok());
@@ -113,7 +113,11 @@ impl DockerCluster {
     }
 
     /// Returns the next program, or the first one.
-    pub(super) async fn program(&self, arch: Arch, is_next: bool) -> Result<Program, UpgradeError> {
+    pub(super) async fn program(
+        &self,
+        arch: Arch,
+        is_next: bool,
+    ) -> Result<AgentProgram, UpgradeError> {
         let program = if is_next {
             self.next().map(|next| next.programs[&arch].clone())
         } else {
@@ -131,16 +135,16 @@ impl DockerCluster {
 
     pub(super) fn files_for(
         &self,
-        record: &Record,
+        record: &ClusterRecord,
         own: &AgentRecord,
-        program: &Program,
+        program: &AgentProgram,
     ) -> Result<Bytes, UpgradeError> {
-        let record = &Record {
+        let record = &ClusterRecord {
             version: program.version.clone(),
             ..record.clone()
         };
         let token = self.replication_token(&own.plan)?;
-        let secrets = Secrets {
+        let secrets = ServerSecrets {
             gossip_key: &self.folder.read_gossip_key()?,
             replication_token: token.as_ref().map(Token::secret),
         };
@@ -167,7 +171,7 @@ impl DockerCluster {
     pub(super) async fn create_and_start(
         &self,
         common: &Common,
-        program: &Program,
+        program: &AgentProgram,
         agent: &AgentName,
         files: Bytes,
     ) -> Result<(), UpgradeError> {
@@ -201,7 +205,7 @@ impl DockerCluster {
     }
 
     /// Returns the version that agents can be upgraded to.
-    pub(super) fn next(&self) -> Option<&Next> {
+    pub(super) fn next(&self) -> Option<&UpgradeProgram> {
         self.record.next.as_ref()
     }
 
@@ -220,7 +224,7 @@ impl DockerCluster {
         agent: &AgentName,
         image: &str,
         is_next: bool,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         let _lock = RECORD.lock().unwrap_or_else(PoisonError::into_inner);
         let mut record = self.folder.read()?;
         for recorded in &mut record.agents {
@@ -245,8 +249,8 @@ impl DockerCluster {
 
 /// Returns the ID of a cluster's network.
 pub(super) async fn network_of(
-    docker: &dyn DockerEngine,
-    record: &Record,
+    docker: &dyn AgentRuntime,
+    record: &ClusterRecord,
 ) -> Result<String, DockerError> {
     for network in docker.networks().await? {
         if network.labels.get(labels::RUN) == Some(&record.run) {

@@ -25,11 +25,11 @@ const SOON_DAYS: i64 = 30;
 
 /// What was found in a folder.
 #[derive(Debug, Default, Serialize)]
-pub struct Report {
+pub struct PkiReport {
     /// The certificates that could be read.
     pub certificates: Vec<Certificate>,
     /// What is wrong; empty if agents would accept everything.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<PkiFinding>,
 }
 
 /// A certificate, with the fields that matter to Nomad.
@@ -52,7 +52,7 @@ pub struct Certificate {
 
 /// A problem with a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Finding {
+pub struct PkiFinding {
     /// Whether agents would refuse the file; otherwise it is a warning.
     pub fatal: bool,
     pub file: PathBuf,
@@ -60,7 +60,7 @@ pub struct Finding {
     pub message: String,
 }
 
-impl Report {
+impl PkiReport {
     /// Returns whether agents would accept everything.
     #[must_use]
     pub fn is_sound(&self) -> bool {
@@ -68,7 +68,7 @@ impl Report {
     }
 
     fn fatal(&mut self, file: &Path, message: impl Into<String>) {
-        self.findings.push(Finding {
+        self.findings.push(PkiFinding {
             fatal: true,
             file: file.to_owned(),
             message: message.into(),
@@ -76,7 +76,7 @@ impl Report {
     }
 
     fn warn(&mut self, file: &Path, message: impl Into<String>) {
-        self.findings.push(Finding {
+        self.findings.push(PkiFinding {
             fatal: false,
             file: file.to_owned(),
             message: message.into(),
@@ -87,8 +87,8 @@ impl Report {
 /// Reads a folder and checks it as agents of `region` would at the time `now`: chains, names, usages,
 /// keys, expiry, file modes and the gossip key. Reports all problems at once.
 #[must_use]
-pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> Report {
-    let mut report = Report::default();
+pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> PkiReport {
+    let mut report = PkiReport::default();
     let ca_file = dir.join("ca").join(CA_FILE);
     let authority = read_certificate(&ca_file, &mut report);
     if let Some(der) = &authority {
@@ -125,7 +125,7 @@ pub fn inspect(dir: &Path, region: &str, now: OffsetDateTime) -> Report {
     report
 }
 
-fn read_certificate(file: &Path, report: &mut Report) -> Option<CertificateDer<'static>> {
+fn read_certificate(file: &Path, report: &mut PkiReport) -> Option<CertificateDer<'static>> {
     let der: CertificateDer<'static> = read_pem(file, "certificate", report)?;
     match X509Certificate::from_der(&der) {
         Ok((_, parsed)) => report.certificates.push(describe(file, &parsed)),
@@ -193,7 +193,7 @@ fn check_authority(
     file: &Path,
     der: &CertificateDer<'_>,
     now: OffsetDateTime,
-    report: &mut Report,
+    report: &mut PkiReport,
 ) {
     if let Ok((_, parsed)) = X509Certificate::from_der(der)
         && !parsed.is_ca()
@@ -203,7 +203,12 @@ fn check_authority(
     check_validity(file, der, now, report);
 }
 
-fn check_validity(file: &Path, der: &CertificateDer<'_>, now: OffsetDateTime, report: &mut Report) {
+fn check_validity(
+    file: &Path,
+    der: &CertificateDer<'_>,
+    now: OffsetDateTime,
+    report: &mut PkiReport,
+) {
     let Ok((_, parsed)) = X509Certificate::from_der(der) else {
         return;
     };
@@ -229,7 +234,7 @@ fn check_validity(file: &Path, der: &CertificateDer<'_>, now: OffsetDateTime, re
     }
 }
 
-fn read_pem<T: PemObject>(file: &Path, what: &str, report: &mut Report) -> Option<T> {
+fn read_pem<T: PemObject>(file: &Path, what: &str, report: &mut PkiReport) -> Option<T> {
     match T::from_pem_file(file) {
         Ok(object) => return Some(object),
         Err(_) if !file.exists() => report.fatal(file, "is missing"),
@@ -238,7 +243,7 @@ fn read_pem<T: PemObject>(file: &Path, what: &str, report: &mut Report) -> Optio
     None
 }
 
-fn check_mode(file: &Path, report: &mut Report) {
+fn check_mode(file: &Path, report: &mut PkiReport) {
     if let Ok(metadata) = std::fs::metadata(file) {
         let mode = metadata.permissions().mode() & 0o777;
         if mode & 0o077 != 0 {
@@ -254,7 +259,7 @@ fn check_key(
     file: &Path,
     leaf: &CertificateDer<'static>,
     key: PrivateKeyDer<'static>,
-    report: &mut Report,
+    report: &mut PkiReport,
 ) {
     let provider = rustls::crypto::ring::default_provider();
     if let Err(error) = CertifiedKey::from_der(vec![leaf.clone()], key, &provider) {
@@ -277,7 +282,7 @@ pub(super) fn refusal(
         (Ok(authority), Ok(leaf)) => (authority, leaf),
         (Err(error), _) | (_, Err(error)) => return Some(error.to_string()),
     };
-    let mut report = Report::default();
+    let mut report = PkiReport::default();
     check_authority(Path::new(CA_FILE), &authority, now, &mut report);
     let file = PathBuf::from(leaf_files(region, kind).0);
     check_chain(&file, &leaf, &authority, kind, region, now, &mut report);
@@ -293,7 +298,7 @@ fn check_chain(
     kind: LeafKind,
     region: &str,
     now: OffsetDateTime,
-    report: &mut Report,
+    report: &mut PkiReport,
 ) {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut roots = rustls::RootCertStore::empty();
@@ -333,7 +338,7 @@ fn check_chain(
     }
 }
 
-fn check_gossip_key(file: &Path, report: &mut Report) {
+fn check_gossip_key(file: &Path, report: &mut PkiReport) {
     check_mode(file, report);
     let Ok(text) = std::fs::read_to_string(file) else {
         report.fatal(file, "is missing");

@@ -25,12 +25,15 @@ use std::path::{Path, PathBuf};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, Role};
-use rehearse_nomad::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
+use rehearse_nomad::tls::{
+    CA_FILE, CA_KEY_FILE, CertificateAndKey, CertificateAuthority, LeafKind, TlsError, leaf_files,
+};
 use time::OffsetDateTime;
 
-pub use self::inspect::{Certificate, Finding, Report, inspect};
+pub use self::inspect::{Certificate, PkiFinding, PkiReport, inspect};
 pub use self::rotate::{RotateError, rotate};
 pub use self::tfvars::{TfvarsError, has_tfvar, read_tfvar, write_tfvars};
+pub use crate::compat::in_pki::*;
 
 /// Name of the file with the gossip key.
 pub const GOSSIP_FILE: &str = "gossip.key";
@@ -118,7 +121,7 @@ fn partial_path(dir: &Path) -> PathBuf {
 }
 
 fn fill(dir: &Path, region: &str, now: OffsetDateTime) -> Result<(), CreateError> {
-    let authority = Authority::new(region, now)?;
+    let authority = CertificateAuthority::new(region, now)?;
     folder(dir)?;
     write_pair(&dir.join("ca"), (CA_FILE, CA_KEY_FILE), authority.pair())?;
     for kind in [LeafKind::Server, LeafKind::Client, LeafKind::Cli] {
@@ -134,7 +137,7 @@ pub(crate) fn new_gossip_key() -> String {
 }
 
 /// Signs a certificate. That of agents is for all of a role: it contains the role's name, and no address of a machine.
-fn sign(authority: &Authority, kind: LeafKind) -> Result<Pair, TlsError> {
+fn sign(authority: &CertificateAuthority, kind: LeafKind) -> Result<CertificateAndKey, TlsError> {
     let role = match kind {
         LeafKind::Server => Role::Server,
         LeafKind::Client => Role::Client,
@@ -152,7 +155,7 @@ fn sign(authority: &Authority, kind: LeafKind) -> Result<Pair, TlsError> {
 fn write_pair(
     dir: &Path,
     (certificate, key): (&str, &str),
-    pair: &Pair,
+    pair: &CertificateAndKey,
 ) -> Result<(), CreateError> {
     folder(dir)?;
     write(&dir.join(certificate), &pair.certificate)?;

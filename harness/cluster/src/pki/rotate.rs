@@ -8,7 +8,9 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::tls::{Authority, CA_FILE, CA_KEY_FILE, LeafKind, Pair, TlsError, leaf_files};
+use rehearse_nomad::tls::{
+    CA_FILE, CA_KEY_FILE, CertificateAndKey, CertificateAuthority, LeafKind, TlsError, leaf_files,
+};
 use time::OffsetDateTime;
 
 use super::inspect::refusal;
@@ -59,11 +61,11 @@ pub enum RotateError {
 /// If the folder contains no authority of `rehearse` or `nomad tls`, or belongs to another region, or
 /// if a file cannot be written.
 pub fn rotate(dir: &Path, region: &str, now: OffsetDateTime) -> Result<Vec<PathBuf>, RotateError> {
-    let pair = Pair {
+    let pair = CertificateAndKey {
         certificate: read_authority_file(dir, CA_FILE)?,
         key: read_authority_file(dir, CA_KEY_FILE)?,
     };
-    let authority = Authority::of_pair(region, pair, now)?;
+    let authority = CertificateAuthority::of_pair(region, pair, now)?;
     let server = dir
         .join(folder_of(LeafKind::Server))
         .join(leaf_files(region, LeafKind::Server).0);

@@ -1,4 +1,4 @@
-//! Implements [`DockerEngine`] for plain processes.
+//! Implements [`AgentRuntime`] for plain processes.
 
 use std::io::Read as _;
 use std::net::TcpListener;
@@ -13,7 +13,7 @@ use futures::StreamExt as _;
 use futures::stream::BoxStream;
 use nix::sys::signal::Signal;
 use rehearse_nomad::agent_config::{CONFIG_DIR, CONFIG_FILE};
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Subnet};
 use rehearse_tools::processes::{AgentProcess, CLUSTER, KEPT, groups};
 
@@ -21,12 +21,12 @@ use super::folders::AgentFolders;
 use super::freeze::freeze;
 use super::limits::Groups;
 use super::store::{self, NETWORK, Network, StoredProcess};
-use super::{ID, Processes, io_error, namespaces, run};
+use super::{ID, ProcessRuntime, io_error, namespaces, run};
 use crate::docker::probe::EngineReport;
 use crate::docker::{
-    ContainerFacts, ContainerPlan, ContainerState, Death, DockerEngine, DockerError,
-    DockerErrorKind, EngineFacts, ImageFacts, LabelFilter, Labels, LayerPlan, Limits, NetworkFacts,
-    NetworkPlan, Output, Running, VolumeFacts, labels,
+    AgentRuntime, ContainerExit, ContainerFacts, ContainerLimits, ContainerPlan, ContainerState,
+    DockerError, DockerErrorKind, EngineFacts, ExecChunk, ImageFacts, LabelFilter, Labels,
+    LayerPlan, NetworkFacts, NetworkPlan, RunningExec, VolumeFacts, labels,
 };
 
 /// The error for images, limits and other things that only containers have.
@@ -42,7 +42,7 @@ fn facts(folder: &Path, plan: StoredProcess) -> ContainerFacts {
         labels: plan.labels,
         state: run::state(&AgentProcess::new(folder)),
         image: plan.image,
-        limits: Limits::default(),
+        limits: ContainerLimits::default(),
     }
 }
 
@@ -116,7 +116,7 @@ fn pack(place: &AgentFolders, inside: &str) -> std::io::Result<Bytes> {
     Ok(tar.into_inner()?.into())
 }
 
-impl Processes {
+impl ProcessRuntime {
     fn control_groups_of(&self, action: &'static str, id: &str) -> Result<Groups, DockerError> {
         let (folder, _) = self.agent(action, id)?;
         Ok(Groups(groups(&folder)))
@@ -124,8 +124,8 @@ impl Processes {
 }
 
 #[async_trait]
-impl DockerEngine for Processes {
-    fn processes(&self) -> Option<&Processes> {
+impl AgentRuntime for ProcessRuntime {
+    fn processes(&self) -> Option<&ProcessRuntime> {
         Some(self)
     }
 
@@ -246,7 +246,7 @@ impl DockerEngine for Processes {
     async fn create_volume(&self, name: &str, tags: &Labels) -> Result<(), DockerError> {
         let run = self.run_folder(tags);
         // A cluster that tests share may belong to their runner.
-        let is_ours = labels::get(tags, labels::OWNER) == Some(&Owner::this().to_string());
+        let is_ours = labels::get(tags, labels::OWNER) == Some(&OwnerProcess::this().to_string());
         let outlives = !is_ours || labels::get(tags, labels::EPHEMERAL).is_none();
         if outlives && labels::get(tags, labels::READY).is_some() {
             std::fs::write(run.join(KEPT), "").map_err(io_error("keep", name))?;
@@ -423,14 +423,14 @@ impl DockerEngine for Processes {
         id: &str,
         tail: Option<usize>,
         follow: bool,
-    ) -> BoxStream<'static, Result<Output, DockerError>> {
+    ) -> BoxStream<'static, Result<ExecChunk, DockerError>> {
         match self.agent("read the log of", id) {
             Ok((folder, _)) => run::log(AgentProcess::new(folder), tail, follow),
             Err(error) => futures::stream::iter([Err(error)]).boxed(),
         }
     }
 
-    async fn exec(&self, id: &str, command: &[String]) -> Result<Running, DockerError> {
+    async fn exec(&self, id: &str, command: &[String]) -> Result<RunningExec, DockerError> {
         let (folder, plan) = self.agent("run a command beside", id)?;
         self.run_beside(&folder, &plan, command)
     }
@@ -441,7 +441,7 @@ impl DockerEngine for Processes {
         code.ok_or_else(|| DockerErrorKind::NotFound.error("look at", exec, "it has not ended"))
     }
 
-    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death> {
+    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, ContainerExit> {
         let filter: Vec<_> = filter
             .iter()
             .map(|(key, value)| ((*key).to_owned(), value.map(str::to_owned)))

@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Role;
 use rehearse_tools::processes::{ensure_short_alloc_dir, short_alloc_dir};
 
 use super::store::StoredProcess;
-use super::{Processes, namespaces};
+use super::{ProcessRuntime, namespaces};
 use crate::docker::labels;
 use crate::engine::{BUILT_IN, NOMAD};
 
@@ -110,7 +110,7 @@ pub(super) fn shorten_alloc_dir(folder: &Path, plan: &StoredProcess) -> io::Resu
     fs::write(folder.join("config/alloc.hcl"), setting)
 }
 
-impl Processes {
+impl ProcessRuntime {
     /// Returns why the `alloc_dir` of a client of real Nomad is too long for the sockets of the Task API.
     pub(crate) fn why_alloc_dir_is_long(&self, client: &str) -> Option<&'static str> {
         let (folder, plan) = self.agent("look at", client).ok()?;

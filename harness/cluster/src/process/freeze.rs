@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_tools::processes::{AgentProcess, State};
 
 /// How long a process may take to stop after SIGSTOP, and how often this is checked.
@@ -19,8 +19,8 @@ pub(super) async fn freeze(held: &AgentProcess) -> io::Result<()> {
     held.signal(Signal::SIGSTOP)?;
     let stopped = poll::eventually(WITHIN, INTERVAL, "the process stops", || async {
         match held.state() {
-            State::Running => Look::NotYet("it is still running".to_owned()),
-            _ => Look::Done(()),
+            State::Running => PollOutcome::NotYet("it is still running".to_owned()),
+            _ => PollOutcome::Done(()),
         }
     })
     .await;
@@ -84,9 +84,9 @@ int main(int count, char **words, char **environment) {
         let _lock = adopt(folder, agent.id().unwrap());
         let is_waiting = || async {
             if folder.join("waiting").exists() {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet("there is no file `waiting`".to_owned())
+                PollOutcome::NotYet("there is no file `waiting`".to_owned())
             }
         };
         poll::eventually(WITHIN, INTERVAL, "the child waits", is_waiting)

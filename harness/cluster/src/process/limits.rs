@@ -1,11 +1,10 @@
 //! Control groups, which limit the processors and memory of agents that run as processes. Supports
 //! cgroup v1 and v2, as the system mounts them. Creating groups requires root.
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use crate::docker::Limits;
+use crate::docker::ContainerLimits;
 
 /// The period of the processor quota, in microseconds.
 const PERIOD: f64 = 100_000.0;
@@ -140,12 +139,12 @@ impl Groups {
     }
 
     /// Returns the current limits.
-    pub(super) fn limits(&self) -> Limits {
+    pub(super) fn limits(&self) -> ContainerLimits {
         let cpus = self.cpu_quota().map(|time| time / PERIOD);
         let memory = self
             .number("memory.limit_in_bytes")
             .or_else(|| self.number("memory.max"));
-        Limits {
+        ContainerLimits {
             cpus,
             memory: memory.filter(|bytes| *bytes < NO_LIMIT),
         }
@@ -218,18 +217,18 @@ mod tests {
         ];
         for files in [old, new] {
             let (_folder, groups) = group(&files);
-            assert_eq!(groups.limits(), Limits::default());
+            assert_eq!(groups.limits(), ContainerLimits::default());
             assert_eq!(groups.memory_held().unwrap(), 3000);
             groups.limit_cpus(Some(0.03)).unwrap();
             groups.limit_memory(Some(1 << 20)).unwrap();
-            let limits = Limits {
+            let limits = ContainerLimits {
                 cpus: Some(0.03),
                 memory: Some(1 << 20),
             };
             assert_eq!(groups.limits(), limits);
             groups.limit_cpus(None).unwrap();
             groups.limit_memory(None).unwrap();
-            assert_eq!(groups.limits(), Limits::default());
+            assert_eq!(groups.limits(), ContainerLimits::default());
         }
         let (_folder, none) = group(&[]);
         assert!(none.limit_cpus(None).is_err() && none.limit_memory(None).is_err());

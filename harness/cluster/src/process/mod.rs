@@ -23,12 +23,12 @@ use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_nomad::target::Capability;
 use tokio::sync::broadcast;
 
-use crate::docker::{self, ConnectError, DockerEngine, DockerError, DockerErrorKind};
+use crate::docker::{self, AgentRuntime, ConnectError, DockerError, DockerErrorKind};
 
 pub(crate) use self::engine::is_taken;
 pub(crate) use self::store::{private_folder, remove as remove_folder};
 pub use crate::compat::in_process::*;
-pub use crate::docker::processes::Processes;
+pub use crate::docker::processes::ProcessRuntime;
 
 /// The ID of this engine in a cluster's record, in place of a Docker engine's ID.
 pub const ID: &str = "processes";
@@ -37,7 +37,7 @@ pub const ID: &str = "processes";
 pub const TASKS: &str = "jobs run as processes of this machine. They get their own environment, home directory and temporary \
     directory, but can read and change your files: run only jobs that you trust";
 
-impl Processes {
+impl ProcessRuntime {
     /// Returns the engine of this machine.
     #[must_use]
     pub fn new(environment: &Environment) -> Self {
@@ -63,14 +63,14 @@ impl Processes {
 
 /// Where agents run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub enum Runtime {
+pub enum RuntimeChoice {
     Docker,
     Processes,
 }
 
-impl Runtime {
+impl RuntimeChoice {
     #[doc(hidden)]
-    pub fn of(engine: &dyn DockerEngine) -> Self {
+    pub fn of(engine: &dyn AgentRuntime) -> Self {
         if engine.processes().is_some() {
             Self::Processes
         } else {
@@ -81,19 +81,20 @@ impl Runtime {
 
 /// Returns the chosen engine, or that of [`docker_or_processes`]. `timeout` raises the time limit for Docker's answers.
 pub async fn connect(
-    runtime: Option<Runtime>,
+    runtime: Option<RuntimeChoice>,
     environment: &Environment,
     timeout: Option<std::time::Duration>,
     report: &(dyn Fn(String) + Sync),
-) -> Result<Arc<dyn DockerEngine>, ConnectError> {
-    if runtime == Some(Runtime::Processes) {
-        return Ok(Arc::new(Processes::new(environment)));
+) -> Result<Arc<dyn AgentRuntime>, ConnectError> {
+    if runtime == Some(RuntimeChoice::Processes) {
+        return Ok(Arc::new(ProcessRuntime::new(environment)));
     }
     let error = match docker::connect(environment).await {
         Ok(docker) => return Ok(Arc::new(docker.waiting_at_least(timeout))),
         Err(error) => error,
     };
-    if runtime.is_some() || !Processes::is_supported() || !docker::is_absent(environment).await {
+    if runtime.is_some() || !ProcessRuntime::is_supported() || !docker::is_absent(environment).await
+    {
         return Err(error);
     }
     let mut note = format!("{error}, so {DIFFERENCE}");
@@ -101,7 +102,7 @@ pub async fn connect(
         note.push_str(&format!("\n  hint: {hint}"));
     }
     report(note);
-    Ok(Arc::new(Processes::new(environment)))
+    Ok(Arc::new(ProcessRuntime::new(environment)))
 }
 
 /// Returns the first part of the cluster that needs containers.
@@ -132,7 +133,7 @@ pub fn needs_namespaces(capability: Capability) -> bool {
     )
 }
 
-impl Processes {
+impl ProcessRuntime {
     /// Adapts a cluster to what is possible here: if agents cannot have their own networks, they share
     /// this machine's. The error names what needs containers.
     pub(crate) async fn fit(&self, spec: &ClusterSpec) -> Result<ClusterSpec, String> {

@@ -9,7 +9,7 @@ use rehearse_nomad::spec::Subnet;
 use rehearse_tools::processes::{AgentProcess, GROUPS, HOLDER, STARTED, group_folders, make_group};
 use tokio::process::Command;
 
-use super::{Processes, io_error, limits, store};
+use super::{ProcessRuntime, io_error, limits, store};
 use crate::docker::{DockerError, DockerErrorKind};
 
 /// Returns the folder of the process that keeps the namespaces of a run open.
@@ -23,7 +23,7 @@ pub(super) fn disks(run: &Path) -> Option<PathBuf> {
     Some(PathBuf::from(format!("/proc/{pid}/root")))
 }
 
-impl Processes {
+impl ProcessRuntime {
     /// Returns why agents cannot have their own networks and disks here; `None` if they can.
     pub async fn lacks_namespaces(&self) -> Option<String> {
         if !nix::unistd::geteuid().is_root() {

@@ -20,8 +20,10 @@ use tokio::sync::{OnceCell, mpsc};
 use super::folders::{AgentFolders, shorten_alloc_dir};
 use super::limits::Groups;
 use super::store::StoredProcess;
-use super::{Processes, io_error, namespaces};
-use crate::docker::{ContainerState, Death, DockerError, DockerErrorKind, Output, Running};
+use super::{ProcessRuntime, io_error, namespaces};
+use crate::docker::{
+    ContainerExit, ContainerState, DockerError, DockerErrorKind, ExecChunk, RunningExec,
+};
 use crate::engine::{BUILT_IN, NOMAD};
 
 /// Folders with programs, after the agent's own folder.
@@ -88,7 +90,7 @@ pub(super) async fn stop(held: AgentProcess, grace: Duration) -> io::Result<()> 
     Ok(())
 }
 
-impl Processes {
+impl ProcessRuntime {
     /// Returns the built-in program.
     pub(super) fn program(&self) -> Result<&Path, DockerError> {
         self.program.as_deref().ok_or_else(|| {
@@ -187,7 +189,7 @@ impl Processes {
             drop(supervisor.wait().await);
             let code = ended(held).await;
             // There may be no receiver.
-            drop(deaths.send(Death {
+            drop(deaths.send(ContainerExit {
                 container: plan.name,
                 labels: plan.labels,
                 code,
@@ -201,7 +203,7 @@ impl Processes {
         folder: &Path,
         plan: &StoredProcess,
         words: &[String],
-    ) -> Result<Running, DockerError> {
+    ) -> Result<RunningExec, DockerError> {
         let place = AgentFolders::new(folder, plan);
         let Some(program) = words.first() else {
             return Err(DockerErrorKind::Other.error("run", "", "there is no command"));
@@ -226,8 +228,8 @@ impl Processes {
         let (sender, mut receiver) = mpsc::channel(16);
         let (codes, name) = (self.codes.clone(), id.clone());
         tokio::spawn(async move {
-            let out = forward(out, &sender, Output::Out);
-            let err = forward(err, &sender, Output::Err);
+            let out = forward(out, &sender, ExecChunk::Out);
+            let err = forward(err, &sender, ExecChunk::Err);
             // Stop if the receiver is gone.
             tokio::select! {
                 _ = futures::future::join(out, err) => {}
@@ -240,7 +242,7 @@ impl Processes {
         let output = stream::poll_fn(move |cx| receiver.poll_recv(cx))
             .map(Ok)
             .boxed();
-        Ok(Running { output, id })
+        Ok(RunningExec { output, id })
     }
 }
 
@@ -361,8 +363,8 @@ fn set_environment(command: &mut Command, folder: &Path, plan: &StoredProcess) {
 
 async fn forward(
     from: Option<impl tokio::io::AsyncRead + Unpin>,
-    to: &mpsc::Sender<Output>,
-    as_output: fn(bytes::Bytes) -> Output,
+    to: &mpsc::Sender<ExecChunk>,
+    as_output: fn(bytes::Bytes) -> ExecChunk,
 ) {
     let Some(mut from) = from else { return };
     let mut buffer = vec![0; 8192];
@@ -383,14 +385,14 @@ struct Follow {
 
 impl Follow {
     /// Waits for the next piece of the log. Returns `None` once the process has ended and all is read.
-    async fn next_piece(mut self) -> Option<(Result<Output, DockerError>, Self)> {
+    async fn next_piece(mut self) -> Option<(Result<ExecChunk, DockerError>, Self)> {
         while self.follow {
             // Check this before reading, so that the last lines are not missed.
             self.follow = matches!(self.held.state(), State::Running | State::Frozen);
             let text = read_from(&self.held.log(), self.at).unwrap_or_default();
             if !text.is_empty() {
                 self.at += text.len() as u64;
-                return Some((Ok(Output::Out(text.into())), self));
+                return Some((Ok(ExecChunk::Out(text.into())), self));
             }
             if self.follow {
                 poll::rest(FOLLOW_INTERVAL).await;
@@ -405,12 +407,12 @@ pub(super) fn log(
     held: AgentProcess,
     tail: Option<usize>,
     follow: bool,
-) -> stream::BoxStream<'static, Result<Output, DockerError>> {
+) -> stream::BoxStream<'static, Result<ExecChunk, DockerError>> {
     let text = fs::read(held.log()).unwrap_or_default();
     let at = text.len() as u64;
     let end = bytes::Bytes::copy_from_slice(last(&text, tail));
     let rest = stream::unfold(Follow { held, at, follow }, Follow::next_piece);
-    stream::iter([Ok(Output::Out(end))]).chain(rest).boxed()
+    stream::iter([Ok(ExecChunk::Out(end))]).chain(rest).boxed()
 }
 
 fn read_from(path: &Path, at: u64) -> io::Result<Vec<u8>> {

@@ -22,9 +22,9 @@ use rehearse_tools::processes::{AgentProcess, remove_groups, remove_short_alloc_
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::{Processes, io_error, namespaces};
+use super::{ProcessRuntime, io_error, namespaces};
 use crate::docker::{
-    Attachment, ContainerPlan, DockerError, DockerErrorKind, Labels, NetworkPlan, labels,
+    ContainerPlan, DockerError, DockerErrorKind, Labels, NetworkAttachment, NetworkPlan, labels,
 };
 
 /// An agent, or a tool that runs beside one.
@@ -53,9 +53,9 @@ impl From<&ContainerPlan> for StoredProcess {
     fn from(plan: &ContainerPlan) -> Self {
         let volumes = plan.volumes.iter();
         let (address, beside) = match &plan.network {
-            Attachment::Network { address, .. } => (Some(*address), None),
-            Attachment::Shared { container } => (None, Some(container.clone())),
-            Attachment::None => (None, None),
+            NetworkAttachment::Network { address, .. } => (Some(*address), None),
+            NetworkAttachment::Shared { container } => (None, Some(container.clone())),
+            NetworkAttachment::None => (None, None),
         };
         Self {
             name: plan.name.clone(),
@@ -97,7 +97,7 @@ const VOLUMES: &str = "volumes";
 /// Ending of the names of folders that are being removed.
 const GONE: &str = ".gone";
 
-impl Processes {
+impl ProcessRuntime {
     /// Returns the folder of a run, which may not exist.
     pub(super) fn run_folder(&self, tags: &Labels) -> PathBuf {
         let run = labels::get(tags, labels::RUN).unwrap_or("other");

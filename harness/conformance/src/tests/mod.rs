@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use rehearse_nomad::target::EngineInfo;
 use semver::Version;
 
-use super::{Case, Counts, Kept, Outcome, Score, cases};
+use super::{CaseOutcome, CaseVerdict, ConformanceCase, ConformanceScore, Counts, cases};
 
 const FACTS: &str = include_str!("../../../../docs/nomad-facts.md");
 
@@ -26,12 +26,12 @@ fn every_section_is_a_heading_of_the_facts() {
         .filter_map(|line| line.strip_prefix("## "))
         .collect();
     for case in cases() {
-        let Case { name, section, .. } = case;
+        let ConformanceCase { name, section, .. } = case;
         assert!(headings.contains(section), "{name}: no heading `{section}`");
     }
 }
 
-fn case(name: &str) -> Case {
+fn case(name: &str) -> ConformanceCase {
     let mut all = cases().into_iter();
     all.find(|case| case.name == name).expect("the case exists")
 }
@@ -46,15 +46,15 @@ fn a_law_applies_only_to_its_versions() {
     assert!(until.exempt(&Version::new(1, 5, 0)).is_some());
 }
 
-fn score(kept: Vec<Kept>) -> Score {
-    let outcome = |kept| Outcome {
+fn score(kept: Vec<CaseVerdict>) -> ConformanceScore {
+    let outcome = |kept| CaseOutcome {
         name: "a_law",
         section: "Jobs",
         kept,
         took_ms: 1,
         left: Vec::new(),
     };
-    Score {
+    ConformanceScore {
         engine: EngineInfo {
             kind: "simulator".to_owned(),
             version: "1.8.3".to_owned(),
@@ -69,7 +69,10 @@ fn score(kept: Vec<Kept>) -> Score {
 #[test]
 fn laws_that_are_not_simulated_are_not_kept() {
     let seen = || "HTTP 501".to_owned();
-    let part = score(vec![Kept::Yes, Kept::NotSimulated { seen: seen() }]);
+    let part = score(vec![
+        CaseVerdict::Yes,
+        CaseVerdict::NotSimulated { seen: seen() },
+    ]);
     assert_eq!(
         part.counts(),
         Counts {
@@ -80,14 +83,14 @@ fn laws_that_are_not_simulated_are_not_kept() {
     );
     assert!(!part.is_full());
     let why = "only before Nomad 1.5.0".to_owned();
-    let whole = score(vec![Kept::Yes, Kept::Exempt { why }]);
+    let whole = score(vec![CaseVerdict::Yes, CaseVerdict::Exempt { why }]);
     assert!(whole.is_full());
-    assert!(!score(vec![Kept::No { seen: seen() }]).is_full());
+    assert!(!score(vec![CaseVerdict::No { seen: seen() }]).is_full());
 }
 
 #[test]
 fn a_score_is_not_full_if_something_was_left_behind() {
-    let mut whole = score(vec![Kept::Yes]);
+    let mut whole = score(vec![CaseVerdict::Yes]);
     whole.outcomes[0].left.push("job/x".to_owned());
     assert!(!whole.is_full());
     assert!(whole.text().contains("left behind by a_law: job/x"));
@@ -96,7 +99,7 @@ fn a_score_is_not_full_if_something_was_left_behind() {
 #[test]
 fn the_text_of_a_score_names_the_program_and_the_broken_laws() {
     let seen = "expected 1, got 2".to_owned();
-    let text = score(vec![Kept::Yes, Kept::No { seen }]).text();
+    let text = score(vec![CaseVerdict::Yes, CaseVerdict::No { seen }]).text();
     assert!(text.contains("broken: a_law (Jobs)\n  expected 1, got 2"));
     assert!(
         text.contains("SIMULATED agent (follows Nomad 1.8.3): passes 1 of 2 conformance checks")

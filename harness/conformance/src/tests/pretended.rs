@@ -8,16 +8,16 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::{Api, ApiConfig};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::{AgentInfo, AgentState, Capability, ControlError, EngineInfo, Target};
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 use semver::Version;
 use tokio::net::TcpListener;
 
 use super::case;
 use crate::fixture::Fixture;
-use crate::{Kept, Options, cases, check, run};
+use crate::{CaseVerdict, ConformanceOptions, cases, check, run};
 
 const VERSION: Version = Version::new(1, 11, 3);
 
@@ -42,7 +42,8 @@ impl Pretended {
             emulated: false,
             api_addr: api_addr.to_owned(),
         };
-        let authority = Authority::new("global", time::OffsetDateTime::now_utc()).unwrap();
+        let authority =
+            CertificateAuthority::new("global", time::OffsetDateTime::now_utc()).unwrap();
         Self {
             agents: vec![agent(Role::Server), agent(Role::Client)],
             engine: EngineInfo::default(),
@@ -72,11 +73,11 @@ impl Pretended {
         Self::at(&address)
     }
 
-    fn options(&self) -> Options {
-        Options {
+    fn options(&self) -> ConformanceOptions {
+        ConformanceOptions {
             authority: self.authority.clone(),
             parallel: 1,
-            ..Options::default()
+            ..ConformanceOptions::default()
         }
     }
 
@@ -85,7 +86,7 @@ impl Pretended {
         let mut kept = BTreeSet::new();
         for some in cases().chunks(100) {
             let checks = some.iter().map(|case| async {
-                let (agents, scale) = (Directory::of(self), self.engine.time_scale);
+                let (agents, scale) = (AgentDirectory::of(self), self.engine.time_scale);
                 let fixture = Fixture::new(agents, VERSION, &self.options(), scale, "x".to_owned());
                 let is_expected = KEPT_BY_ANY_SUCCESS.contains(&case.name);
                 let limit = Duration::from_secs(if is_expected { 60 } else { 1 });
@@ -229,5 +230,5 @@ async fn a_law_about_a_second_server_does_not_apply_to_a_single_one() {
     let laws = [case("joining_a_member_again_joins_one")];
     let score = run(&cluster, &laws, &VERSION, &cluster.options(), |_| {}).await;
     let why = "only with more than one server".to_owned();
-    assert_eq!(score.outcomes[0].kept, Kept::Exempt { why });
+    assert_eq!(score.outcomes[0].kept, CaseVerdict::Exempt { why });
 }

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use regex::regex;
-use rehearse_plan::aws::{Unit, config_options};
-use rehearse_shell::Words;
+use rehearse_plan::aws::{SystemdUnit, config_options};
+use rehearse_shell::ScriptWords;
 
 use super::container::BootedWithDisk;
-use super::{Booted, Kind, as_written, in_container};
+use super::{BootedMachine, ShimCallKind, as_written, in_container};
 
 /// The default folder with the agent's configuration.
 const DEFAULT_FOLDER: &str = "/etc/nomad.d";
@@ -20,7 +20,7 @@ pub(crate) const STARTS: &[&str] = &["start", "restart", "enable", "reload-or-re
 /// these are the files in `/etc/nomad.d`. Other options of the command line are returned as an
 /// additional file, which comes last.
 #[must_use]
-pub fn agent_files(booted: &Booted) -> Vec<(String, String)> {
+pub fn agent_files(booted: &BootedMachine) -> Vec<(String, String)> {
     let commands = start_commands(booted);
     let mut paths = Vec::from_iter(commands.iter().flat_map(|words| config_options(words)));
     if paths.is_empty() {
@@ -39,7 +39,11 @@ impl BootedWithDisk {
     }
 }
 
-fn files_of(booted: &Booted, paths: &[String], commands: &[Vec<String>]) -> Vec<(String, String)> {
+fn files_of(
+    booted: &BootedMachine,
+    paths: &[String],
+    commands: &[Vec<String>],
+) -> Vec<(String, String)> {
     let mut found: Vec<(String, String)> = Vec::new();
     for config_path in paths {
         let mut files = Vec::new();
@@ -77,7 +81,7 @@ pub(crate) fn is_read(path: &str, config_path: &str) -> bool {
 
 /// Returns whether the agent runs after the first boot: it is started, or its service is enabled.
 #[must_use]
-pub fn starts_agent(booted: &Booted) -> bool {
+pub fn starts_agent(booted: &BootedMachine) -> bool {
     starts_agent_of(booted, "nomad")
 }
 
@@ -98,25 +102,25 @@ client {
 
 /// Returns whether Nomad's package is installed, but its agent is neither configured nor started.
 #[must_use]
-pub fn is_only_installed(booted: &Booted) -> bool {
+pub fn is_only_installed(booted: &BootedMachine) -> bool {
     !starts_agent(booted) && matches!(&agent_files(booted)[..], [(_, text)] if is_of_package(text))
 }
 
 /// The real file also has comments.
 pub(crate) fn is_of_package(text: &str) -> bool {
-    Words::of_file(text).as_str() == Words::of_file(PACKAGE_CONFIGURATION).as_str()
+    ScriptWords::of_file(text).as_str() == ScriptWords::of_file(PACKAGE_CONFIGURATION).as_str()
 }
 
 /// Returns whether one of an agent's files has a key `enabled`. They may be invalid.
 pub(crate) fn enables_anything(files: &[(String, String)]) -> bool {
     files
         .iter()
-        .any(|(_, text)| Words::of_file(text).mention(&["enabled"]))
+        .any(|(_, text)| ScriptWords::of_file(text).mention(&["enabled"]))
 }
 
 /// Returns whether the agent of a program, e.g. of Consul, runs after the first boot.
 #[must_use]
-pub fn starts_agent_of(booted: &Booted, program: &str) -> bool {
+pub fn starts_agent_of(booted: &BootedMachine, program: &str) -> bool {
     let is_match = |word: &str| {
         let word = word.strip_suffix(".service").unwrap_or(word);
         word.strip_prefix(program)
@@ -128,9 +132,9 @@ pub fn starts_agent_of(booted: &Booted, program: &str) -> bool {
 }
 
 /// Returns the command lines of the agents of `program` that the scripts start directly, without a service.
-fn started_by_scripts(booted: &Booted, program: &str) -> Vec<Vec<String>> {
+fn started_by_scripts(booted: &BootedMachine, program: &str) -> Vec<Vec<String>> {
     booted
-        .calls_of(Kind::Start)
+        .calls_of(ShimCallKind::Start)
         .filter(|call| call.program == program)
         .map(|call| call.words.clone())
         .chain(in_container::agent_commands(booted, program))
@@ -140,7 +144,7 @@ fn started_by_scripts(booted: &Booted, program: &str) -> Vec<Vec<String>> {
 /// Returns the cloud auto-join strings of Consul's agent. Strings that the machine
 /// changes later are omitted.
 #[must_use]
-pub fn consul_joins(booted: &Booted) -> Vec<String> {
+pub fn consul_joins(booted: &BootedMachine) -> Vec<String> {
     // A quoted cloud auto-join string, e.g. `"provider=aws tag_key=a"`.
     let cloud_join = regex!(
         r#""(?<a>(?:[^"\\\n]|\\.)*provider=(?:[^"\\\n]|\\.)*)"|'(?<b>[^'\n]*provider=[^'\n]*)'"#
@@ -151,7 +155,7 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
         .filter(|file| file.path.contains("consul") && !file.program)
         .filter_map(|file| file.text.as_deref());
     let mut joins = Vec::new();
-    for line in Words::from_iter(texts.map(Words::of_file)).lines() {
+    for line in ScriptWords::from_iter(texts.map(ScriptWords::of_file)).lines() {
         for captures in cloud_join.captures_iter(line) {
             if let Some(join) = captures.name("a").or(captures.name("b")) {
                 joins.push(join.as_str().replace("\\\"", "\""));
@@ -172,7 +176,7 @@ pub fn consul_joins(booted: &Booted) -> Vec<String> {
 /// Returns whether the Consul agent on the machine denies the requests of the Nomad agent: its default ACL policy is
 /// `deny`, and no setting gives Nomad a token. Scripts that call `consul acl` may change that.
 #[must_use]
-pub fn consul_denies(booted: &Booted) -> bool {
+pub fn consul_denies(booted: &BootedMachine) -> bool {
     // A setting that gives a token to Nomad's requests: in Consul's configuration, in Nomad's, or in the environment.
     let token = regex!(
         r#"(?s)tokens"?\s*[=:]?\s*\{[^}]*\bdefault"?\s*[=:]|\bacl_token"?\s*[=:]|\bconsul"?\s*[=:]?\s*\{[^}]*\btoken"?\s*[=:]|CONSUL_HTTP_TOKEN|allow_unauthenticated"#
@@ -180,21 +184,21 @@ pub fn consul_denies(booted: &Booted) -> bool {
     let deny_policy = regex!(r#"default_policy"?\s*[=:]\s*"deny""#);
     let files = booted.files.iter().filter(|file| !file.program);
     let texts = files.filter_map(|file| file.text.as_deref());
-    let words: Words = texts.map(Words::of_file).collect();
+    let words: ScriptWords = texts.map(ScriptWords::of_file).collect();
     deny_policy.is_match(words.as_str())
         && !token.is_match(words.as_str())
         && !words.mention(&["consul acl"])
         && !booted.calls.iter().any(changes_consul_acls)
 }
 
-fn changes_consul_acls(call: &super::Call) -> bool {
+fn changes_consul_acls(call: &super::ShimCall) -> bool {
     let words = call.words.join(" ");
     words.contains("acl") && (call.program == "consul" || words.contains("8500"))
 }
 
 /// Returns the commands that start the agent, split into words. An image may contain a unit for servers and another for
 /// clients: if one is started, the others are ignored.
-fn start_commands(booted: &Booted) -> Vec<Vec<String>> {
+fn start_commands(booted: &BootedMachine) -> Vec<Vec<String>> {
     let started = started_by_scripts(booted, "nomad").into_iter();
     let all_units = booted.files.iter().filter_map(|file| {
         let (_, unit) = file.path.split_once("/systemd/system/")?;
@@ -219,9 +223,9 @@ fn is_unit(word: &str, file_name: &str) -> bool {
 }
 
 /// Returns whether a command of the first run starts or enables a service whose name `is_match` accepts.
-fn starts_service(booted: &Booted, is_match: impl Fn(&str) -> bool) -> bool {
+fn starts_service(booted: &BootedMachine, is_match: impl Fn(&str) -> bool) -> bool {
     booted
-        .calls_of(Kind::Service)
+        .calls_of(ShimCallKind::Service)
         .any(|call| call.has_any(STARTS) && call.words.iter().any(|word| is_match(word)))
 }
 
@@ -255,7 +259,7 @@ const DEV_MODE: &[(&str, &str)] = &[
 ];
 
 /// Returns whether scripts tell the running agent where the servers are.
-pub(crate) fn joins_later(booted: &Booted) -> bool {
+pub(crate) fn joins_later(booted: &BootedMachine) -> bool {
     !addresses_set_later(booted).is_empty()
 }
 
@@ -317,10 +321,10 @@ fn setting_text(key: &str, values: &[String]) -> String {
 
 /// Returns the addresses that scripts pass to the running agent with `nomad server join` and
 /// `nomad node config -update-servers`. Each has the key of the configuration with the same effect.
-fn addresses_set_later(booted: &Booted) -> Vec<(&'static str, String)> {
+fn addresses_set_later(booted: &BootedMachine) -> Vec<(&'static str, String)> {
     let mut addresses = Vec::new();
     for call in booted
-        .calls_of(Kind::Agent)
+        .calls_of(ShimCallKind::Agent)
         .filter(|call| call.program == "nomad")
     {
         let words: Vec<&str> = call.words.iter().map(String::as_str).collect();
@@ -364,11 +368,11 @@ fn operands<'a>(words: &[&'a str]) -> Vec<&'a str> {
 
 /// Returns the commands of a systemd unit that start Nomad's agent, split into words.
 fn unit_commands(unit: &str) -> Vec<Vec<String>> {
-    let unit = Unit::parse([unit]);
+    let unit = SystemdUnit::parse([unit]);
     let mut commands = Vec::new();
     for command in unit.all("ExecStart") {
         // Splitting again also finds the agent in `sh -c '...'`.
-        let words = Unit::words(command, &unit.environment(|_| None)).join(" ");
+        let words = SystemdUnit::words(command, &unit.environment(|_| None)).join(" ");
         let words: Vec<String> = words
             .split_whitespace()
             .filter(|word| !word.starts_with("-node=%"))

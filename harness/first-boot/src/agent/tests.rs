@@ -1,10 +1,10 @@
 //! Tests with the files and calls that result from a first boot.
 
-use super::super::{Again, BootFile, Call, End, Run};
+use super::super::{Again, BootFile, ScriptEnd, ScriptRun, ShimCall};
 use super::*;
 
-fn call(kind: Kind, program: &str, words: &[&str]) -> Call {
-    Call {
+fn call(kind: ShimCallKind, program: &str, words: &[&str]) -> ShimCall {
+    ShimCall {
         run: 1,
         kind,
         program: program.to_owned(),
@@ -13,16 +13,16 @@ fn call(kind: Kind, program: &str, words: &[&str]) -> Call {
     }
 }
 
-fn booted(files: &[(&str, &str)], started: &[&str]) -> Booted {
+fn booted(files: &[(&str, &str)], started: &[&str]) -> BootedMachine {
     let file = |(path, text): &(&str, &str)| BootFile {
         text: Some((*text).to_owned()),
         ..BootFile::empty(path)
     };
-    let start = call(Kind::Start, "nomad", started);
-    Booted {
+    let start = call(ShimCallKind::Start, "nomad", started);
+    BootedMachine {
         machine: "server-1".to_owned(),
-        first: Run {
-            end: End::Exited(0),
+        first: ScriptRun {
+            end: ScriptEnd::Exited(0),
             millis: 0,
             line: None,
             went_on: Vec::new(),
@@ -66,8 +66,8 @@ fn consul_denies_nomad_only_without_a_token() {
         r#"{"acl": {"default_policy": "allow"}}"#,
         "client {}"
     ));
-    let script = call(Kind::Agent, "consul", &["acl", "bootstrap"]);
-    let changed = Booted {
+    let script = call(ShimCallKind::Agent, "consul", &["acl", "bootstrap"]);
+    let changed = BootedMachine {
         calls: vec![script],
         ..booted(&[("/etc/consul.d/a.json", json)], &[])
     };
@@ -77,8 +77,8 @@ fn consul_denies_nomad_only_without_a_token() {
 #[test]
 fn addresses_that_a_script_passes_to_the_running_agent_are_used() {
     let settings_after = |words: &[&str]| {
-        let call = call(Kind::Agent, "nomad", words);
-        let booted = Booted {
+        let call = call(ShimCallKind::Agent, "nomad", words);
+        let booted = BootedMachine {
             calls: vec![call],
             ..booted(&[], &[])
         };
@@ -129,8 +129,8 @@ fn only_the_started_unit_of_an_image_counts() {
         ("/etc/systemd/system/nomad-server.service", &unit("server")),
     ];
     let after = |words: &[&str]| {
-        let call = call(Kind::Service, "systemctl", words);
-        let booted = Booted {
+        let call = call(ShimCallKind::Service, "systemctl", words);
+        let booted = BootedMachine {
             calls: vec![call],
             ..booted(&files, &[])
         };
@@ -187,8 +187,8 @@ fn only_files_named_in_the_start_command_are_read() {
 
 #[test]
 fn agents_may_run_in_containers() {
-    let after = |files: &[(&str, &str)], words: &[&str]| Booted {
-        calls: vec![call(Kind::Machine, "docker", words)],
+    let after = |files: &[(&str, &str)], words: &[&str]| BootedMachine {
+        calls: vec![call(ShimCallKind::Machine, "docker", words)],
         ..booted(files, &[])
     };
     let join = "provider=aws tag_key=a tag_value=b";

@@ -1,6 +1,6 @@
 //! Which programs, users and folders that are missing here are missing on AWS, too.
 
-use super::{BootWithInputs, System};
+use super::{BootWithInputs, MachineSystem};
 use crate::disk::{is_in, parent};
 
 /// Packages whose folders are imitated or in [`SYSTEM_FOLDERS`], or that scripts do not write to.
@@ -66,7 +66,7 @@ fn own_folder(parts: &[&str]) -> Option<String> {
 impl BootWithInputs {
     /// Returns whether neither a public image nor an imitated package can have this program, user or file.
     pub(super) fn is_really_missing(&self, name: &str) -> bool {
-        if self.is_real() && self.system.is_some_and(System::is_complete) {
+        if self.is_real() && self.system.is_some_and(MachineSystem::is_complete) {
             return !is_in(
                 name,
                 &[
@@ -126,7 +126,7 @@ impl BootWithInputs {
             return true;
         }
         // It is a word of bash, in a script for `sh`.
-        name == "source" && self.system.is_some_and(System::has_dash)
+        name == "source" && self.system.is_some_and(MachineSystem::has_dash)
     }
 }
 

@@ -5,25 +5,27 @@ use std::sync::Arc;
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
-use rehearse_nomad::finding::{self, Finding};
-use rehearse_plan::aws::{Machine, Places, Setting, Unreadable, cloud_config};
-use rehearse_shell::Words;
+use rehearse_nomad::finding::{self, RunFinding};
+use rehearse_plan::aws::{
+    AgentConfigEntry, PlannedMachine, TextOrigins, UnparsedAgentFile, cloud_config,
+};
+use rehearse_shell::ScriptWords;
 
 use super::BootWithInputs;
 use super::doubts::FailedCall;
-use super::lines::Lines;
+use super::lines::UserDataLines;
 use super::start::{self, NoStart, Start};
 use crate::agent::STARTS;
-use crate::disk::{Content, Disk};
+use crate::disk::{DiskFileContent, MachineDisk};
 use crate::from_terraform::our_server;
 use crate::verdict::{self, BootFinding as _, problem};
-use crate::{End, Kind, Run, missing};
+use crate::{ScriptEnd, ScriptRun, ShimCallKind, missing};
 
-pub(super) struct Agent {
-    pub machine: Machine,
+pub(super) struct BootedAgent {
+    pub machine: PlannedMachine,
     pub boot: Arc<BootWithInputs>,
     pub start: Start,
-    pub lines: Lines,
+    pub lines: UserDataLines,
     /// A part of the configuration that may change the machine from outside.
     pub outside: Option<String>,
     /// Whether the configuration names a version of Nomad.
@@ -33,7 +35,7 @@ pub(super) struct Agent {
 }
 
 /// Returns how a machine starts its agent.
-fn start_of(agent: &Agent) -> Result<Start, Finding> {
+fn start_of(agent: &BootedAgent) -> Result<Start, RunFinding> {
     let (machine, boot, lines) = (&agent.machine, &agent.boot, &agent.lines);
     let ran = &boot.ran;
     let stop = boot.cause_of_stop();
@@ -91,12 +93,12 @@ fn start_of(agent: &Agent) -> Result<Start, Finding> {
     Err(with_earlier_failures(finding, agent, known).excused_by(doubt))
 }
 
-fn not_started(agent: &Agent, why: NoStart) -> Finding {
+fn not_started(agent: &BootedAgent, why: NoStart) -> RunFinding {
     let (machine, name) = (&agent.machine, &agent.machine.name);
     match why {
         NoStart::Unknown(what) => {
             let text = format!("the agent of `{name}` is started by {what}");
-            finding::Kind::Doubt.with(text).on(machine)
+            finding::RunFindingKind::Doubt.with(text).on(machine)
         }
         NoStart::Refused(why, part) => {
             let text = format!("systemd does not start Nomad on `{name}`: {why}");
@@ -106,7 +108,7 @@ fn not_started(agent: &Agent, why: NoStart) -> Finding {
             let text = format!("systemd does not start Nomad on `{name}`: {why}");
             problem(machine, text, &agent.place_of_start())
         }
-        NoStart::OnlyEnabled => finding::Kind::Problem
+        NoStart::OnlyEnabled => finding::RunFindingKind::Problem
             .with(format!("`{name}` enables Nomad, but never starts it"))
             .with_remedy(": ", "add `--now`")
             .on(machine)
@@ -119,7 +121,7 @@ fn not_started(agent: &Agent, why: NoStart) -> Finding {
     }
 }
 
-fn never_started(machine: &Machine) -> Finding {
+fn never_started(machine: &PlannedMachine) -> RunFinding {
     let name = &machine.name;
     if machine.user_data.is_absent() && machine.setup.is_empty() {
         let text = format!("`{name}` has no user data, and its image does not enable Nomad");
@@ -130,7 +132,7 @@ fn never_started(machine: &Machine) -> Finding {
 }
 
 /// Packer builds no image if a step of its template fails.
-pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
+pub(super) fn failure_of_image(agent: &BootedAgent) -> Option<RunFinding> {
     let (name, boot, lines) = (&agent.machine.name, &agent.boot, &agent.lines);
     if !boot.has_failed_image() {
         return None;
@@ -159,7 +161,10 @@ pub(super) fn failure_of_image(agent: &Agent) -> Option<Finding> {
 }
 
 /// Adds the line at which a script of the image has stopped, after another script had started it.
-pub(super) fn with_inner_line(finding: Finding, Agent { boot, lines, .. }: &Agent) -> Finding {
+pub(super) fn with_inner_line(
+    finding: RunFinding,
+    BootedAgent { boot, lines, .. }: &BootedAgent,
+) -> RunFinding {
     match boot.notes("failed.inner").next() {
         Some(line) if boot.image.is_some() => finding.with_line(
             format!("that script stops at `{line}`"),
@@ -169,7 +174,12 @@ pub(super) fn with_inner_line(finding: Finding, Agent { boot, lines, .. }: &Agen
     }
 }
 
-fn early_stop(machine: &Machine, run: &Run, command: &str, place: &Site) -> Finding {
+fn early_stop(
+    machine: &PlannedMachine,
+    run: &ScriptRun,
+    command: &str,
+    place: &Site,
+) -> RunFinding {
     let name = &machine.name;
     let text = format!("the user data of `{name}` stops before it starts Nomad");
     match cloud_config::refusal_in(command) {
@@ -180,17 +190,17 @@ fn early_stop(machine: &Machine, run: &Run, command: &str, place: &Site) -> Find
 }
 
 /// Explains the ways in which the shell ends a script without a message.
-pub(super) fn silent_failure(run: &Run, command: &str) -> Option<&'static str> {
+pub(super) fn silent_failure(run: &ScriptRun, command: &str) -> Option<&'static str> {
     const BROKEN_PIPE: i64 = 141;
     let command = command.replace(' ', "");
     match run.end {
-        End::Exited(BROKEN_PIPE) => Some(
+        ScriptEnd::Exited(BROKEN_PIPE) => Some(
             "a program writes to a pipe that the next one has closed, which `pipefail` counts as a failure",
         ),
-        End::Exited(1) if command.starts_with("((") && command.ends_with("++))") => {
+        ScriptEnd::Exited(1) if command.starts_with("((") && command.ends_with("++))") => {
             Some("its value is 0, which `set -e` counts as a failure")
         }
-        End::Exited(1) if command.starts_with("read-") && command.contains("d''") => {
+        ScriptEnd::Exited(1) if command.starts_with("read-") && command.contains("d''") => {
             Some("`read` reaches the end of its input, which `set -e` counts as a failure")
         }
         _ => None,
@@ -198,7 +208,7 @@ pub(super) fn silent_failure(run: &Run, command: &str) -> Option<&'static str> {
 }
 
 /// Returns a line about why a command has ended a script. The last line of the output is often only a consequence.
-pub(super) fn last_words(run: &Run, command: &str) -> String {
+pub(super) fn last_words(run: &ScriptRun, command: &str) -> String {
     if let Some(why) = silent_failure(run, command) {
         return format!("\n  note: {why}");
     }
@@ -227,11 +237,11 @@ fn is_progress(line: &str) -> bool {
 
 /// Adds lines about what else went wrong in the user data. `known` is a place that the message has already.
 pub(super) fn with_earlier_failures(
-    finding: Finding,
-    agent: &Agent,
+    finding: RunFinding,
+    agent: &BootedAgent,
     known: Option<Site>,
-) -> Finding {
-    let Agent { boot, lines, .. } = agent;
+) -> RunFinding {
+    let BootedAgent { boot, lines, .. } = agent;
     let mut finding = with_inner_line(finding, agent);
     let own = finding.text.len();
     if let Some((what, place)) =
@@ -247,7 +257,7 @@ pub(super) fn with_earlier_failures(
     finding
 }
 
-fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)> {
+fn first_failure(boot: &BootWithInputs, lines: &UserDataLines) -> Option<(String, Site)> {
     let (run, disk) = (&boot.ran.first, &boot.ran.disk);
     let command_at = |number, line: &str| (format!("`{line}`"), lines.at(number, line));
     let last_command = run.line.as_ref().map(|(at, line)| command_at(*at, line));
@@ -291,11 +301,13 @@ fn first_failure(boot: &BootWithInputs, lines: &Lines) -> Option<(String, Site)>
 }
 
 /// Returns what would keep a started agent from working, and what starting it here would not show.
-fn cannot_work(agent: &Agent) -> Option<Finding> {
+fn cannot_work(agent: &BootedAgent) -> Option<RunFinding> {
     let (machine, boot, ran) = (&agent.machine, &agent.boot, &agent.boot.ran);
     let failure =
         |text: &str, place| problem(machine, format!("`{}` {text}", machine.name), &place);
-    let urls = ran.calls_of(Kind::Download).flat_map(|call| &call.words);
+    let urls = ran
+        .calls_of(ShimCallKind::Download)
+        .flat_map(|call| &call.words);
     let release = regex::regex!(r"/nomad_.*?_linux_(.*)\.zip$");
     let archs =
         Vec::from_iter(urls.filter_map(|url| Some(release.captures(url)?.get(1)?.as_str())));
@@ -308,7 +320,7 @@ fn cannot_work(agent: &Agent) -> Option<Finding> {
     }
     let files = ran.agent_files();
     let is_made_up = files.iter().any(|(_, text)| boot.made_up.is_in(text));
-    let is_certain = |file: &&Unreadable| {
+    let is_certain = |file: &&UnparsedAgentFile| {
         !is_made_up
             || boot
                 .wrong_line(&file.path)
@@ -325,12 +337,12 @@ fn cannot_work(agent: &Agent) -> Option<Finding> {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     /// Returns the machine before its agent has started.
     pub fn new(
-        machine: &Machine,
+        machine: &PlannedMachine,
         boot: &Arc<BootWithInputs>,
-        places: &Places,
+        places: &TextOrigins,
         outside: Option<String>,
         has_version: bool,
     ) -> Self {
@@ -342,14 +354,14 @@ impl Agent {
                 folder: "/".to_owned(),
                 ..Start::default()
             },
-            lines: Lines::of(machine, boot.image.as_deref(), places),
+            lines: UserDataLines::of(machine, boot.image.as_deref(), places),
             outside,
             has_version: has_version || boot.nomad_version().is_some(),
             late: BTreeMap::new(),
         }
     }
 
-    pub fn started(mut self) -> Result<Self, Finding> {
+    pub fn started(mut self) -> Result<Self, RunFinding> {
         if self.machine.address == our_server::ADDRESS {
             self.start.arguments = ["agent", "-config", our_server::FILE]
                 .map(str::to_owned)
@@ -361,7 +373,7 @@ impl Agent {
     }
 
     /// The Nomad that runs here may be the edition that needs none.
-    pub fn missing_licence(&self) -> Option<Finding> {
+    pub fn missing_licence(&self) -> Option<RunFinding> {
         let disk = self.disk();
         let is_enterprise = disk.noted("nomad-version").contains("+ent")
             || disk.noted("assumed").contains("nomad-enterprise");
@@ -395,8 +407,8 @@ impl Agent {
     /// Returns the place of the last call that starts or enables its Nomad.
     pub fn place_of_start(&self) -> Site {
         let last = self.boot.ran.calls.iter().rfind(|call| match call.kind {
-            Kind::Start => call.program == "nomad",
-            Kind::Service => {
+            ShimCallKind::Start => call.program == "nomad",
+            ShimCallKind::Service => {
                 call.has_any(STARTS) && call.words.iter().any(|word| word.starts_with("nomad"))
             }
             _ => false,
@@ -411,15 +423,15 @@ impl Agent {
         self.machine.is_server()
     }
 
-    pub fn disk(&self) -> &Disk {
+    pub fn disk(&self) -> &MachineDisk {
         self.boot.disk()
     }
 
-    pub fn settings(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+    pub fn settings(&self) -> impl DoubleEndedIterator<Item = &AgentConfigEntry> {
         self.machine.agent.iter()
     }
 
-    pub fn read_only_data(&self) -> Option<Finding> {
+    pub fn read_only_data(&self) -> Option<RunFinding> {
         let path = self
             .path("data_dir")
             .filter(|path| !self.start.may_write(path))?;
@@ -431,15 +443,17 @@ impl Agent {
     }
 
     /// Debian and Ubuntu mount `/run` with `noexec`, unlike the container.
-    pub fn program_in_run(&self) -> Option<Finding> {
+    pub fn program_in_run(&self) -> Option<RunFinding> {
         self.boot.system.filter(|system| system.has_dash())?;
         let steps = self.boot.steps.iter();
-        let words: Words = steps.map(|step| Words::of_file(&step.text)).collect();
+        let words: ScriptWords = steps.map(|step| ScriptWords::of_file(&step.text)).collect();
         let programs = words.lines().filter_map(|line| line.split(' ').next());
         let mut in_run = programs.filter(|path| path.starts_with("/run/"));
         let path = in_run.find(|path| {
             let file = self.disk().get(path);
-            file.is_some_and(|file| file.mode & 0o100 != 0 && file.content != Content::Folder)
+            file.is_some_and(|file| {
+                file.mode & 0o100 != 0 && file.content != DiskFileContent::Folder
+            })
         })?;
         let text = format!(
             "`{}` runs {path}, but its system mounts /run with `noexec`: use another directory",
@@ -470,7 +484,7 @@ impl Agent {
         let wanted = self
             .settings()
             .filter(move |setting| is_wanted(&setting.key));
-        wanted.filter_map(|Setting { key, .. }| Some((key.clone(), self.path(key)?)))
+        wanted.filter_map(|AgentConfigEntry { key, .. }| Some((key.clone(), self.path(key)?)))
     }
 
     /// Returns the keys that name certificates and their keys, with the paths.
@@ -493,7 +507,7 @@ impl Agent {
         lists.flatten().filter_map(Value::to_text).collect()
     }
 
-    pub fn join_settings(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+    pub fn join_settings(&self) -> impl DoubleEndedIterator<Item = &AgentConfigEntry> {
         self.settings().filter(|setting| is_join(&setting.key))
     }
 }

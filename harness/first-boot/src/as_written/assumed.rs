@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
 use super::BootWithInputs;
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use crate::scripts::without_our_paths;
 use crate::verdict::BootFinding as _;
 
@@ -49,7 +49,7 @@ impl BootWithInputs {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     fn assumed(&self, kind: &str) -> Vec<String> {
         let mut names = self.boot.assumed(kind);
         match kind {
@@ -81,13 +81,13 @@ impl Agent {
     }
 }
 
-impl super::AsWritten {
+impl super::ConfigurationBoot {
     /// Returns a finding for each kind of assumption.
-    pub(super) fn assumptions(&self) -> Vec<Finding> {
+    pub(super) fn assumptions(&self) -> Vec<RunFinding> {
         let mut findings = Vec::new();
         for (kind, singular, plural, is_testable) in KINDS {
             let mut names = BTreeSet::new();
-            let mut finding = Kind::BootAssumed.with("");
+            let mut finding = RunFindingKind::BootAssumed.with("");
             for agent in self.agents.values() {
                 let own = agent.assumed(kind);
                 if !own.is_empty() {

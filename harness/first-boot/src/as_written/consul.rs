@@ -2,18 +2,18 @@
 
 use rehearse_cluster::local::as_written::OwnConsul;
 use rehearse_cluster::local::companions::CompanionRequest;
-use rehearse_nomad::agent_config::Forced;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::agent_config::AdoptedAgent;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{Adoption, CloudJoin, ClusterSpec};
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use super::consul_settings::ConsulSettings;
 use super::files::{OWNER, add_folders};
 use super::prepare::NEW_KEY;
-use super::{AsWritten, BootWithInputs, start};
-use crate::Kind;
-use crate::disk::Disk;
+use super::{BootWithInputs, ConfigurationBoot, start};
+use crate::ShimCallKind;
+use crate::disk::MachineDisk;
 use crate::verdict::problem;
 
 const FORCED_FILE: &str = "/etc/rehearse/consul.hcl";
@@ -37,7 +37,7 @@ pub(super) enum Consul {
     Runs(Box<Adoption>),
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Plans to run the machines' Consul, unless it needs something that is not here.
     pub(crate) fn add_consul(&mut self, machines: Adoption) {
         let unresolved = self.all().find_map(|agent| {
@@ -73,7 +73,7 @@ impl AsWritten {
         (self.started, self.logs) = Default::default();
     }
 
-    pub(super) fn all(&self) -> impl Iterator<Item = &Agent> {
+    pub(super) fn all(&self) -> impl Iterator<Item = &BootedAgent> {
         self.agents.values().chain(self.consul_servers.values())
     }
 
@@ -140,12 +140,12 @@ impl BootWithInputs {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     fn asks_consul(&self, topic: &str) -> bool {
         self.boot.ran.calls.iter().any(|call| {
             let is_request =
                 call.line().contains(":850") && call.line().contains(&format!("/{topic}/"));
-            call.kind == Kind::Agent
+            call.kind == ShimCallKind::Agent
                 && (is_request || call.program == "consul" && call.has_word(topic))
         })
     }
@@ -164,7 +164,7 @@ impl Agent {
     }
 
     /// Returns why no version of Consul starts on this machine.
-    pub(super) fn consul_refused(&self) -> Option<Finding> {
+    pub(super) fn consul_refused(&self) -> Option<RunFinding> {
         let (boot, disk) = (&self.boot, self.disk());
         let unit = start::unit_of_consul(disk).map(|unit| unit.check_accounts_and_files());
         let (why, place) = if let Some(Err(start::NoStart::Refused(why, setting))) = unit {
@@ -190,9 +190,9 @@ impl Agent {
     /// Replaces made-up certificates with one that fits every agent.
     fn fill_in_consul_certificates(
         &self,
-        disk: &mut Disk,
-        here: &Forced<'_>,
-        authority: &Authority,
+        disk: &mut MachineDisk,
+        here: &AdoptedAgent<'_>,
+        authority: &CertificateAuthority,
     ) -> Option<()> {
         let consul = self.boot.consul.as_ref()?;
         let datacenter = consul.get("datacenter").unwrap_or("dc1");
@@ -218,10 +218,10 @@ impl Agent {
     /// Returns its Consul agent, which may use all of the machine's files.
     pub(super) fn own_consul(
         &self,
-        mut disk: Disk,
-        here: &Forced<'_>,
-        authority: &Authority,
-        machines: &AsWritten,
+        mut disk: MachineDisk,
+        here: &AdoptedAgent<'_>,
+        authority: &CertificateAuthority,
+        machines: &ConfigurationBoot,
     ) -> Option<OwnConsul> {
         self.fill_in_consul_certificates(&mut disk, here, authority);
         for entry in disk.entries.values_mut() {

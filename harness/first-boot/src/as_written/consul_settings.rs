@@ -1,10 +1,10 @@
 //! The options and files with which a machine starts Consul.
 
-use rehearse_plan::aws::AgentFiles;
+use rehearse_plan::aws::MergedAgentConfig;
 
 use super::start;
 use crate::agent::is_read;
-use crate::disk::Disk;
+use crate::disk::MachineDisk;
 
 #[derive(Clone)]
 pub(crate) struct ConsulSettings {
@@ -17,11 +17,11 @@ pub(crate) struct ConsulSettings {
 
 impl ConsulSettings {
     /// Returns `None` if no command and no unit starts Consul.
-    pub fn read(disk: &Disk) -> Option<Self> {
+    pub fn read(disk: &MachineDisk) -> Option<Self> {
         Some(Self::new(start::of_consul(disk)?, disk))
     }
 
-    fn new(arguments: Vec<String>, disk: &Disk) -> Self {
+    fn new(arguments: Vec<String>, disk: &MachineDisk) -> Self {
         let (options, mut files) = (options(&arguments), Vec::new());
         for (key, path) in &options {
             if key == "config_dir" || key == "config_file" {
@@ -75,7 +75,7 @@ fn options(arguments: &[String]) -> Vec<(String, String)> {
 
 /// Consul has the same syntax as Nomad. Of an invalid file, the valid lines count: a broken server is still a server.
 fn values_in(text: &str) -> Vec<(String, String)> {
-    let mut parsed = AgentFiles::of(&[(String::new(), text.to_owned())]);
+    let mut parsed = MergedAgentConfig::of(&[(String::new(), text.to_owned())]);
     if parsed.is_empty() {
         for line in text.lines().map(|line| line.trim_end_matches([',', ' '])) {
             parsed.add(&[line.to_owned(), format!("{{{line}}}")].map(|text| (String::new(), text)));
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     fn read(options: &str, file: &str) -> ConsulSettings {
-        let mut disk = Disk::default();
+        let mut disk = MachineDisk::default();
         disk.write("/etc/consul.d/a.hcl", 0o644, 0, file);
         let command = format!("agent {options} -config-dir /etc/consul.d");
         ConsulSettings::new(

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use rehearse_cluster::local::DockerCluster;
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_cluster::local::LocalCluster;
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 
-use super::AsWritten;
+use super::ConfigurationBoot;
 use super::consul::TOKEN_FILE;
-use crate::from_terraform::Coverage;
+use crate::from_terraform::ConfigurationCoverage;
 use crate::verdict::BootFinding as _;
 
 /// Consul's election takes up to 10 s, and Nomad repeats a registration that has failed after at most 30 s.
@@ -27,9 +27,13 @@ enum Trouble {
     Refused(String),
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Records whether the Consul of a cluster that has come up does its job.
-    pub async fn cover_running_consul(&self, coverage: &mut Coverage, cluster: &DockerCluster) {
+    pub async fn cover_running_consul(
+        &self,
+        coverage: &mut ConfigurationCoverage,
+        cluster: &LocalCluster,
+    ) {
         if !self.runs_consul() {
             return;
         }
@@ -39,8 +43,8 @@ impl AsWritten {
         };
         let settled = eventually(WITHIN, ASK_AGAIN, "Consul works", || async {
             match ask().await {
-                answers @ (Ok(()) | Err(Trouble::Refused(_)), Ok(_)) => Look::Done(answers),
-                _ => Look::NotYet(String::new()),
+                answers @ (Ok(()) | Err(Trouble::Refused(_)), Ok(_)) => PollOutcome::Done(answers),
+                _ => PollOutcome::NotYet(String::new()),
             }
         });
         let (leader, registration) = match settled.await {
@@ -57,7 +61,12 @@ impl AsWritten {
         }
     }
 
-    fn record(&self, coverage: &mut Coverage, what: &str, outcome: Result<(), Trouble>) {
+    fn record(
+        &self,
+        coverage: &mut ConfigurationCoverage,
+        what: &str,
+        outcome: Result<(), Trouble>,
+    ) {
         match outcome {
             Ok(()) => coverage.add(true, what),
             Err(Trouble::Wrong(how)) => {
@@ -67,7 +76,7 @@ impl AsWritten {
                 );
                 coverage
                     .flaws
-                    .push(Kind::Warning.with(text).hiding(&self.secrets));
+                    .push(RunFindingKind::Warning.with(text).hiding(&self.secrets));
             }
             Err(Trouble::Refused(why)) => {
                 coverage.add_unproven(what, Some(&self.secrets.hide(&why)))
@@ -75,7 +84,7 @@ impl AsWritten {
         }
     }
 
-    async fn check_leader(&self, cluster: &DockerCluster) -> Result<(), Trouble> {
+    async fn check_leader(&self, cluster: &LocalCluster) -> Result<(), Trouble> {
         let mut answers = Vec::new();
         for (name, agent) in self.agents.iter().chain(&self.consul_servers) {
             if agent.boot.is_consul_server() {
@@ -86,7 +95,7 @@ impl AsWritten {
     }
 
     /// Returns whether any server is set to register.
-    async fn check_registration(&self, cluster: &DockerCluster) -> Result<bool, Trouble> {
+    async fn check_registration(&self, cluster: &LocalCluster) -> Result<bool, Trouble> {
         let mut servers = self.agents.iter().filter(|(_, agent)| agent.is_server());
         let Some((name, server)) = servers
             .find(|(_, agent)| agent.text("consul.auto_advertise").as_deref() != Some("false"))
@@ -107,7 +116,7 @@ impl AsWritten {
 }
 
 async fn ask(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     machine: &AgentName,
     command: &[&str],
 ) -> Result<String, Trouble> {

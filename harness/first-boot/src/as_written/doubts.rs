@@ -2,15 +2,15 @@
 
 use rehearse_nomad::agent_config::{self, KeyFaultKind};
 use rehearse_nomad::cause_of_end;
-use rehearse_nomad::finding::{self, Finding};
-use rehearse_plan::aws::{AgentFiles, Setting};
+use rehearse_nomad::finding::{self, RunFinding};
+use rehearse_plan::aws::{AgentConfigEntry, MergedAgentConfig};
 
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use super::{BootWithInputs, start};
-use crate::recording::{FailedStart, Symptom};
+use crate::recording::{BootSymptom, FailedStart};
 use crate::shims::{REPLACED, WRAPPED};
 use crate::verdict::BootFinding as _;
-use crate::{Call, End, Kind};
+use crate::{ScriptEnd, ShimCall, ShimCallKind};
 
 /// Programs that run other programs, or bring files.
 const INDIRECT: &[&str] = &[
@@ -212,7 +212,7 @@ impl BootWithInputs {
     /// Returns the line at which a configuration file cannot be parsed.
     pub(super) fn wrong_line(&self, path: &str) -> Option<&str> {
         let text = self.ran.disk.text(path)?;
-        let file = AgentFiles::of(&[(path.to_owned(), text.to_owned())])
+        let file = MergedAgentConfig::of(&[(path.to_owned(), text.to_owned())])
             .unreadable
             .pop()?;
         text.lines().take(file.site.line).last()
@@ -269,7 +269,8 @@ impl BootWithInputs {
                 .contains(&program)
                 && !call.has_word("-a");
             let is_limited = names_its_files
-                || path.starts_with("/etc/") && (program == "git" || call.kind == Kind::Unpack);
+                || path.starts_with("/etc/")
+                    && (program == "git" || call.kind == ShimCallKind::Unpack);
             has_hidden_effects(call) && (!is_limited || call.line().contains(own_folder))
         });
         let source = call
@@ -306,13 +307,13 @@ impl BootWithInputs {
             || !ran.disk.noted("unanswered").is_empty()
             || self.has_just_asked_an_imitation(&commands);
         match ran.first.end {
-            End::OverTime(_) if ran.disk.noted("waits-in-vain").is_empty() => {
+            ScriptEnd::OverTime(_) if ran.disk.noted("waits-in-vain").is_empty() => {
                 Some("what it waits for".to_owned())
             }
-            End::Exited(1..) if is_made_up && !is_explained => {
+            ScriptEnd::Exited(1..) if is_made_up && !is_explained => {
                 Some("a real response to its requests".to_owned())
             }
-            End::Exited(_) | End::OverTime(_) => None,
+            ScriptEnd::Exited(_) | ScriptEnd::OverTime(_) => None,
         }
     }
 
@@ -320,7 +321,7 @@ impl BootWithInputs {
     fn has_just_asked_an_imitation(&self, commands: &[&str]) -> bool {
         let mut imitated = self.assumed("call");
         for call in &self.ran.calls {
-            if matches!(call.kind, Kind::Cloud | Kind::Agent) {
+            if matches!(call.kind, ShimCallKind::Cloud | ShimCallKind::Agent) {
                 imitated.push(call.program.clone());
             }
         }
@@ -343,29 +344,35 @@ impl BootWithInputs {
 }
 
 /// Returns whether a call may create files or start programs on a real machine, but does not here.
-fn has_hidden_effects(call: &Call) -> bool {
+fn has_hidden_effects(call: &ShimCall) -> bool {
     let program = call.program.as_str();
-    let is_unknown =
-        call.kind == Kind::Machine && !REPLACED.contains(&program) && !WRAPPED.contains(&program);
+    let is_unknown = call.kind == ShimCallKind::Machine
+        && !REPLACED.contains(&program)
+        && !WRAPPED.contains(&program);
     let runs = program == "docker" && (call.has_word("run") || call.has_word("compose"));
-    let unpacks = call.kind == Kind::Unpack
+    let unpacks = call.kind == ShimCallKind::Unpack
         && !["nomad", "consul", "cni", "aws"]
             .iter()
             .any(|name| call.line().contains(name));
     is_unknown || runs || unpacks || INDIRECT.contains(&program)
 }
 
-impl Agent {
+impl BootedAgent {
     /// Returns why it may fail on AWS, although it works here.
-    pub(super) fn doubt_about_success(&self) -> Option<Finding> {
+    pub(super) fn doubt_about_success(&self) -> Option<RunFinding> {
         let guess = self.boot.image.as_ref().filter(|image| image.is_guess);
         let missing = self.boot.other_program().or_else(|| guess?.doubt.clone())?;
-        let finding = finding::Kind::Doubt.with(format!("`{}` comes up here", self.machine.name));
+        let finding =
+            finding::RunFindingKind::Doubt.with(format!("`{}` comes up here", self.machine.name));
         Some(finding.on(&self.machine).excused_by(Some(missing)))
     }
 
     /// Returns what the agent has on AWS, but not here. If its error names a setting, no other setting excuses it.
-    pub(super) fn doubt(&self, failed: &FailedStart, blamed: Option<&Setting>) -> Option<String> {
+    pub(super) fn doubt(
+        &self,
+        failed: &FailedStart,
+        blamed: Option<&AgentConfigEntry>,
+    ) -> Option<String> {
         let (boot, disk) = (&self.boot, self.disk());
         let is_root = self.start.user == "root";
         let lacks_file = self
@@ -379,7 +386,7 @@ impl Agent {
             return None;
         }
         let download = match (blamed, &failed.symptom) {
-            (Some(setting), Symptom::NomadEnded { log, .. }) if !lacks_file => {
+            (Some(setting), BootSymptom::NomadEnded { log, .. }) if !lacks_file => {
                 boot.download_for_value(setting, &cause_of_end::cause(log).unwrap_or_default())
             }
             _ => boot.download(),
@@ -412,7 +419,7 @@ impl Agent {
             .find_map(|setting| self.doubt_about(setting, failed))
     }
 
-    fn doubt_about(&self, setting: &Setting, failed: &FailedStart) -> Option<String> {
+    fn doubt_about(&self, setting: &AgentConfigEntry, failed: &FailedStart) -> Option<String> {
         let key = setting.key.as_str();
         let text = setting.value.to_text().unwrap_or_default();
         let is_address = is_address(key);
@@ -465,7 +472,7 @@ fn wants_older_version(failed: &FailedStart) -> bool {
 }
 
 /// Nothing that is missing here makes Nomad accept a key that no version has.
-pub(super) fn is_unknown_key(setting: &Setting, failed: &FailedStart) -> bool {
+pub(super) fn is_unknown_key(setting: &AgentConfigEntry, failed: &FailedStart) -> bool {
     let fault = agent_config::fault(&setting.key, wanted_version(failed).as_ref());
     fault.is_some_and(|fault| fault.fatal && fault.kind == KeyFaultKind::Unknown)
         && !wants_older_version(failed)

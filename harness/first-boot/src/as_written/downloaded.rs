@@ -2,7 +2,7 @@
 //! change the files that exist. It changes neither the answers of AWS, nor what the user data writes after it.
 
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_plan::aws::{AgentFiles, Setting};
+use rehearse_plan::aws::{AgentConfigEntry, MergedAgentConfig};
 
 use super::BootWithInputs;
 use crate::agent::is_of_package;
@@ -44,13 +44,17 @@ impl BootWithInputs {
         let wrong = self.wrong_line(path).filter(|line| {
             line.contains(" = ")
                 && !line.contains(['{', '}', '[', '<'])
-                && AgentFiles::of(&[(String::new(), (*line).to_owned())]).is_empty()
+                && MergedAgentConfig::of(&[(String::new(), (*line).to_owned())]).is_empty()
         });
         self.download_for_line(|line| Some(line) == wrong)
     }
 
     /// Returns the script, unless a value is wrong by itself.
-    pub(super) fn download_for_value(&self, setting: &Setting, error: &str) -> Option<String> {
+    pub(super) fn download_for_value(
+        &self,
+        setting: &AgentConfigEntry,
+        error: &str,
+    ) -> Option<String> {
         match value_wrong_by_itself(setting, error) {
             Some(value) => self.download_for_line(|line| line.contains(&format!("\"{value}\""))),
             None => self.download(),
@@ -74,7 +78,7 @@ impl BootWithInputs {
 }
 
 /// Returns the value of a setting, if Nomad's error quotes it and it is wrong whatever else is on the machine.
-pub(super) fn value_wrong_by_itself(setting: &Setting, error: &str) -> Option<String> {
+pub(super) fn value_wrong_by_itself(setting: &AgentConfigEntry, error: &str) -> Option<String> {
     let value = setting.value.to_text()?;
     let names_something =
         value.contains('/') || super::doubts::is_address(&setting.key) && !value.contains('$');

@@ -5,16 +5,16 @@ use rehearse_cluster::local::as_written::blocking_rule;
 use rehearse_hcl::source::Site;
 use rehearse_nomad::cause_of_end;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::{AgentName, Role, closed_line};
-use rehearse_plan::aws::Setting;
+use rehearse_plan::aws::AgentConfigEntry;
 use rehearse_plan::lists::joined;
 
-use super::AsWritten;
-use super::agent::{Agent, with_earlier_failures};
+use super::ConfigurationBoot;
+use super::agent::{BootedAgent, with_earlier_failures};
 use super::doubts::is_unknown_key;
 use super::downloaded::value_wrong_by_itself;
-use crate::recording::{FailedStart, NoCluster, Symptom};
+use crate::recording::{BootSymptom, FailedStart, UnformedCluster};
 use crate::verdict::{BootFinding as _, problem};
 
 /// Keys on which agents must agree, and whether that includes the clients.
@@ -56,17 +56,17 @@ const OF_EVERY_CONSUL: &[(&str, &str)] = &[
 ];
 const LINE_MAX: usize = 300;
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Returns why the agents did not come up.
     #[must_use]
-    pub fn judge(&self, start: &FailedStart) -> Finding {
+    pub fn judge(&self, start: &FailedStart) -> RunFinding {
         let (finding, doubt) = match &start.symptom {
-            Symptom::NomadEnded { agent, log } => self.cause_of_end(agent, log, start),
-            Symptom::NotReady(seen) => (
+            BootSymptom::NomadEnded { agent, log } => self.cause_of_end(agent, log, start),
+            BootSymptom::NotReady(seen) => (
                 self.why_no_cluster(&start.cluster, seen),
                 self.doubt_about_joining(start),
             ),
-            Symptom::ConsulEnded { name, log } => self.end_of_consul(name, log),
+            BootSymptom::ConsulEnded { name, log } => self.end_of_consul(name, log),
         };
         let doubt = doubt.or_else(|| self.introduction_token());
         let finding = finding.with_findings_of_lint(&self.flaws);
@@ -76,7 +76,7 @@ impl AsWritten {
             .hiding(&self.secrets)
     }
 
-    fn end_of_consul(&self, name: &str, log: &str) -> (Finding, Option<String>) {
+    fn end_of_consul(&self, name: &str, log: &str) -> (RunFinding, Option<String>) {
         let cause = complaint(log).unwrap_or_else(|| shortened(log));
         let text = format!("`{name}` does not start: {cause}");
         let agent = self
@@ -91,7 +91,7 @@ impl AsWritten {
                 agent.boot.skipped_part().or(agent.boot.unanswered()),
             ),
             _ => (
-                Kind::Problem
+                RunFindingKind::Problem
                     .with(text)
                     .after("with this version, which `--consul-version` changes, "),
                 Some("your version of Consul".to_owned()),
@@ -99,7 +99,7 @@ impl AsWritten {
         }
     }
 
-    fn why_no_cluster(&self, cluster: &str, seen: &NoCluster) -> Finding {
+    fn why_no_cluster(&self, cluster: &str, seen: &UnformedCluster) -> RunFinding {
         let mut closed = seen.closed_ports.clone();
         if self.servers().count() <= 1 {
             let between_servers = closed_line(Role::Server, Role::Server, &[]);
@@ -120,11 +120,11 @@ impl AsWritten {
             log: String::new(),
             kept: false,
         };
-        let finding = Kind::Problem.with(error.to_string());
+        let finding = RunFindingKind::Problem.with(error.to_string());
         if is_open {
             // Any machine may lack what the others need of it.
             let machines = self.all().map(|agent| &agent.machine);
-            return machines.fold(self.with_details(finding, seen), Finding::on);
+            return machines.fold(self.with_details(finding, seen), RunFinding::on);
         }
         match &self.group {
             Some(site) => finding.with_line("look at the security group".to_owned(), site),
@@ -139,7 +139,7 @@ impl AsWritten {
         name: &AgentName,
         log: &str,
         start: &FailedStart,
-    ) -> (Finding, Option<String>) {
+    ) -> (RunFinding, Option<String>) {
         let agent = &self.agents[name];
         let cause = cause_of_end::cause(log).unwrap_or_else(|| shortened(log));
         let setting = agent.blamed(&cause);
@@ -214,7 +214,7 @@ impl AsWritten {
     }
 
     /// Adds lines with what the agent and a server logged, and with the setting to look at.
-    fn with_details(&self, mut finding: Finding, seen: &NoCluster) -> Finding {
+    fn with_details(&self, mut finding: RunFinding, seen: &UnformedCluster) -> RunFinding {
         let blamed = &seen.agent;
         let servers = self.agents.iter().filter(|(_, agent)| agent.is_server());
         let others = servers
@@ -230,7 +230,7 @@ impl AsWritten {
                 logged += &format!("\n  `{name}` logged: {complaint}");
             }
         }
-        let agents: Vec<&Agent> = names.iter().map(|name| &self.agents[*name]).collect();
+        let agents: Vec<&BootedAgent> = names.iter().map(|name| &self.agents[*name]).collect();
         if let Some((cause, place)) = self.likely_cause(&agents, &logged) {
             finding = finding.with_line(cause, &place);
         }
@@ -242,7 +242,7 @@ impl AsWritten {
     }
 
     /// Returns what probably keeps these agents apart, or else the setting to look at.
-    fn likely_cause(&self, agents: &[&Agent], logged: &str) -> Option<(String, Site)> {
+    fn likely_cause(&self, agents: &[&BootedAgent], logged: &str) -> Option<(String, Site)> {
         let change = agents.iter().find_map(|agent| agent.late_change());
         if let Some(cause) = change.or_else(|| self.contradiction()) {
             return Some(cause);
@@ -264,7 +264,7 @@ impl AsWritten {
                     return Some((text, place));
                 }
             }
-            if agent.is_server() && !self.servers().any(Agent::starts_election) {
+            if agent.is_server() && !self.servers().any(BootedAgent::starts_election) {
                 let place = agent.lines.with("bootstrap_expect");
                 let text = "no server has a `bootstrap_expect` above 0".to_owned();
                 return Some((text, place));
@@ -289,8 +289,13 @@ impl AsWritten {
     }
 
     /// Returns another agent that must have the same value for this key, but has not.
-    fn differs_from(&self, agent: &Agent, key: &str, with_clients: bool) -> Option<&AgentName> {
-        let value = |agent: &Agent| agent.text(key).filter(|text| text != "false");
+    fn differs_from(
+        &self,
+        agent: &BootedAgent,
+        key: &str,
+        with_clients: bool,
+    ) -> Option<&AgentName> {
+        let value = |agent: &BootedAgent| agent.text(key).filter(|text| text != "false");
         for (name, other) in &self.agents {
             let must_agree = with_clients || agent.is_server() && other.is_server();
             if must_agree && value(other) != value(agent) {
@@ -301,7 +306,7 @@ impl AsWritten {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     fn starts_election(&self) -> bool {
         self.text("server.bootstrap_expect")
             .is_some_and(|count| count != "0")
@@ -312,9 +317,9 @@ impl Agent {
     }
 
     /// Returns the setting of which an error repeats most.
-    fn blamed(&self, error: &str) -> Option<Setting> {
+    fn blamed(&self, error: &str) -> Option<AgentConfigEntry> {
         let error_words = error.to_lowercase().replace('_', " ");
-        let score = |setting: &Setting| {
+        let score = |setting: &AgentConfigEntry| {
             let parts = setting
                 .key
                 .split('.')
@@ -336,7 +341,7 @@ impl Agent {
             .or_else(|| self.about(error))
     }
 
-    fn about(&self, text: &str) -> Option<Setting> {
+    fn about(&self, text: &str) -> Option<AgentConfigEntry> {
         ABOUT
             .iter()
             .filter(|(word, _)| text.contains(word))

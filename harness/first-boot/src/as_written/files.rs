@@ -5,14 +5,14 @@
 
 use regex::regex;
 use rehearse_cluster::local::as_written::{START_FILE, USER};
-use rehearse_nomad::agent_config::{DATA_DIR, Forced, HOME_DIR};
+use rehearse_nomad::agent_config::{AdoptedAgent, DATA_DIR, HOME_DIR};
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_plan::lists::joined;
 
-use super::agent::Agent;
-use crate::Kind;
-use crate::disk::{Content, Disk, Entry, is_in, parent};
+use super::agent::BootedAgent;
+use crate::ShimCallKind;
+use crate::disk::{DiskEntry, DiskFileContent, MachineDisk, is_in, parent};
 
 pub(super) const OWNER: u64 = USER as u64;
 const FORCED_FILE: &str = "/etc/rehearse/forced.hcl";
@@ -60,7 +60,7 @@ pub(super) fn is_of_system(path: &str) -> bool {
     path.is_empty() || is_in(path, &folders) && !path.contains("nomad")
 }
 
-impl Agent {
+impl BootedAgent {
     /// Returns where its volume is mounted. A missing or relative folder is left for the agent to refuse.
     pub fn data_dir(&self) -> String {
         if let Some(path) = self.path("data_dir")
@@ -73,18 +73,18 @@ impl Agent {
         DATA_DIR.to_owned()
     }
 
-    fn undo_late_changes(&self, disk: &mut Disk) {
+    fn undo_late_changes(&self, disk: &mut MachineDisk) {
         for (path, text) in &self.late {
             let path = disk.resolve(path);
             match (text, disk.entries.get_mut(&path)) {
-                (Some(text), Some(file)) => file.content = Content::Text(text.clone()),
+                (Some(text), Some(file)) => file.content = DiskFileContent::Text(text.clone()),
                 (Some(text), None) => disk.write(&path, 0o644, 0, text),
                 (None, _) => drop(disk.entries.remove(&path)),
             }
         }
     }
 
-    pub fn disk_here(&self, here: &Forced<'_>) -> Disk {
+    pub fn disk_here(&self, here: &AdoptedAgent<'_>) -> MachineDisk {
         // A later file cannot switch this off.
         let syslog = regex!(r#"(enable_syslog"?\s*[=:]\s*)"?true"?"#);
         let mut disk = self.disk().clone();
@@ -107,7 +107,7 @@ impl Agent {
             entry.user = owner_if(is_root || Some(entry.user) == user);
             entry.group = owner_if(groups.contains(&entry.group));
             match &mut entry.content {
-                Content::Text(text) => {
+                DiskFileContent::Text(text) => {
                     *text = self.localize(&syslog.replace_all(text, "${1}false"), here)
                 }
                 _ if is_root => entry.mode |= 0o100,
@@ -139,7 +139,7 @@ impl Agent {
     fn groups(&self) -> Vec<u64> {
         let (ran, user) = (&self.boot.ran, &self.start.user);
         let calls = ran
-            .calls_of(Kind::Account)
+            .calls_of(ShimCallKind::Account)
             .filter(|call| call.words.contains(user));
         let words = calls
             .flat_map(|call| &call.words)
@@ -183,7 +183,7 @@ impl Agent {
                 } else {
                     0
                 };
-                let needed = if entry.content == Content::Folder {
+                let needed = if entry.content == DiskFileContent::Folder {
                     1
                 } else {
                     4
@@ -199,8 +199,8 @@ impl Agent {
     /// Adds the script that starts the agent, and the files that it names. Simulated agents get their options as a file.
     pub fn add_start(
         &self,
-        disk: &mut Disk,
-        here: &Forced<'_>,
+        disk: &mut MachineDisk,
+        here: &AdoptedAgent<'_>,
         forced: String,
         is_simulated: bool,
     ) {
@@ -244,10 +244,11 @@ impl Agent {
 }
 
 /// Nomad would start it, if it is among its plugins.
-fn is_imitated_program(entry: &Entry) -> bool {
+fn is_imitated_program(entry: &DiskEntry) -> bool {
     let is_made_up =
         |text: &str| text.starts_with(PLACEHOLDER) || text.starts_with("#!/bin/sh\n# Shim for");
-    entry.mode & 0o111 != 0 && matches!(&entry.content, Content::Text(text) if is_made_up(text))
+    entry.mode & 0o111 != 0
+        && matches!(&entry.content, DiskFileContent::Text(text) if is_made_up(text))
 }
 
 fn ancestors(path: &str) -> impl Iterator<Item = &str> {
@@ -258,7 +259,7 @@ fn owner_if(is_agents: bool) -> u64 {
     if is_agents { OWNER } else { 0 }
 }
 
-fn may_create(disk: &Disk, path: &str) -> bool {
+fn may_create(disk: &MachineDisk, path: &str) -> bool {
     ancestors(path)
         .find_map(|path| disk.get(path))
         .is_some_and(|folder| {
@@ -267,7 +268,7 @@ fn may_create(disk: &Disk, path: &str) -> bool {
         })
 }
 
-pub(super) fn add_folders(disk: &mut Disk, path: &str, owner: u64) {
+pub(super) fn add_folders(disk: &mut MachineDisk, path: &str, owner: u64) {
     for path in ancestors(path).filter(|path| !is_in(path, OF_CONTAINER)) {
         disk.add_folder(path, owner);
     }

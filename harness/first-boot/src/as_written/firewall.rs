@@ -1,20 +1,20 @@
 //! The firewall that a script sets up on its own machine. It does not run here, so only a port that no rule can mean
 //! counts as closed, and the firewall is never listed as tested.
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{RPC_PORT, Role, SERF_PORT};
 use rehearse_plan::aws::AwsCluster;
 
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use crate::verdict::{BootFinding as _, problem};
-use crate::{Call, Kind};
+use crate::{ShimCall, ShimCallKind};
 
 /// Words of rules that let no other agent in.
 const OTHER_TRAFFIC: &[&str] = &[
     "ssh", "openssh", "http", "https", "dns", "lo", "icmp", "out", "outgoing", "routed",
 ];
 
-impl Agent {
+impl BootedAgent {
     pub fn has_firewall(&self) -> bool {
         let calls = &self.boot.ran.calls;
         let last = calls.iter().rfind(|call| effect(call, RPC_PORT).is_some());
@@ -22,7 +22,7 @@ impl Agent {
     }
 
     /// Returns a problem if it is a server whose firewall keeps the other agents out.
-    pub fn closed_by_firewall(&self, aws: &AwsCluster) -> Option<Finding> {
+    pub fn closed_by_firewall(&self, aws: &AwsCluster) -> Option<RunFinding> {
         let needed = [
             ("ports.rpc", RPC_PORT, aws.machines.len()),
             ("ports.serf", SERF_PORT, aws.of_role(Role::Server).count()),
@@ -57,7 +57,7 @@ enum Effect {
     Other,
 }
 
-fn closing(calls: &[Call], port: u16) -> Option<&Call> {
+fn closing(calls: &[ShimCall], port: u16) -> Option<&ShimCall> {
     let mut first_closing = None;
     for call in calls {
         match effect(call, port) {
@@ -70,7 +70,7 @@ fn closing(calls: &[Call], port: u16) -> Option<&Call> {
 }
 
 /// Returns `None` for a call that is not about incoming packets.
-fn effect(call: &Call, port: u16) -> Option<Effect> {
+fn effect(call: &ShimCall, port: u16) -> Option<Effect> {
     let has = |words: &[&str]| call.has_any(words);
     let (closes, opens) = match call.program.as_str() {
         "ufw" => (has(&["enable"]), has(&["allow", "limit", "disable"])),
@@ -88,11 +88,11 @@ fn effect(call: &Call, port: u16) -> Option<Effect> {
             regex::regex!("--(add|set|change)-").is_match(&call.line()),
         ),
         "iptables-restore" | "nft" => return Some(Effect::MayOpen),
-        _ if call.kind == Kind::Service && has(&["firewalld", "firewalld.service"]) => {
+        _ if call.kind == ShimCallKind::Service && has(&["firewalld", "firewalld.service"]) => {
             let ends = has(&["stop", "disable", "mask"]);
             (!ends && has(&["start", "restart", "--now"]), ends)
         }
-        _ if call.kind == Kind::Service
+        _ if call.kind == ShimCallKind::Service
             && has(&["nftables", "iptables", "netfilter-persistent"]) =>
         {
             (false, true)
@@ -109,7 +109,7 @@ fn effect(call: &Call, port: u16) -> Option<Effect> {
 }
 
 /// A rule without ports is for all of them.
-fn may_mean(rule: &Call, port: u16) -> bool {
+fn may_mean(rule: &ShimCall, port: u16) -> bool {
     // A number after these is the rule's position.
     let words = rule
         .words
@@ -174,15 +174,15 @@ mod tests {
         ] {
             let call = |line: &str| {
                 let mut words: Vec<String> = line.split(' ').map(str::to_owned).collect();
-                Call {
+                ShimCall {
                     run: 1,
-                    kind: Kind::Service,
+                    kind: ShimCallKind::Service,
                     program: words.remove(0),
                     words,
                     times: 1,
                 }
             };
-            let calls: Vec<Call> = script.split("; ").map(call).collect();
+            let calls: Vec<ShimCall> = script.split("; ").map(call).collect();
             assert_eq!(closing(&calls, RPC_PORT).is_some(), is_closed, "{script}");
         }
     }

@@ -8,8 +8,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::{Finding, Subject};
-use rehearse_plan::aws::{Image, Machine};
+use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
+use rehearse_plan::aws::{PackerImage, PlannedMachine};
 use rehearse_plan::lists::joined;
 
 use super::BootWithInputs;
@@ -29,7 +29,7 @@ pub(crate) struct UnknownImages(BTreeMap<String, Option<String>>);
 
 impl UnknownImages {
     pub fn of<'m>(
-        machines: impl Iterator<Item = &'m Machine>,
+        machines: impl Iterator<Item = &'m PlannedMachine>,
         boots: &BTreeMap<String, Arc<BootWithInputs>>,
         dir: &Path,
     ) -> Self {
@@ -40,9 +40,9 @@ impl UnknownImages {
             if boot.map_or(machine.is_stock, |boot| boot.has_known_image()) {
                 continue;
             }
-            let templates = templates.get_or_insert_with(|| Image::find_near(dir));
+            let templates = templates.get_or_insert_with(|| PackerImage::find_near(dir));
             let has_certain_template = boot.is_some_and(|boot| boot.has_certain_template);
-            let option = match Image::of(templates, machine) {
+            let option = match PackerImage::of(templates, machine) {
                 Some(image) if image.is_named || has_certain_template => {
                     let base = image
                         .base_id
@@ -65,14 +65,14 @@ impl UnknownImages {
 
     /// Makes a failure a doubt if an image that is not known could mend it. A doubt gets the option that names the image.
     /// A finding that is about no machine is about all.
-    pub fn weigh(&self, mut finding: Finding) -> Finding {
+    pub fn weigh(&self, mut finding: RunFinding) -> RunFinding {
         let is_about = |address: &String| {
-            let machine = Subject::Machine(address.clone());
+            let machine = RunFindingSubject::Machine(address.clone());
             finding.subjects.contains(&machine)
                 || !finding
                     .subjects
                     .iter()
-                    .any(|subject| matches!(subject, Subject::Machine(_)))
+                    .any(|subject| matches!(subject, RunFindingSubject::Machine(_)))
         };
         let concerned = self.0.iter().filter(|(address, _)| is_about(address));
         let options = Vec::from_iter(concerned.map(|(_, option)| option));
@@ -93,12 +93,12 @@ impl UnknownImages {
         (!self.0.is_empty()).then(|| OWN_IMAGE.to_owned())
     }
 
-    pub(super) fn option_for(&self, machine: &Machine) -> Option<&str> {
+    pub(super) fn option_for(&self, machine: &PlannedMachine) -> Option<&str> {
         self.0.get(&machine.address)?.as_deref()
     }
 }
 
-fn how_to_name_own(machine: &Machine, templates: &[Arc<Image>]) -> String {
+fn how_to_name_own(machine: &PlannedMachine, templates: &[Arc<PackerImage>]) -> String {
     let mut names = Vec::from_iter(
         templates
             .iter()
@@ -126,7 +126,7 @@ fn how_to_name(id: &str, what: &str, names: &[String]) -> String {
 
 impl BootWithInputs {
     /// Marks the stop of a script if no image could mend it.
-    pub(super) fn marking_stop(&self, finding: Finding) -> Finding {
+    pub(super) fn marking_stop(&self, finding: RunFinding) -> RunFinding {
         if self.cause_of_stop() == Stop::Grammar || self.is_stopped_by_aws() {
             finding.on_any_image()
         } else {

@@ -2,18 +2,21 @@
 //! would refuse is found from the resources.
 
 use rehearse_hcl::source::Site;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_plan::aws::{pem_body, source_of_invalid_key};
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use crate::verdict::{BootFinding as _, problem};
 
 const CERTIFICATE: &str = "CERTIFICATE";
 const KEY: &str = "PRIVATE KEY";
 
 /// Returns why Nomad would refuse a gossip key or a certificate.
-pub(super) fn refused(configuration: &Configuration, agents: &[&Agent]) -> Option<Finding> {
+pub(super) fn refused(
+    configuration: &TerraformConfiguration,
+    agents: &[&BootedAgent],
+) -> Option<RunFinding> {
     let mut identities = Vec::new();
     for agent in agents {
         if let Some(problem) = invalid_gossip_key(configuration, agent) {
@@ -42,7 +45,10 @@ pub(super) fn refused(configuration: &Configuration, agents: &[&Agent]) -> Optio
     None
 }
 
-fn invalid_gossip_key(configuration: &Configuration, agent: &Agent) -> Option<Finding> {
+fn invalid_gossip_key(
+    configuration: &TerraformConfiguration,
+    agent: &BootedAgent,
+) -> Option<RunFinding> {
     let setting = agent.machine.agent.get("server.encrypt")?;
     let source = source_of_invalid_key(configuration, &setting.value.to_text()?)?;
     let name = &agent.machine.name;
@@ -59,8 +65,8 @@ enum Side {
 
 /// An agent whose certificate is a resource.
 struct Identity<'a> {
-    configuration: &'a Configuration,
-    agent: &'a Agent,
+    configuration: &'a TerraformConfiguration,
+    agent: &'a BootedAgent,
     /// Its certificate, and those that follow in the file.
     chain: Vec<&'a Resource>,
     /// The resource with the certificate's names and key.
@@ -70,7 +76,10 @@ struct Identity<'a> {
 }
 
 impl<'a> Identity<'a> {
-    fn of(configuration: &'a Configuration, agent: &'a Agent) -> Result<Option<Self>, Finding> {
+    fn of(
+        configuration: &'a TerraformConfiguration,
+        agent: &'a BootedAgent,
+    ) -> Result<Option<Self>, RunFinding> {
         let authorities = resources_in(configuration, agent, "tls.ca_file", CERTIFICATE)?;
         let chain = resources_in(configuration, agent, "tls.cert_file", CERTIFICATE)?;
         let keys = resources_in(configuration, agent, "tls.key_file", KEY)?;
@@ -103,7 +112,7 @@ impl<'a> Identity<'a> {
         }))
     }
 
-    fn refused_by(&self, peer: &Self, side: Side) -> Option<Finding> {
+    fn refused_by(&self, peer: &Self, side: Side) -> Option<RunFinding> {
         let (why, site) = self
             .broken_chain(peer, side)
             .or_else(|| self.missing_name(peer, side))?;
@@ -222,7 +231,7 @@ fn contains(resources: &[&Resource], wanted: &Resource) -> bool {
 
 /// Returns the resource of the provider `tls` to which an argument refers.
 fn source<'a>(
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
     resource: &Resource,
     name: &str,
 ) -> Option<&'a Resource> {
@@ -237,7 +246,7 @@ fn is_of_tls(resource: &Resource) -> bool {
 }
 
 fn request_of<'a>(
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
     certificate: &'a Resource,
 ) -> Option<&'a Resource> {
     if certificate.id.kind == "tls_self_signed_cert" {
@@ -249,11 +258,11 @@ fn request_of<'a>(
 
 /// Returns the resources whose blocks with this label are in the file that a key names; none if it has other content, too.
 fn resources_in<'a>(
-    configuration: &'a Configuration,
-    agent: &Agent,
+    configuration: &'a TerraformConfiguration,
+    agent: &BootedAgent,
     key: &str,
     label: &str,
-) -> Result<Vec<&'a Resource>, Finding> {
+) -> Result<Vec<&'a Resource>, RunFinding> {
     let (Some(setting), Some(path)) = (agent.machine.agent.get(key), agent.path(key)) else {
         return Ok(Vec::new());
     };

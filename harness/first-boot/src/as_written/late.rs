@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use rehearse_hcl::source::Site;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_plan::aws::config_options;
 
-use super::agent::Agent;
+use super::agent::BootedAgent;
 use crate::agent::{is_of_package, is_read};
 use crate::disk::parent;
 use crate::verdict::{BootFinding as _, problem};
@@ -16,9 +16,9 @@ pub(super) const COPIES: &str = "/rehearse/at-start";
 /// What would make an agent that ends at its start read the later files.
 pub(super) const RESTART: &str = "a restart by systemd";
 
-impl Agent {
+impl BootedAgent {
     /// Goes back to the configuration that it read at its start.
-    pub fn without_late_changes(mut self) -> Result<Self, Finding> {
+    pub fn without_late_changes(mut self) -> Result<Self, RunFinding> {
         let mut files = self.boot.ran.agent_files();
         self.late = self.changed_files(&files);
         if self.late.is_empty() {

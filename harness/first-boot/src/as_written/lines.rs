@@ -4,30 +4,36 @@
 use std::collections::BTreeSet;
 
 use rehearse_hcl::source::Site;
-use rehearse_plan::aws::{AgentFiles, Image, Machine, Places, Setup};
+use rehearse_plan::aws::{
+    MergedAgentConfig, PackerImage, PlannedMachine, ProvisioningStep, TextOrigins,
+};
 use rehearse_plan::lists::joined;
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 
-use crate::Call;
+use crate::ShimCall;
 use crate::agent::is_of_package;
-use crate::disk::Disk;
+use crate::disk::MachineDisk;
 use crate::scripts::written_scripts;
 
-type Line = (String, Option<Site>);
+type UserDataLine = (String, Option<Site>);
 
 /// The lines of a machine's user data, and then those of its other scripts and its image, each with its place.
-pub(crate) struct Lines {
+pub(crate) struct UserDataLines {
     /// Where those of the image begin.
     image_start: usize,
-    lines: Vec<Line>,
+    lines: Vec<UserDataLine>,
     user_data: Site,
 }
 
-impl Lines {
-    pub fn of(machine: &Machine, image: Option<&Image>, places: &Places) -> Self {
+impl UserDataLines {
+    pub fn of(machine: &PlannedMachine, image: Option<&PackerImage>, places: &TextOrigins) -> Self {
         let text = machine.user_data.text.as_deref().unwrap_or_default();
         let mut lines = Vec::new();
-        let provisioned = machine.setup.iter().filter_map(Setup::text).cloned();
+        let provisioned = machine
+            .setup
+            .iter()
+            .filter_map(ProvisioningStep::text)
+            .cloned();
         for text in std::iter::once(text.to_owned())
             .chain(written_scripts(text))
             .chain(provisioned)
@@ -103,7 +109,7 @@ impl Lines {
     }
 
     /// Returns the place of the last command that reads like a call of the boot.
-    pub fn of_call(&self, call: &Call) -> Site {
+    pub fn of_call(&self, call: &ShimCall) -> Site {
         let words = std::iter::once(&call.program).chain(&call.words);
         self.or_user_data(self.all_with(&joined(words, " ")).pop())
     }
@@ -153,7 +159,7 @@ impl Lines {
     }
 
     /// Gives the settings on a disk their places in the user's files.
-    pub fn relocate(&self, agent: &mut AgentFiles, disk: &Disk) {
+    pub fn relocate(&self, agent: &mut MergedAgentConfig, disk: &MachineDisk) {
         agent.relocate(|site| {
             let text = disk.text(site.file.to_str()?);
             self.source_of(text.filter(|text| !is_of_package(text))?, site.line)
@@ -167,16 +173,19 @@ impl Lines {
 
     /// Returns each command with its lines. It may be a line of a file, so its words are there with and without quotes.
     /// A comment or a message is never to blame.
-    fn commands(&self) -> impl Iterator<Item = (Words, &[Line])> {
+    fn commands(&self) -> impl Iterator<Item = (ScriptWords, &[UserDataLine])> {
         let (own, of_image) = self.lines.split_at(self.image_start);
         let commands = [of_image, own]
             .into_iter()
             .flat_map(|lines| lines.split_inclusive(|(line, _)| !line.ends_with('\\')));
         commands.filter_map(|lines| {
             let text: String = lines.iter().flat_map(|(line, _)| [line, "\n"]).collect();
-            let words = Words::of_script(&text);
+            let words = ScriptWords::of_script(&text);
             words.lines().next()?;
-            Some((Words::from_iter([words, Words::of_file(&text)]), lines))
+            Some((
+                ScriptWords::from_iter([words, ScriptWords::of_file(&text)]),
+                lines,
+            ))
         })
     }
 

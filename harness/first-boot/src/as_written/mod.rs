@@ -31,42 +31,45 @@ use std::sync::{Arc, OnceLock};
 
 use rehearse_cluster::engine::companion::CompanionError;
 use rehearse_cluster::local::as_written::FilesError;
-use rehearse_cluster::local::{Record, UpError};
+use rehearse_cluster::local::{ClusterRecord, UpError};
 use rehearse_hcl::source::Site;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::AgentName;
-use rehearse_plan::aws::{AwsCluster, Image, Machine, MadeUp, Places, Secrets, Step, parts};
+use rehearse_plan::aws::{
+    AwsCluster, CloudInitScript, PackerImage, PlaceholderMatcher, PlannedMachine, TerraformSecrets,
+    TextOrigins, parts,
+};
 use rehearse_plan::lint;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
-use self::agent::Agent;
+use self::agent::BootedAgent;
 use self::consul::Consul;
 pub(crate) use self::image::UnknownImages;
-pub(crate) use self::lines::Lines;
+pub(crate) use self::lines::UserDataLines;
 pub(crate) use self::start::{command_of, preparation};
-pub(crate) use self::system::{System, distro_of, sh_and_awk};
+pub(crate) use self::system::{MachineSystem, distro_of, sh_and_awk};
 use crate::container::BootedWithDisk;
-use crate::disk::Disk;
-use crate::recording::{FailedStart, NoCluster, Symptom};
+use crate::disk::MachineDisk;
+use crate::recording::{BootSymptom, FailedStart, UnformedCluster};
 use crate::verdict::{BootFinding as _, problem};
 
 /// One machine's boot as written, with the inputs that are needed to judge it: its system, region and user data.
 #[derive(Clone)]
 pub(crate) struct BootWithInputs {
     pub ran: BootedWithDisk,
-    pub made_up: MadeUp,
+    pub made_up: PlaceholderMatcher,
     pub consul: Option<consul_settings::ConsulSettings>,
-    pub system: Option<System>,
+    pub system: Option<MachineSystem>,
     /// Whether it ran on an imitation of the machine's own image.
     pub has_guessed_image: bool,
     /// Whether it ran in a container image that the user has named.
     pub has_named_container: bool,
     /// The Packer template that ran before it.
-    pub image: Option<Arc<Image>>,
+    pub image: Option<Arc<PackerImage>>,
     /// Whether that template certainly builds the machine's image.
     pub has_certain_template: bool,
     pub region: String,
-    pub steps: Vec<Step>,
+    pub steps: Vec<CloudInitScript>,
     /// The keys of its `#cloud-config` that the quick boot does not read.
     pub unread_keys: Vec<String>,
     pub unread_part: Option<String>,
@@ -75,7 +78,7 @@ pub(crate) struct BootWithInputs {
 }
 
 impl BootWithInputs {
-    pub(crate) fn disk(&self) -> &Disk {
+    pub(crate) fn disk(&self) -> &MachineDisk {
         &self.ran.disk
     }
 
@@ -96,37 +99,37 @@ impl BootWithInputs {
 }
 
 /// The machines of a configuration, which have all started their agents.
-pub struct AsWritten {
+pub struct ConfigurationBoot {
     /// Whether the cluster stays, and jobs run on it.
     pub is_kept: bool,
     /// Parts that `lint` finds broken, and without which the machines have started their agents.
-    pub(crate) flaws: Vec<Finding>,
+    pub(crate) flaws: Vec<RunFinding>,
     unknown_images: UnknownImages,
-    agents: BTreeMap<AgentName, Agent>,
+    agents: BTreeMap<AgentName, BootedAgent>,
     /// The machines that only run a server of Consul.
-    consul_servers: BTreeMap<AgentName, Agent>,
+    consul_servers: BTreeMap<AgentName, BootedAgent>,
     defined_names: Vec<Option<String>>,
     consul: Consul,
     /// The place of the servers' security group.
     group: Option<Site>,
     has_network_acls: bool,
-    secrets: Secrets,
+    secrets: TerraformSecrets,
     /// The cluster, and the keys that it forced.
-    started: OnceLock<(Record, BTreeSet<String>)>,
+    started: OnceLock<(ClusterRecord, BTreeSet<String>)>,
     logs: OnceLock<BTreeMap<AgentName, String>>,
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// `boots` has the machines by their addresses. If several have a problem, a fatal one comes first.
     pub(crate) fn new(
-        configuration: &Configuration,
+        configuration: &TerraformConfiguration,
         aws: &AwsCluster,
         dir: &Path,
         boots: &BTreeMap<String, Arc<BootWithInputs>>,
-        of_consul: &[Machine],
+        of_consul: &[PlannedMachine],
         unknown_images: &UnknownImages,
-    ) -> Result<Self, Finding> {
-        let (places, outside) = (Places::of(configuration, dir), outside(configuration));
+    ) -> Result<Self, RunFinding> {
+        let (places, outside) = (TextOrigins::of(configuration, dir), outside(configuration));
         let has_version = lint::nomad_version(configuration, aws).is_some();
         let (mut agents, mut problems) = (BTreeMap::new(), Vec::new());
         let mut secrets = aws.secrets.clone();
@@ -137,13 +140,13 @@ impl AsWritten {
                 continue;
             };
             secrets = secrets.and_of(machine.user_data.text.as_deref().unwrap_or_default());
-            let agent = Agent::new(machine, boot, &places, outside.clone(), has_version);
+            let agent = BootedAgent::new(machine, boot, &places, outside.clone(), has_version);
             if at >= aws.machines.len() {
                 problems.extend(agent.consul_refused());
                 consul_servers.insert(AgentName(machine.name.to_string()), agent);
                 continue;
             }
-            match agent.started().and_then(Agent::without_late_changes) {
+            match agent.started().and_then(BootedAgent::without_late_changes) {
                 Ok(agent) => {
                     problems.extend(agent.read_only_data());
                     problems.extend(agent.consul_refused().or(agent.missing_licence()));
@@ -202,14 +205,14 @@ impl AsWritten {
                 code: ..126,
                 log,
                 ..
-            } => Symptom::NomadEnded { agent, log },
+            } => BootSymptom::NomadEnded { agent, log },
             UpError::NotReady {
                 agent,
                 unready,
                 closed,
                 told,
                 ..
-            } => Symptom::NotReady(NoCluster {
+            } => BootSymptom::NotReady(UnformedCluster {
                 unready,
                 agent,
                 closed_ports: closed,
@@ -217,7 +220,7 @@ impl AsWritten {
                 logs: self.logs.get().cloned().unwrap_or_default(),
             }),
             UpError::Files(FilesError::Companion(CompanionError::Ended { name, log, .. })) => {
-                Symptom::ConsulEnded {
+                BootSymptom::ConsulEnded {
                     name: name.to_string(),
                     log,
                 }
@@ -242,7 +245,7 @@ impl AsWritten {
     }
 
     /// Returns why the verdict is "cannot tell", even if the agents form a cluster.
-    pub(crate) fn doubt_after_start(&self) -> Option<Finding> {
+    pub(crate) fn doubt_after_start(&self) -> Option<RunFinding> {
         let problem = self.agents.values().find_map(|agent| {
             agent
                 .failure_after_start()
@@ -253,10 +256,10 @@ impl AsWritten {
 }
 
 fn refused_together(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     aws: &AwsCluster,
-    agents: &BTreeMap<AgentName, Agent>,
-) -> Option<Finding> {
+    agents: &BTreeMap<AgentName, BootedAgent>,
+) -> Option<RunFinding> {
     let problem = agents
         .values()
         .find_map(|agent| agent.binds_public_address(aws))
@@ -267,7 +270,7 @@ fn refused_together(
 }
 
 /// A value that only AWS knows can make user data invalid, such as a certificate that is not indented.
-fn without_boot(machine: &Machine, places: &Places) -> Finding {
+fn without_boot(machine: &PlannedMachine, places: &TextOrigins) -> RunFinding {
     let (name, data) = (&machine.name, &machine.user_data);
     let text = data.stood_in.as_deref().unwrap_or_default();
     match parts::ignored_with_lines(text).first() {
@@ -278,14 +281,14 @@ fn without_boot(machine: &Machine, places: &Places) -> Finding {
             );
             problem(machine, text, &data.site)
         }
-        _ => Kind::Doubt
+        _ => RunFindingKind::Doubt
             .with(format!("what sets up `{name}` does not run here"))
             .on(machine),
     }
 }
 
 /// Returns a part of the configuration that may change machines in a way that does not happen here.
-fn outside(configuration: &Configuration) -> Option<String> {
+fn outside(configuration: &TerraformConfiguration) -> Option<String> {
     configuration.resources.iter().find_map(|resource| {
         let runs_commands = ["aws_ssm_association", "ssh_resource", "ansible_playbook"]
             .contains(&resource.id.kind.as_str());

@@ -3,18 +3,18 @@
 use std::net::Ipv4Addr;
 
 use regex::regex;
-use rehearse_nomad::agent_config::Forced;
+use rehearse_nomad::agent_config::AdoptedAgent;
 use rehearse_nomad::spec::{Adopted, Adoption, Role};
-use rehearse_plan::lint::{Obstacle, ObstacleKind};
-use rehearse_shell::Words;
-use rehearse_terraform::Configuration;
+use rehearse_plan::lint::{JoinObstacle, JoinObstacleKind};
+use rehearse_shell::ScriptWords;
+use rehearse_terraform::TerraformConfiguration;
 
-use super::AsWritten;
-use super::agent::Agent;
+use super::ConfigurationBoot;
+use super::agent::BootedAgent;
 use crate::subjects::hostname;
 
 /// Returns the first parts of the names that the configuration adds to DNS; `None` for one that is not known.
-pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>> {
+pub(super) fn defined_names(configuration: &TerraformConfiguration) -> Vec<Option<String>> {
     let records = configuration.resources.iter().filter(|resource| {
         resource.id.kind.ends_with("_record") || resource.id.kind == "aws_service_discovery_service"
     });
@@ -23,13 +23,13 @@ pub(super) fn defined_names(configuration: &Configuration) -> Vec<Option<String>
         .collect()
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Returns what did not run here, and may remove an obstacle on AWS.
-    pub(crate) fn doubt_about_obstacle(&self, obstacle: &Obstacle) -> Option<String> {
+    pub(crate) fn doubt_about_obstacle(&self, obstacle: &JoinObstacle) -> Option<String> {
         // An image may have a setting that is missing here, but does not correct a wrong one.
         let lacks_setting = matches!(
             (obstacle.kind, obstacle.finding.places.first()),
-            (ObstacleKind::Region, _) | (ObstacleKind::Address, None)
+            (JoinObstacleKind::Region, _) | (JoinObstacleKind::Address, None)
         );
         let boots = self.agents.values().map(|agent| &agent.boot);
         boots
@@ -39,7 +39,7 @@ impl AsWritten {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     /// Returns the interface that its settings name, if the machine's own is not known.
     pub fn assumed_interface(&self) -> Option<String> {
         let interface_pattern = regex!(r"\b(?:eth0|en[spX]\d[0-9s]{0,5})\b");
@@ -105,7 +105,7 @@ impl Agent {
 
     /// Returns the names that it joins, except those of its hosts file and those that AWS gives to machines.
     pub fn joined_names(&self) -> Vec<String> {
-        let own = Words::of_file(self.disk().text("/etc/hosts").unwrap_or_default());
+        let own = ScriptWords::of_file(self.disk().text("/etc/hosts").unwrap_or_default());
         let mut names = Vec::new();
         for join in self.joins() {
             let host = join.split(':').next().unwrap_or_default();
@@ -138,7 +138,11 @@ impl Agent {
     }
 
     /// Returns its hosts file. A name that the configuration defines leads to all servers.
-    pub fn hosts(&self, here: &Forced<'_>, defined: &[Option<String>]) -> Vec<(String, Ipv4Addr)> {
+    pub fn hosts(
+        &self,
+        here: &AdoptedAgent<'_>,
+        defined: &[Option<String>],
+    ) -> Vec<(String, Ipv4Addr)> {
         let mut hosts = Vec::new();
         let own = self.localize(self.disk().text("/etc/hosts").unwrap_or_default(), here);
         for line in own.lines().filter_map(|line| line.split('#').next()) {
@@ -163,7 +167,7 @@ impl Agent {
     }
 
     /// Puts the containers' addresses, and the names that follow from them, in the place of the machines'.
-    pub fn localize(&self, text: &str, here: &Forced<'_>) -> String {
+    pub fn localize(&self, text: &str, here: &AdoptedAgent<'_>) -> String {
         let name_pattern = regex!(r"\bip-(\d+-\d+-\d+-\d+)");
         let with_names = name_pattern.replace_all(text, |name: &regex::Captures<'_>| {
             hostname(here.with_addresses(&name[1].replace('-', ".")))
@@ -171,7 +175,7 @@ impl Agent {
         here.with_addresses(&with_names)
     }
 
-    pub fn localize_all(&self, words: &[String], here: &Forced<'_>) -> Vec<String> {
+    pub fn localize_all(&self, words: &[String], here: &AdoptedAgent<'_>) -> Vec<String> {
         words.iter().map(|word| self.localize(word, here)).collect()
     }
 }

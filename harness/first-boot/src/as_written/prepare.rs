@@ -2,29 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::local::Record;
+use rehearse_cluster::local::ClusterRecord;
 use rehearse_cluster::local::as_written::{
-    FilesError, Machines, OwnAgent, Prepared, TRUST_FILE, name_in,
+    AdoptedMachines, FilesError, OwnAgent, PreparedAgents, TRUST_FILE, name_in,
 };
-use rehearse_nomad::agent_config::Forced;
+use rehearse_nomad::agent_config::AdoptedAgent;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
-use rehearse_nomad::tls::{Authority, Pair};
+use rehearse_nomad::tls::{CertificateAndKey, CertificateAuthority};
 
-use super::AsWritten;
-use super::agent::Agent;
-use crate::disk::{Content, Disk};
+use super::ConfigurationBoot;
+use super::agent::BootedAgent;
+use crate::disk::{DiskFileContent, MachineDisk};
 use crate::subjects::hostname;
 
 /// What the shims print as a new gossip key.
 pub(super) const NEW_KEY: &str = "c3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQtaW4gc3RhbmQ=";
 
-impl Machines for AsWritten {
+impl AdoptedMachines for ConfigurationBoot {
     fn prepare(
         &self,
-        record: &Record,
-        authority: &Authority,
+        record: &ClusterRecord,
+        authority: &CertificateAuthority,
         gossip_key: &str,
-    ) -> Result<Prepared, FilesError> {
+    ) -> Result<PreparedAgents, FilesError> {
         let plan: Vec<AgentPlan> = record
             .agents
             .iter()
@@ -35,7 +35,7 @@ impl Machines for AsWritten {
             .adoption
             .as_ref()
             .expect("the cluster is from a configuration");
-        let mut prepared = Prepared::default();
+        let mut prepared = PreparedAgents::default();
         let mut all_forced = BTreeSet::new();
         let (lacks_certificates, lacks_key) = (self.lacks_certificates(), self.lacks_gossip_key());
         for (planned, adopted) in plan.iter().zip(&adoption.agents) {
@@ -44,7 +44,7 @@ impl Machines for AsWritten {
             let name = self
                 .shared_name(agent)
                 .unwrap_or_else(|| planned.name.to_string());
-            let here = Forced {
+            let here = AdoptedAgent {
                 adopted,
                 spec: &record.spec,
                 plan: &plan,
@@ -98,7 +98,7 @@ impl Machines for AsWritten {
     }
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Returns whether a certificate or key is made up. Then all must come from one new authority.
     pub(super) fn lacks_certificates(&self) -> bool {
         self.agents.values().any(|agent| {
@@ -114,13 +114,13 @@ impl AsWritten {
             .any(|agent| agent.has_made_up("server.encrypt"))
     }
 
-    pub(super) fn servers(&self) -> impl Iterator<Item = &Agent> {
+    pub(super) fn servers(&self) -> impl Iterator<Item = &BootedAgent> {
         self.agents.values().filter(|agent| agent.is_server())
     }
 
     /// Returns a server's name if another one has it on AWS, too. The user data of a group runs only once here, so a
     /// name that it computes does not count.
-    pub(super) fn shared_name(&self, agent: &Agent) -> Option<String> {
+    pub(super) fn shared_name(&self, agent: &BootedAgent) -> Option<String> {
         let name = agent
             .text("name")
             .filter(|name| !name.is_empty() && agent.is_server())?;
@@ -138,7 +138,7 @@ impl AsWritten {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     /// Returns whether a text contains a placeholder, plain or in base64.
     pub(super) fn is_made_up(&self, text: &str) -> bool {
         self.boot.made_up.is_in(text) || text.contains(&NEW_KEY[..10]) && text != NEW_KEY
@@ -151,10 +151,10 @@ impl Agent {
     /// Files that are missing stay so, and the others keep their owners and modes.
     fn fill_in_certificates(
         &self,
-        disk: &mut Disk,
+        disk: &mut MachineDisk,
         all_of_nomad: bool,
-        authority: &Authority,
-        leaf: &Pair,
+        authority: &CertificateAuthority,
+        leaf: &CertificateAndKey,
     ) {
         let mut filled: BTreeMap<String, BTreeSet<(u8, &str)>> = BTreeMap::new();
         for (key, path) in self.named_files() {
@@ -177,7 +177,7 @@ impl Agent {
             let text = parts.into_iter().map(|(_, text)| text).collect();
             disk.entries
                 .entry(path)
-                .and_modify(|file| file.content = Content::Text(text));
+                .and_modify(|file| file.content = DiskFileContent::Text(text));
         }
     }
 
@@ -185,7 +185,7 @@ impl Agent {
     fn may_be_pem(&self, text: &str) -> bool {
         let ran = &self.boot.ran;
         text.contains("-----BEGIN")
-            || ran.calls_of(crate::Kind::Agent).next().is_some()
+            || ran.calls_of(crate::ShimCallKind::Agent).next().is_some()
             || !ran.disk.noted("unanswered").is_empty()
             || !ran.first.lacking.is_empty()
     }
@@ -199,13 +199,13 @@ impl Agent {
             .or(is_new.then(|| uuid::Uuid::new_v4().simple().to_string()))
     }
 
-    fn replace_gossip_key(&self, disk: &mut Disk, key: &str) {
+    fn replace_gossip_key(&self, disk: &mut MachineDisk, key: &str) {
         let old = regex::escape(&self.text("server.encrypt").unwrap_or_default());
         let Ok(setting) = regex::Regex::new(&format!(r#"(encrypt["'=: \t]+){old}"#)) else {
             return;
         };
         for entry in disk.entries.values_mut().filter(|_| !old.is_empty()) {
-            if let Content::Text(text) = &mut entry.content {
+            if let DiskFileContent::Text(text) = &mut entry.content {
                 *text = setting
                     .replace_all(text, format!("${{1}}{key}"))
                     .into_owned();
@@ -214,7 +214,7 @@ impl Agent {
     }
 
     /// The harness shows the first agent's certificate, because a configuration rarely has one for people.
-    fn add_access(&self, prepared: &mut Prepared, planned: &AgentPlan, disk: &Disk) {
+    fn add_access(&self, prepared: &mut PreparedAgents, planned: &AgentPlan, disk: &MachineDisk) {
         prepared.access.has_acls |= planned.role == Role::Server && self.is_on("acl.enabled");
         if self.is_on("tls.http") {
             let [authority, certificate, key] = ["tls.ca_file", "tls.cert_file", "tls.key_file"]
@@ -228,7 +228,7 @@ impl Agent {
                 .insert(planned.name.clone(), name_in(&certificate));
             prepared
                 .certificates
-                .get_or_insert((authority, Pair { certificate, key }));
+                .get_or_insert((authority, CertificateAndKey { certificate, key }));
         }
     }
 }

@@ -3,26 +3,26 @@
 
 use std::net::Ipv4Addr;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{RPC_PORT, Role, SERF_PORT};
-use rehearse_plan::aws::{AwsCluster, Machine, Setting};
+use rehearse_plan::aws::{AgentConfigEntry, AwsCluster, PlannedMachine};
 
-use super::AsWritten;
-use super::agent::Agent;
+use super::ConfigurationBoot;
+use super::agent::BootedAgent;
 use crate::verdict::{BootFinding as _, problem};
 
 const ONLY_PRIVATE: &str =
     "a rule for a security group or a private network matches only private addresses";
 
 /// Returns the machine whose public address this is. A port may follow.
-fn owner<'a>(aws: &'a AwsCluster, address: &str) -> Option<&'a Machine> {
+fn owner<'a>(aws: &'a AwsCluster, address: &str) -> Option<&'a PlannedMachine> {
     let address: Ipv4Addr = address.split(':').next()?.parse().ok()?;
     aws.machine_with_public_address(address)
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Returns why security groups keep the agents from reaching the servers' public addresses.
-    pub(crate) fn closed_public_address(&self, aws: &AwsCluster) -> Option<Finding> {
+    pub(crate) fn closed_public_address(&self, aws: &AwsCluster) -> Option<RunFinding> {
         let has_several_servers = self.servers().count() > 1;
         for (name, agent) in &self.agents {
             let is_server = agent.is_server();
@@ -62,8 +62,8 @@ impl AsWritten {
     }
 }
 
-impl Agent {
-    pub(super) fn binds_public_address(&self, aws: &AwsCluster) -> Option<Finding> {
+impl BootedAgent {
+    pub(super) fn binds_public_address(&self, aws: &AwsCluster) -> Option<RunFinding> {
         let listeners: &[&str] = match self.machine.role {
             Some(Role::Server) => &["addresses.http", "addresses.rpc", "addresses.serf"],
             _ => &["addresses.http"],
@@ -76,7 +76,7 @@ impl Agent {
         Some(problem(&self.machine, text, &place))
     }
 
-    fn public_setting(&self, aws: &AwsCluster, key: &str) -> Option<Setting> {
+    fn public_setting(&self, aws: &AwsCluster, key: &str) -> Option<AgentConfigEntry> {
         owner(aws, &self.text(key)?)?;
         self.machine.agent.get(key)
     }
@@ -94,7 +94,7 @@ impl Agent {
             })
     }
 
-    fn joining_problem(&self, text: String) -> Option<Finding> {
+    fn joining_problem(&self, text: String) -> Option<RunFinding> {
         let setting = self.join_settings().next()?;
         let mut finding = problem(&self.machine, text, &setting.site);
         let mut causes = self.machine.user_data.unknown.iter();

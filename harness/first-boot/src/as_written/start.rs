@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use rehearse_plan::aws::config_options;
 
-use super::service::Service;
-use crate::disk::{Disk, is_in};
-use crate::{Call, Kind, log};
+use super::service::ServiceOnDisk;
+use crate::disk::{MachineDisk, is_in};
+use crate::{ShimCall, ShimCallKind, log};
 
 #[derive(Clone, Default)]
 pub(super) struct Start {
@@ -32,40 +32,43 @@ impl Start {
     }
 
     /// Returns the absolute paths that `-config` names.
-    pub fn config_paths(&self, disk: &Disk) -> Vec<String> {
+    pub fn config_paths(&self, disk: &MachineDisk) -> Vec<String> {
         let paths = config_options(&self.arguments);
         paths.iter().map(|path| self.resolve(path, disk)).collect()
     }
 
     /// Returns the absolute path of a file that the agent opens.
-    pub fn resolve(&self, path: &str, disk: &Disk) -> String {
+    pub fn resolve(&self, path: &str, disk: &MachineDisk) -> String {
         let path = std::path::Path::new(&self.folder).join(path);
         disk.resolve(&path.to_string_lossy())
     }
 }
 
 /// Returns the arguments of the agent that the machine has started, and the paths of its configuration.
-pub(crate) fn command_of(disk: &Disk) -> Option<(Vec<String>, Vec<String>)> {
+pub(crate) fn command_of(disk: &MachineDisk) -> Option<(Vec<String>, Vec<String>)> {
     let start = find(disk, false).ok()?;
     let paths = start.config_paths(disk);
     Some((start.arguments, paths))
 }
 
 /// Returns a script for what the agent's unit does before the start.
-pub(crate) fn preparation(disk: &Disk) -> Option<String> {
+pub(crate) fn preparation(disk: &MachineDisk) -> Option<String> {
     let service = agent_among(disk, "/rehearse/services")
         .or_else(|| agent_among(disk, "/rehearse/enabled"))?;
     Some(service.preparation()).filter(|script| !script.is_empty())
 }
 
 /// `list` is a folder in which the shims note services.
-fn agent_among<'a>(disk: &'a Disk, list: &str) -> Option<Service<'a>> {
-    services(disk, list).find(Service::is_nomads)
+fn agent_among<'a>(disk: &'a MachineDisk, list: &str) -> Option<ServiceOnDisk<'a>> {
+    services(disk, list).find(ServiceOnDisk::is_nomads)
 }
 
-fn services<'a>(disk: &'a Disk, list: &str) -> impl Iterator<Item = Service<'a>> + use<'a> {
+fn services<'a>(
+    disk: &'a MachineDisk,
+    list: &str,
+) -> impl Iterator<Item = ServiceOnDisk<'a>> + use<'a> {
     let names = disk.names(list).into_iter();
-    names.filter_map(|name| Service::read(disk, name))
+    names.filter_map(|name| ServiceOnDisk::read(disk, name))
 }
 
 /// Why no agent is started.
@@ -73,7 +76,7 @@ pub(super) enum NoStart {
     Never,
     OnlyEnabled,
     /// This call has stopped it again.
-    Stopped(Call),
+    Stopped(ShimCall),
     /// systemd refuses it: the reason, and a text in the line that is to blame.
     Refused(String, String),
     /// The call that should start it has no effect, for this reason.
@@ -83,11 +86,11 @@ pub(super) enum NoStart {
 }
 
 /// `with_enabled`: whether units that are only enabled start, too, because the machine boots after that.
-pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
+pub(super) fn find(disk: &MachineDisk, with_enabled: bool) -> Result<Start, NoStart> {
     let calls = log::read(disk.noted("log"));
     if let Some(call) = calls
         .iter()
-        .rfind(|call| call.kind == Kind::Start && call.program == "nomad")
+        .rfind(|call| call.kind == ShimCallKind::Start && call.program == "nomad")
     {
         let Some((user, folder)) = disk.noted("started-by").split_once(' ') else {
             return Err(NoStart::Unknown(
@@ -137,10 +140,10 @@ pub(super) fn find(disk: &Disk, with_enabled: bool) -> Result<Start, NoStart> {
 }
 
 /// Returns the call that has stopped Nomad's service, if an earlier one had started it.
-fn last_stop(calls: &[Call]) -> Option<&Call> {
+fn last_stop(calls: &[ShimCall]) -> Option<&ShimCall> {
     let (mut is_started, mut stop) = (false, None);
     for call in calls {
-        if call.kind != Kind::Service || !call.has_any(&["nomad", "nomad.service"]) {
+        if call.kind != ShimCallKind::Service || !call.has_any(&["nomad", "nomad.service"]) {
             continue;
         }
         let is_now = call.has_word("--now");
@@ -156,28 +159,30 @@ fn last_stop(calls: &[Call]) -> Option<&Call> {
 }
 
 /// Returns the arguments with which the machine starts Consul, from `agent` on.
-pub(super) fn of_consul(disk: &Disk) -> Option<Vec<String>> {
+pub(super) fn of_consul(disk: &MachineDisk) -> Option<Vec<String>> {
     let direct = log::read(disk.noted("log"))
         .into_iter()
-        .rfind(|call| call.kind == Kind::Start && call.program == "consul");
+        .rfind(|call| call.kind == ShimCallKind::Start && call.program == "consul");
     direct
         .map(|call| call.words)
         .or_else(|| Some(unit_of_consul(disk)?.command()[1..].to_vec()))
 }
 
-pub(super) fn unit_of_consul(disk: &Disk) -> Option<Service<'_>> {
+pub(super) fn unit_of_consul(disk: &MachineDisk) -> Option<ServiceOnDisk<'_>> {
     let mut units = services(disk, "/rehearse/services");
     units.find(|unit| matches!(&unit.command()[..], [program, verb, ..] if program.ends_with("consul") && verb == "agent"))
 }
 
 /// Returns a unit that the script writes and starts, and that may prepare the agent or start it.
-pub(super) fn other_unit(disk: &Disk) -> Option<&str> {
+pub(super) fn other_unit(disk: &MachineDisk) -> Option<&str> {
     disk.names("/rehearse/services").into_iter().find(|name| {
         let is_agent = ["consul", "vault", "docker"].contains(name);
         let is_written = disk
             .text(&format!("/etc/systemd/system/{name}.service"))
             .is_some()
             || name.contains('.');
-        !is_agent && is_written && Service::read(disk, name).is_some_and(|unit| !unit.is_nomads())
+        !is_agent
+            && is_written
+            && ServiceOnDisk::read(disk, name).is_some_and(|unit| !unit.is_nomads())
     })
 }

@@ -1,10 +1,10 @@
 //! What is known about the public images of Ubuntu, Debian and Amazon Linux.
 
-use rehearse_plan::aws::{Fact, Image, Machine, steps};
-use rehearse_terraform::Configuration;
+use rehearse_plan::aws::{PackerImage, PlannedMachine, TerraformFact, steps};
+use rehearse_terraform::TerraformConfiguration;
 
 use super::doubts::OF_ACCOUNTS;
-use crate::Subject;
+use crate::BootableMachine;
 use crate::scripts::unread_keys;
 
 /// Parts of the images' names, each with its system. The first that matches counts.
@@ -44,7 +44,7 @@ impl Family {
 }
 
 /// Returns the name, release and version that cloud-init reports. The shims imitate Ubuntu if the image is unknown.
-pub(crate) fn distro_of(machine: &Machine) -> [&'static str; 3] {
+pub(crate) fn distro_of(machine: &PlannedMachine) -> [&'static str; 3] {
     match Family::of(&machine.equipment().image_search) {
         Some(Family::Ubuntu(20)) => ["ubuntu", "focal", "20.04"],
         Some(Family::Ubuntu(22)) => ["ubuntu", "jammy", "22.04"],
@@ -58,9 +58,9 @@ pub(crate) fn distro_of(machine: &Machine) -> [&'static str; 3] {
 }
 
 /// Returns the programs that `sh` and `awk` are. If no name shows the system, its package manager does.
-pub(crate) fn sh_and_awk(machine: &Machine, image: Option<&Image>) -> &'static str {
+pub(crate) fn sh_and_awk(machine: &PlannedMachine, image: Option<&PackerImage>) -> &'static str {
     let mut words = vec![machine.user_data.words()];
-    words.extend(image.map(Image::words));
+    words.extend(image.map(PackerImage::words));
     let uses = |names| {
         words
             .iter()
@@ -76,7 +76,7 @@ pub(crate) fn sh_and_awk(machine: &Machine, image: Option<&Image>) -> &'static s
 
 /// The system of a machine with a public image.
 #[derive(Clone, Copy)]
-pub(crate) struct System {
+pub(crate) struct MachineSystem {
     family: Family,
     /// `None` if it is not known for the machine's type.
     pub interface: Option<&'static str>,
@@ -84,14 +84,15 @@ pub(crate) struct System {
     needs_tokens: bool,
 }
 
-impl System {
-    pub fn of(configuration: &Configuration, machine: &Machine) -> Option<Self> {
+impl MachineSystem {
+    pub fn of(configuration: &TerraformConfiguration, machine: &PlannedMachine) -> Option<Self> {
         let kind = machine.instance_type.known().map_or("", String::as_str);
-        let has_default_tokens = machine.metadata.tokens == Fact::Absent;
+        let has_default_tokens = machine.metadata.tokens == TerraformFact::Absent;
         if let Some(search) = machine.named_system(machine.image_id()) {
             return Self::new(search, kind, has_default_tokens);
         }
-        let (Fact::Unknown { expression, .. }, true) = (&machine.image, machine.is_stock) else {
+        let (TerraformFact::Unknown { expression, .. }, true) = (&machine.image, machine.is_stock)
+        else {
             return None;
         };
         let sources = configuration.resources.iter();
@@ -106,7 +107,7 @@ impl System {
     }
 
     /// Returns the system of the public image on which a machine's Packer template builds.
-    pub fn of_template(subject: &Subject) -> Option<Self> {
+    pub fn of_template(subject: &BootableMachine) -> Option<Self> {
         let base = &subject.image.as_ref()?.base;
         let is_public = ["\"ubuntu/images", "\"debian-", "\"amzn2-", "\"al2023-"]
             .iter()
@@ -164,7 +165,7 @@ impl System {
     }
 
     /// Returns the machine with shims that refuse what this system refuses.
-    pub fn apply(self, subject: &Subject) -> Subject {
+    pub fn apply(self, subject: &BootableMachine) -> BootableMachine {
         // `packages` of cloud-init is imitated with `apt-get`, and its repositories are not read.
         let has_packages = steps(&subject.user_data)
             .iter()
@@ -217,7 +218,7 @@ impl System {
     }
 }
 
-fn has_key(subject: &Subject, keys: &[&str]) -> bool {
+fn has_key(subject: &BootableMachine, keys: &[&str]) -> bool {
     let unread = unread_keys(&subject.user_data);
     unread.iter().any(|key| keys.contains(&key.as_str()))
 }

@@ -1,18 +1,18 @@
 //! What a boot that worked has tested, and the rule for "ready": nothing on which the start or the join depends was
-//! turned off, or answered by an imitation. Each such gap is added with [`Coverage::add_unproven`].
+//! turned off, or answered by an imitation. Each such gap is added with [`ConfigurationCoverage::add_unproven`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_cluster::local::Record;
-use rehearse_cluster::local::as_written::Access;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_cluster::local::ClusterRecord;
+use rehearse_cluster::local::as_written::AdoptedClusterAccess;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::CloudJoin;
 use rehearse_plan::lists::quoted;
 
-use super::AsWritten;
-use super::agent::{self, Agent};
+use super::ConfigurationBoot;
+use super::agent::{self, BootedAgent};
 use super::consul::Consul;
-use crate::from_terraform::Coverage;
+use crate::from_terraform::ConfigurationCoverage;
 use crate::verdict::BootFinding as _;
 
 /// How many requests are named.
@@ -20,7 +20,7 @@ const REQUESTS_MAX: usize = 3;
 
 /// Something that one machine's boot does not show.
 struct Gap {
-    finding: Finding,
+    finding: RunFinding,
     /// Its name in the verdict's first line, if the start or the join depends on it.
     needed_as: Option<String>,
 }
@@ -33,22 +33,22 @@ impl Gap {
             None => what.clone(),
         };
         Self {
-            finding: Kind::BootNotTested.with(text),
+            finding: RunFindingKind::BootNotTested.with(text),
             needed_as: Some(what),
         }
     }
 
     fn other(what: impl Into<String>) -> Self {
         Self {
-            finding: Kind::BootNotTested.with(what),
+            finding: RunFindingKind::BootNotTested.with(what),
             needed_as: None,
         }
     }
 }
 
-impl AsWritten {
+impl ConfigurationBoot {
     /// Records what the boot has shown.
-    pub fn cover(&self, coverage: &mut Coverage, access: &Access) {
+    pub fn cover(&self, coverage: &mut ConfigurationCoverage, access: &AdoptedClusterAccess) {
         let Some((record, forced)) = self.started.get() else {
             return;
         };
@@ -80,7 +80,12 @@ impl AsWritten {
         self.cover_machines(coverage);
     }
 
-    fn cover_joining(&self, coverage: &mut Coverage, record: &Record, forced: &BTreeSet<String>) {
+    fn cover_joining(
+        &self,
+        coverage: &mut ConfigurationCoverage,
+        record: &ClusterRecord,
+        forced: &BTreeSet<String>,
+    ) {
         let adoption = record.spec.adoption.as_ref();
         let mut agents = self.agents.values();
         let has_names = agents.any(|agent| !agent.defined_names(&self.defined_names).is_empty());
@@ -127,7 +132,7 @@ impl AsWritten {
         agents.any(|agent| !(agent.is_server() && has_one_server) && agent.joins_only_itself())
     }
 
-    fn cover_secrets(&self, coverage: &mut Coverage) {
+    fn cover_secrets(&self, coverage: &mut ConfigurationCoverage) {
         let mut add = |what, is_made_up| {
             if is_made_up {
                 coverage.add_unproven(what, None);
@@ -151,7 +156,7 @@ impl AsWritten {
         }
     }
 
-    fn cover_consul(&self, coverage: &mut Coverage) {
+    fn cover_consul(&self, coverage: &mut ConfigurationCoverage) {
         if !self
             .agents
             .values()
@@ -167,12 +172,12 @@ impl AsWritten {
             let why = "they are off, because the scripts' tokens do not exist here";
             coverage.add_unproven("your Consul's ACLs", Some(why));
         }
-        if self.all().any(Agent::has_made_up_consul_keys) {
+        if self.all().any(BootedAgent::has_made_up_consul_keys) {
             coverage.add_unproven("your Consul's keys", None);
         }
     }
 
-    fn cover_machines(&self, coverage: &mut Coverage) {
+    fn cover_machines(&self, coverage: &mut ConfigurationCoverage) {
         let mut gaps: BTreeMap<String, Gap> = BTreeMap::new();
         for agent in self.agents.values() {
             for gap in self.gap_of_image(agent).into_iter().chain(agent.gaps()) {
@@ -192,7 +197,7 @@ impl AsWritten {
     }
 
     /// The only template of a repository is assumed to build the image, if the machine works with it.
-    fn gap_of_image(&self, agent: &Agent) -> Option<Gap> {
+    fn gap_of_image(&self, agent: &BootedAgent) -> Option<Gap> {
         let boot = &agent.boot;
         let is_users_choice =
             (boot.has_named_container || boot.is_real()) && !boot.has_guessed_image;
@@ -209,7 +214,7 @@ impl AsWritten {
     }
 }
 
-impl Agent {
+impl BootedAgent {
     fn gaps(&self) -> Vec<Gap> {
         let boot = &self.boot;
         let mut needed = Vec::from_iter(boot.skipped_part().filter(|_| !boot.has_guessed_image));

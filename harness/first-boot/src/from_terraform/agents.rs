@@ -4,22 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::StreamExt as _;
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_nomad::causes;
-use rehearse_plan::aws::{AwsCluster, Machine, MadeUp, sets_up_nomad, words_of};
+use rehearse_plan::aws::{AwsCluster, PlaceholderMatcher, PlannedMachine, sets_up_nomad, words_of};
 use serde::{Deserialize, Serialize};
 
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
 use super::{BootResults, configured_elsewhere};
 use crate::as_written::consul_settings::ConsulSettings;
-use crate::as_written::{BootWithInputs, System};
+use crate::as_written::{BootWithInputs, MachineSystem};
 use crate::attempts::{ImageGuess, boot_and_guess, is_certain_template};
 use crate::container::{BootedWithDisk, ImageContent, boot_once};
 use crate::machines::{PARALLEL, made_up};
 use crate::recording::{UserDataRun, UserDataRuns};
 use crate::subjects::subjects_and_skipped;
-use crate::{BootError, BootOptions, Subject};
+use crate::{BootError, BootOptions, BootableMachine};
 
 /// Executes the user data of every machine that is not in `results`, and uses the agent's configuration files that it
 /// writes. Only if it cannot be executed does the machine keep the configuration that was found in its text.
@@ -27,7 +27,7 @@ pub async fn read_agent_files(
     cluster: &mut AwsCluster,
     dir: &Path,
     results: &mut BootResults,
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     options: &BootOptions,
 ) -> BootSummary {
     let (subjects, _) = subjects_and_skipped(cluster, dir);
@@ -139,7 +139,7 @@ pub(super) fn summarize(
     summary
 }
 
-fn nothing_to_run(subject: &Subject) -> Option<NoAgent> {
+fn nothing_to_run(subject: &BootableMachine) -> Option<NoAgent> {
     let why = crate::nothing_to_run(&subject.user_data).filter(|_| subject.is_bare())?;
     Some(NoAgent::NothingToRun(why))
 }
@@ -147,7 +147,7 @@ fn nothing_to_run(subject: &Subject) -> Option<NoAgent> {
 fn recorded_agent(
     results: &BootResults,
     address: &str,
-    subject: &Subject,
+    subject: &BootableMachine,
 ) -> Result<AgentSetup, NoAgent> {
     match results.recording.machines.get(address) {
         Some(Ok(runs)) => agent_after(runs.lenient.as_ref().unwrap_or(&runs.as_written), subject),
@@ -159,8 +159,8 @@ fn recorded_agent(
 
 fn first_boot(
     results: &BootResults,
-    machine: &Machine,
-    subject: &Subject,
+    machine: &PlannedMachine,
+    subject: &BootableMachine,
 ) -> Option<BootWithInputs> {
     let address = &machine.address;
     let runs = results.recording.machines.get(address)?;
@@ -175,13 +175,13 @@ fn first_boot(
         .filter(|_| !disk.noted("image").is_empty());
     Some(BootWithInputs {
         ran: run.ran.clone(),
-        made_up: MadeUp::of(machine),
+        made_up: PlaceholderMatcher::of(machine),
         consul: ConsulSettings::read(disk),
         system: results
             .systems
             .get(address)
             .copied()
-            .or(System::of_template(subject).filter(|_| !disk.noted("absent").is_empty())),
+            .or(MachineSystem::of_template(subject).filter(|_| !disk.noted("absent").is_empty())),
         has_guessed_image: run.guess.is_some() && image.is_none(),
         has_named_container: results.image.is_some(),
         has_certain_template: image
@@ -197,7 +197,7 @@ fn first_boot(
 }
 
 /// Returns whether a machine runs another program than Nomad, if `why` is the reason why its user data set up no agent.
-fn runs_no_agent(machine: &Machine, subject: &Subject, why: &NoAgent) -> bool {
+fn runs_no_agent(machine: &PlannedMachine, subject: &BootableMachine, why: &NoAgent) -> bool {
     machine.may_run_another_program()
         && (why.is_silent() || !sets_up_nomad(&words_of(&subject.user_data)))
 }
@@ -226,8 +226,8 @@ pub(super) struct AgentSetup {
 /// Executes the user data of a machine. Nothing is assumed about a public image, except to get a configuration for the
 /// secured cluster after a failure.
 async fn run_user_data(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
     results: &BootResults,
     address: &str,
@@ -264,8 +264,8 @@ async fn run_user_data(
 }
 
 async fn run_and_guess(
-    docker: &dyn DockerEngine,
-    subject: &Subject,
+    docker: &dyn AgentRuntime,
+    subject: &BootableMachine,
     options: &BootOptions,
 ) -> Result<UserDataRun, BootError> {
     let (ran, guess) = boot_and_guess(docker, subject, options).await?;
@@ -284,7 +284,7 @@ fn user_data_run(ran: BootedWithDisk, guess: Option<ImageGuess>) -> UserDataRun 
     }
 }
 
-fn agent_after(run: &UserDataRun, subject: &Subject) -> Result<AgentSetup, NoAgent> {
+fn agent_after(run: &UserDataRun, subject: &BootableMachine) -> Result<AgentSetup, NoAgent> {
     let booted = &run.ran.booted;
     let starts = crate::starts_agent(booted);
     let files = run.ran.agent_files();

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use rehearse_nomad::spec::Role;
-use rehearse_plan::aws::{AwsCluster, Image, Machine, playbook_near, runs_ansible};
+use rehearse_plan::aws::{AwsCluster, PackerImage, PlannedMachine, playbook_near, runs_ansible};
 
 use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
@@ -28,12 +28,12 @@ pub(super) fn configure_others(
     }
     let near = Near::find(cluster, dir);
     // If the whole template has run, nothing else configures the agent.
-    let is_built = |machine: &Machine| {
+    let is_built = |machine: &PlannedMachine| {
         let boot = summary.boots.get(&machine.address);
         let image = boot.and_then(|boot| boot.image.as_ref());
         image.is_some_and(|image| image.unread.is_empty())
     };
-    let configures = |machine: &Machine| {
+    let configures = |machine: &PlannedMachine| {
         near.configures(machine, no_agents.get(&machine.address))
             .filter(|_| !is_built(machine) || runs_ansible(machine))
     };
@@ -121,7 +121,7 @@ pub fn assume_roles(cluster: &mut AwsCluster, dir: &Path) -> Option<String> {
 }
 
 /// Returns whether no file enables a machine's agent. Its user data may complete a configuration that is in its image.
-fn lacks_agent(machine: &Machine) -> bool {
+fn lacks_agent(machine: &PlannedMachine) -> bool {
     let agent = &machine.agent;
     agent.role().is_none() && agent.edited.is_empty() && agent.unreadable.is_empty()
 }
@@ -133,7 +133,7 @@ struct Near {
     /// Whether a machine runs Ansible itself.
     calls_ansible: bool,
     /// Packer templates with Nomad.
-    templates: Vec<Arc<Image>>,
+    templates: Vec<Arc<PackerImage>>,
 }
 
 impl Near {
@@ -141,12 +141,12 @@ impl Near {
         Self {
             playbooks: playbook_near(dir).and_then(|playbook| Some(playbook.parent()?.to_owned())),
             calls_ansible: cluster.machines.iter().any(runs_ansible),
-            templates: Image::find_near(dir),
+            templates: PackerImage::find_near(dir),
         }
     }
 
     /// Returns what configures a machine's agent, if its user data does not; `None` if this is unknown.
-    fn configures(&self, machine: &Machine, failed: Option<&NoAgent>) -> Option<String> {
+    fn configures(&self, machine: &PlannedMachine, failed: Option<&NoAgent>) -> Option<String> {
         let is_silent = failed.is_none_or(NoAgent::is_silent);
         let image = machine.image.to_string();
         let is_nomads = image.to_lowercase().contains("nomad");
@@ -171,7 +171,7 @@ impl Near {
                 (!installs).then(|| "its image".to_owned())
             }
             _ if !self.templates.is_empty() => {
-                let template = Image::of(&self.templates, machine)?;
+                let template = PackerImage::of(&self.templates, machine)?;
                 let is_by_image = (is_silent || file.is_some())
                     && !machine.user_data.words().mention(&["nomad"])
                     && template.configures_agent();
@@ -194,7 +194,7 @@ fn is_of_ignition(address: &str) -> bool {
 }
 
 /// Returns whether a machine's user data is for Windows.
-fn runs_windows(machine: &Machine) -> bool {
+fn runs_windows(machine: &PlannedMachine) -> bool {
     let data = &machine.user_data;
     let text = data.text.as_deref().or(data.stood_in.as_deref());
     regex::regex!(r"(?i)^\s*<(powershell|script)>").is_match(text.unwrap_or_default())
@@ -202,7 +202,7 @@ fn runs_windows(machine: &Machine) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -211,7 +211,7 @@ mod tests {
         std::fs::create_dir(scratch.path().join(".git")).unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
         std::fs::write(scratch.path().join("site.yml"), playbook).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
         configure_others(
             &mut cluster,
@@ -250,7 +250,7 @@ mod tests {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::create_dir(scratch.path().join(".git")).unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
         let owned = |(path, text): &(&str, &str)| ((*path).to_owned(), (*text).to_owned());
         let written: Vec<(String, String)> = written.iter().map(owned).collect();

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_cluster::local::Record;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_cluster::local::ClusterRecord;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_plan::aws::AwsCluster;
 use serde::{Serialize, Serializer};
 
@@ -12,12 +12,12 @@ use crate::verdict::BootFinding as _;
 /// What a cluster that has come up shows about its configuration.
 #[derive(Clone, Default, Serialize)]
 #[non_exhaustive]
-pub struct Coverage {
+pub struct ConfigurationCoverage {
     /// How many agents have the user's configuration.
     pub own_agents: usize,
     /// Why it is not known to come up on AWS; `None` after a good boot.
     #[serde(serialize_with = "as_verdict")]
-    pub problem: Option<Finding>,
+    pub problem: Option<RunFinding>,
     /// Whether agents got the servers' addresses in place of their own way to find them.
     pub is_join_replaced: bool,
     /// Whether the configuration has only clients.
@@ -26,15 +26,15 @@ pub struct Coverage {
     pub advice: Vec<String>,
     /// Parts that fail, although the agents come up.
     #[serde(serialize_with = "as_texts")]
-    pub flaws: Vec<Finding>,
+    pub flaws: Vec<RunFinding>,
     pub tested: Vec<String>,
     /// The short names of what is not tested, and is needed for the start or the join.
     pub unproven: Vec<String>,
     #[serde(serialize_with = "as_texts")]
-    pub not_tested: Vec<Finding>,
+    pub not_tested: Vec<RunFinding>,
     /// What must be true on AWS, and was taken for granted here.
     #[serde(serialize_with = "as_texts")]
-    pub assumed: Vec<Finding>,
+    pub assumed: Vec<RunFinding>,
     /// The keys that had other values in that boot.
     pub forced: BTreeSet<String>,
     /// The agents whose configuration is made up.
@@ -44,7 +44,7 @@ pub struct Coverage {
     pub(crate) knows_all_rules: bool,
 }
 
-impl Coverage {
+impl ConfigurationCoverage {
     /// Returns what the secured cluster alone shows. `usual` has the addresses of the machines that got the usual
     /// configuration of their role.
     pub(super) fn of(aws: &AwsCluster, usual: &[String]) -> Self {
@@ -72,7 +72,7 @@ impl Coverage {
             own_agents,
             made_up_agents,
             tested: vec![tested],
-            not_tested: vec![Kind::BootNotTested.with(not_tested)],
+            not_tested: vec![RunFindingKind::BootNotTested.with(not_tested)],
             knows_all_rules,
             ..Self::default()
         }
@@ -80,13 +80,14 @@ impl Coverage {
 
     /// Adds what the agents' program leaves open.
     #[must_use]
-    pub fn with_engine(mut self, record: &Record) -> Self {
+    pub fn with_engine(mut self, record: &ClusterRecord) -> Self {
         let gap = match &record.spec.adoption {
             _ if record.engine.simulated => "real Nomad",
             Some(adoption) if adoption.version.is_some() => "your version of Nomad",
             _ => return self,
         };
-        self.not_tested.insert(0, Kind::BootNotTested.with(gap));
+        self.not_tested
+            .insert(0, RunFindingKind::BootNotTested.with(gap));
         self
     }
 
@@ -140,16 +141,17 @@ impl Coverage {
         if is_tested {
             self.tested.push(what.to_owned());
         } else {
-            self.not_tested.push(Kind::BootNotTested.with(what));
+            self.not_tested
+                .push(RunFindingKind::BootNotTested.with(what));
         }
     }
 }
 
-fn as_verdict<S: Serializer>(problem: &Option<Finding>, to: S) -> Result<S::Ok, S::Error> {
-    problem.as_ref().map(Finding::verdict).serialize(to)
+fn as_verdict<S: Serializer>(problem: &Option<RunFinding>, to: S) -> Result<S::Ok, S::Error> {
+    problem.as_ref().map(RunFinding::verdict).serialize(to)
 }
 
-fn as_texts<S: Serializer>(findings: &[Finding], to: S) -> Result<S::Ok, S::Error> {
+fn as_texts<S: Serializer>(findings: &[RunFinding], to: S) -> Result<S::Ok, S::Error> {
     to.collect_seq(findings.iter().map(|finding| &finding.text))
 }
 
@@ -159,9 +161,9 @@ mod tests {
 
     #[test]
     fn the_first_line_names_everything_that_the_start_needs_and_lacks() {
-        let mut coverage = Coverage {
+        let mut coverage = ConfigurationCoverage {
             own_agents: 1,
-            ..Coverage::default()
+            ..ConfigurationCoverage::default()
         };
         coverage.add(false, "Vault");
         assert_eq!(coverage.why_not_ready(), None);
@@ -171,7 +173,7 @@ mod tests {
         let unproven = "the boot did not test joining, your certificates or your image";
         assert_eq!(coverage.why_not_ready().unwrap(), unproven);
         assert_eq!(coverage.weakness(), None);
-        coverage.flaws.push(Kind::Warning.with("a part"));
+        coverage.flaws.push(RunFindingKind::Warning.with("a part"));
         let both = format!("a part of it fails, and {unproven}");
         assert_eq!(coverage.why_not_ready().unwrap(), both);
         assert!(coverage.weakness().is_some());

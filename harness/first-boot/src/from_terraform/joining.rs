@@ -1,22 +1,22 @@
 //! Decides what the obstacles to joining mean for the verdict, and removes them from the secured cluster.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::{Adoption, CloudJoin};
 use rehearse_plan::aws::{consul_join_problems, join_problems};
-use rehearse_plan::lint::{self, Obstacle, ObstacleKind};
+use rehearse_plan::lint::{self, JoinObstacle, JoinObstacleKind};
 
-use super::{Draft, FromError};
-use crate::as_written::{AsWritten, UnknownImages};
+use super::{ClusterDraft, FromError};
+use crate::as_written::{ConfigurationBoot, UnknownImages};
 use crate::verdict::BootFinding as _;
 
-impl Draft<'_> {
+impl ClusterDraft<'_> {
     /// Returns the obstacles that no option removes. `denied` says why Consul refuses the agents.
     pub(super) fn obstacles(
         &self,
-        machines: Option<&AsWritten>,
+        machines: Option<&ConfigurationBoot>,
         denied: Option<String>,
         is_joined_otherwise: bool,
-    ) -> Vec<Obstacle> {
+    ) -> Vec<JoinObstacle> {
         let mut all = lint::obstacles(&self.configuration, &self.aws);
         for message in consul_join_problems(&self.configuration, &self.aws)
             .into_iter()
@@ -24,23 +24,23 @@ impl Draft<'_> {
         {
             let with_consul = self.aws.machines.iter().filter(|all| all.agent.has_consul);
             let addresses = with_consul.map(|machine| machine.address.clone());
-            all.push(ObstacleKind::Search.with(message, None, addresses.collect()));
+            all.push(JoinObstacleKind::Search.with(message, None, addresses.collect()));
         }
         if let Some(finding) =
             machines.and_then(|machines| machines.closed_public_address(&self.aws))
             && !self.options.open_ports
         {
-            all.push(Obstacle {
-                kind: ObstacleKind::Address,
+            all.push(JoinObstacle {
+                kind: JoinObstacleKind::Address,
                 finding,
             });
         }
         all.retain(|obstacle| match obstacle.kind {
-            ObstacleKind::Address | ObstacleKind::Search => {
+            JoinObstacleKind::Address | JoinObstacleKind::Search => {
                 !self.options.static_join && !is_joined_otherwise
             }
-            ObstacleKind::ClosedPort => !self.options.open_ports,
-            ObstacleKind::Region | ObstacleKind::ServerCount => true,
+            JoinObstacleKind::ClosedPort => !self.options.open_ports,
+            JoinObstacleKind::Region | JoinObstacleKind::ServerCount => true,
         });
         for obstacle in &mut all {
             obstacle.finding.text = self.aws.secrets.hide(&obstacle.finding.text);
@@ -51,10 +51,10 @@ impl Draft<'_> {
     /// Returns the problem with which the secured cluster starts, or the error if none may start.
     pub(super) fn verdict(
         &self,
-        obstacles: &[Obstacle],
-        machines: &Result<AsWritten, Finding>,
+        obstacles: &[JoinObstacle],
+        machines: &Result<ConfigurationBoot, RunFinding>,
         unknown_images: &UnknownImages,
-    ) -> Result<Finding, FromError> {
+    ) -> Result<RunFinding, FromError> {
         let (mut certain, mut doubt) = (Vec::new(), None);
         for obstacle in obstacles {
             let own = machines
@@ -62,7 +62,7 @@ impl Draft<'_> {
                 .ok()
                 .and_then(|machines| machines.doubt_about_obstacle(obstacle));
             if let Some((list, _)) = self.aws.assumed.first()
-                && obstacle.kind == ObstacleKind::ServerCount
+                && obstacle.kind == JoinObstacleKind::ServerCount
             {
                 doubt = Some(format!("the real length of a list (`--assume {list}=...`)"));
                 continue;
@@ -87,17 +87,17 @@ impl Draft<'_> {
 
     /// If a part of the boot did not run, the settings here may not be those on AWS. Then an obstacle only counts if
     /// what the user wrote contradicts the resources.
-    fn is_certain(&self, obstacle: &Obstacle, knows_settings: bool) -> bool {
+    fn is_certain(&self, obstacle: &JoinObstacle, knows_settings: bool) -> bool {
         let agents = self.aws.machines.iter().map(|machine| &machine.agent);
         let on_machines = Vec::from_iter(agents.flat_map(|agent| agent.paths()));
         let mut places = obstacle.finding.places.iter();
         let is_written = places.any(|place| !on_machines.contains(&place.file.as_str()));
         !self.lacks_servers
             && match obstacle.kind {
-                ObstacleKind::Address | ObstacleKind::Region => knows_settings,
-                ObstacleKind::ServerCount | ObstacleKind::Search | ObstacleKind::ClosedPort => {
-                    knows_settings || is_written
-                }
+                JoinObstacleKind::Address | JoinObstacleKind::Region => knows_settings,
+                JoinObstacleKind::ServerCount
+                | JoinObstacleKind::Search
+                | JoinObstacleKind::ClosedPort => knows_settings || is_written,
             }
     }
 
@@ -105,14 +105,14 @@ impl Draft<'_> {
     pub(super) fn clear_the_way(
         &self,
         adoption: &mut Adoption,
-        obstacles: &[Obstacle],
+        obstacles: &[JoinObstacle],
         boots_as_written: bool,
     ) {
         let has = |kind| obstacles.iter().any(|obstacle| obstacle.kind == kind);
-        if self.options.open_ports || has(ObstacleKind::ClosedPort) {
+        if self.options.open_ports || has(JoinObstacleKind::ClosedPort) {
             adoption.filters.clear();
         }
-        if has(ObstacleKind::ServerCount) {
+        if has(JoinObstacleKind::ServerCount) {
             expect_all_servers(adoption, self.aws.assumed_servers());
         }
         if self.options.static_join {
@@ -150,10 +150,10 @@ fn join_by_addresses(adoption: &mut Adoption, why: &str) {
     adoption.joined = Some(why.to_owned());
 }
 
-fn listed(obstacles: &[Obstacle]) -> Finding {
+fn listed(obstacles: &[JoinObstacle]) -> RunFinding {
     let findings = obstacles.iter().map(|obstacle| &obstacle.finding);
     let lines = Vec::from_iter(findings.clone().map(|finding| finding.text.as_str()));
-    let mut all = Kind::Problem.with(lines.join("\n  and: "));
+    let mut all = RunFindingKind::Problem.with(lines.join("\n  and: "));
     all.remedy = obstacles.first().map(|first| hint(first.kind).to_owned());
     for subject in findings.clone().flat_map(|finding| &finding.subjects) {
         all = all.about(subject.clone());
@@ -161,15 +161,15 @@ fn listed(obstacles: &[Obstacle]) -> Finding {
     all.at_all(findings.flat_map(|finding| &finding.places))
 }
 
-fn hint(kind: ObstacleKind) -> &'static str {
+fn hint(kind: JoinObstacleKind) -> &'static str {
     match kind {
-        ObstacleKind::Address | ObstacleKind::Search => {
+        JoinObstacleKind::Address | JoinObstacleKind::Search => {
             "rehearse up --from DIR --static-join    # uses the servers' addresses instead"
         }
-        ObstacleKind::ClosedPort => {
+        JoinObstacleKind::ClosedPort => {
             "rehearse up --from DIR --open-ports    # ignores the security groups"
         }
-        ObstacleKind::ServerCount => "set `bootstrap_expect` to the number of servers",
-        ObstacleKind::Region => "set the same `region` on servers and clients",
+        JoinObstacleKind::ServerCount => "set `bootstrap_expect` to the number of servers",
+        JoinObstacleKind::Region => "set the same `region` on servers and clients",
     }
 }

@@ -16,19 +16,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::{Adoption, ClusterSpec, Role, Substitution};
-use rehearse_plan::aws::{AwsCluster, Machine, adopt, cloud_join_with_consul, joined_by_script};
+use rehearse_plan::aws::{
+    AwsCluster, PlannedMachine, adopt, cloud_join_with_consul, joined_by_script,
+};
 use rehearse_plan::lint;
-use rehearse_terraform::{Configuration, Inputs};
+use rehearse_terraform::{TerraformConfiguration, VariableInputs};
 
-use crate::as_written::{AsWritten, BootWithInputs, System, UnknownImages};
+use crate::as_written::{BootWithInputs, ConfigurationBoot, MachineSystem, UnknownImages};
 use crate::recording::BootRecording;
 use crate::verdict::BootFinding as _;
 
 pub use self::agents::read_agent_files;
 pub use self::configured_elsewhere::assume_roles;
-pub use self::coverage::Coverage;
+pub use self::coverage::ConfigurationCoverage;
 pub use self::left_out::take_out_others;
 pub use self::results::BootResults;
 pub use self::summary::BootSummary;
@@ -38,7 +40,7 @@ pub struct FromOptions<'a> {
     /// The folder of the configuration, or the file with Terraform's output.
     pub dir: &'a Path,
     /// The values with which the folder is read again, with placeholders for what only AWS knows. `None` for a file.
-    pub inputs: Option<Inputs>,
+    pub inputs: Option<VariableInputs>,
     pub leave_out: &'a [String],
     pub only_region: Option<&'a str>,
     pub open_ports: bool,
@@ -59,10 +61,10 @@ pub enum FromError {
     Refused { dir: PathBuf, reasons: Vec<String> },
     /// Its agents would not find each other.
     #[error("{}", .0.verdict())]
-    NoJoin(Finding),
+    NoJoin(RunFinding),
     /// It does not come up as it is written.
     #[error("{}", .0.verdict())]
-    Boot(Finding),
+    Boot(RunFinding),
     /// An option names a machine or a region that it does not have.
     #[error("{0}")]
     WrongOption(String),
@@ -87,31 +89,31 @@ impl FromError {
 }
 
 /// A configuration on its way to a local cluster.
-pub struct Draft<'a> {
+pub struct ClusterDraft<'a> {
     options: FromOptions<'a>,
-    configuration: Configuration,
+    configuration: TerraformConfiguration,
     aws: AwsCluster,
     /// What the user must know about how it was read.
     notes: Vec<String>,
     /// The worst that `lint` says about its start.
-    finding: Option<Finding>,
+    finding: Option<RunFinding>,
     /// The scripts and parts of user data that `lint` finds broken.
-    broken_parts: Vec<Finding>,
+    broken_parts: Vec<RunFinding>,
     advice: Vec<String>,
     /// The paths of the agents' files that are made up. Nothing is said about their content.
     made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines.
     boots: BTreeMap<String, Arc<BootWithInputs>>,
     /// The machines that run a server of Consul, but no Nomad.
-    consul_servers: Vec<Machine>,
+    consul_servers: Vec<PlannedMachine>,
     /// Whether `--leave-out` names a server.
     lacks_servers: bool,
 }
 
-impl<'a> Draft<'a> {
+impl<'a> ClusterDraft<'a> {
     /// Takes the steps before user data is executed. `notes` are those from reading the configuration.
     pub fn new(
-        configuration: Configuration,
+        configuration: TerraformConfiguration,
         aws: AwsCluster,
         notes: Vec<String>,
         options: FromOptions<'a>,
@@ -143,7 +145,7 @@ impl<'a> Draft<'a> {
     pub fn results(&self, image: Option<String>) -> BootResults {
         let mut results = BootResults::new(image);
         for machine in self.aws.machines.iter().filter(|_| results.image.is_none()) {
-            let system = System::of(&self.configuration, machine);
+            let system = MachineSystem::of(&self.configuration, machine);
             results
                 .systems
                 .extend(system.map(|system| (machine.address.clone(), system)));
@@ -156,7 +158,7 @@ impl<'a> Draft<'a> {
         mut self,
         mut booted: BootSummary,
         spec: &mut ClusterSpec,
-    ) -> Result<(Coverage, Result<AsWritten, Finding>), FromError> {
+    ) -> Result<(ConfigurationCoverage, Result<ConfigurationBoot, RunFinding>), FromError> {
         self.boots = std::mem::take(&mut booted.boots);
         self.made_up_files = std::mem::take(&mut booted.made_up_files);
         let usual = booted.usual.clone();
@@ -206,7 +208,7 @@ impl<'a> Draft<'a> {
         };
         adoption.joined = joined;
         self.clear_the_way(&mut adoption, &obstacles, machines.is_ok());
-        let mut coverage = Coverage::of(&self.aws, &usual);
+        let mut coverage = ConfigurationCoverage::of(&self.aws, &usual);
         coverage.has_our_server = self.has_our_server();
         coverage.problem = self.finding;
         coverage.advice = self.advice;
@@ -215,11 +217,11 @@ impl<'a> Draft<'a> {
     }
 
     /// Returns the machines that have started their agents, or why they have not.
-    fn as_written(&self, unknown_images: &UnknownImages) -> Result<AsWritten, Finding> {
+    fn as_written(&self, unknown_images: &UnknownImages) -> Result<ConfigurationBoot, RunFinding> {
         if let Some(finding) = self.finding.as_ref().filter(|finding| finding.is_fatal()) {
             return Err(finding.clone());
         }
-        let machines = AsWritten::new(
+        let machines = ConfigurationBoot::new(
             &self.configuration,
             &self.aws,
             self.options.dir,

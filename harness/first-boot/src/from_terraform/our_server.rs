@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use rehearse_nomad::spec::{PLACEHOLDER, Role};
-use rehearse_plan::aws::{AwsCluster, Fact};
+use rehearse_plan::aws::{AwsCluster, TerraformFact};
 
 use crate::as_written::BootWithInputs;
 
@@ -41,13 +41,13 @@ pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<BootWit
             .entries
             .retain(|path, _| !path.starts_with("/rehearse/"));
         ran.booted.calls.clear();
-        (ran.booted.first.end, ran.booted.first.line) = (crate::End::Exited(0), None);
+        (ran.booted.first.end, ran.booted.first.line) = (crate::ScriptEnd::Exited(0), None);
         for (path, text) in files {
             ran.disk.write(&path, 0o600, 0, text);
         }
         boots.insert(ADDRESS.to_owned(), boot);
     }
     (server.address, server.groups) = (ADDRESS.to_owned(), Vec::new());
-    server.name = Fact::new("our-server".to_owned(), &server.site);
+    server.name = TerraformFact::new("our-server".to_owned(), &server.site);
     aws.machines.insert(0, server);
 }

@@ -3,15 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_cluster::local::Folder;
+use rehearse_cluster::local::ClusterFolder;
 use rehearse_plan::aws::{AwsCluster, words_of};
 use serde::{Deserialize, Serialize};
 
 use super::agents::AgentSetup;
-use crate::as_written::System;
+use crate::as_written::MachineSystem;
 use crate::recording::BootRecording;
 use crate::scripts::asks_nomad;
-use crate::{BootOptions, Subject};
+use crate::{BootOptions, BootableMachine};
 
 /// What the boots of all machines gave, stored with the cluster so that unchanged user data need not run again.
 ///
@@ -26,7 +26,7 @@ pub struct BootResults {
     agents: BTreeMap<String, AgentSetup>,
     /// The systems of the machines with a public image, by their addresses.
     #[serde(skip)]
-    pub(crate) systems: BTreeMap<String, System>,
+    pub(crate) systems: BTreeMap<String, MachineSystem>,
     #[serde(skip)]
     pub(crate) real: Option<crate::real::RealPackages>,
     /// The image for scripts that ask their agent.
@@ -57,25 +57,34 @@ impl BootResults {
     }
 
     /// Reads the results of a cluster. There are none if the file is missing or has another format.
-    pub fn read(folder: &Folder) -> Self {
+    pub fn read(folder: &ClusterFolder) -> Self {
         let text = folder.read_boot_results().unwrap_or_default();
         serde_json::from_str(&text).unwrap_or_default()
     }
 
     /// Stores them with the cluster. Without them, the user data is executed again.
-    pub fn write(&self, folder: &Folder) {
+    pub fn write(&self, folder: &ClusterFolder) {
         if let Ok(text) = serde_json::to_string(self) {
             drop(folder.write_boot_results(&text));
         }
     }
 
     /// Returns the result for a machine, if the same user data was executed in the same way.
-    pub(super) fn get(&self, subject: &Subject, options: &BootOptions) -> Option<AgentSetup> {
+    pub(super) fn get(
+        &self,
+        subject: &BootableMachine,
+        options: &BootOptions,
+    ) -> Option<AgentSetup> {
         self.agents.get(&subject.fingerprint(options)).cloned()
     }
 
     /// Adds the result for a machine.
-    pub(super) fn add(&mut self, subject: &Subject, options: &BootOptions, agent: &AgentSetup) {
+    pub(super) fn add(
+        &mut self,
+        subject: &BootableMachine,
+        options: &BootOptions,
+        agent: &AgentSetup,
+    ) {
         self.agents
             .insert(subject.fingerprint(options), agent.clone());
     }
@@ -86,15 +95,15 @@ mod tests {
     use std::path::Path;
     use std::time::Duration;
 
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
-    fn subject(user_data: &str) -> Subject {
+    fn subject(user_data: &str) -> BootableMachine {
         let scratch = tempfile::tempdir().unwrap();
         let text = format!("resource \"aws_instance\" \"a\" {{\n  user_data = {user_data:?}\n}}\n");
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, scratch.path());
         crate::subjects(&cluster, Path::new(".")).0.remove(0).1
     }

@@ -1,15 +1,15 @@
 //! The steps from a Terraform configuration to the machines of a local cluster.
 
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Role;
-use rehearse_plan::aws::Places;
-use rehearse_plan::lint::{self, Effect, Severity};
+use rehearse_plan::aws::TextOrigins;
+use rehearse_plan::lint::{self, LintImpact, LintSeverity};
 
-use super::{Draft, FromError, assume_roles, take_out_others};
-use crate::as_written::Lines;
+use super::{ClusterDraft, FromError, assume_roles, take_out_others};
+use crate::as_written::UserDataLines;
 use crate::verdict::BootFinding as _;
 
-pub(super) fn before_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
+pub(super) fn before_boot(draft: &mut ClusterDraft<'_>) -> Result<(), FromError> {
     let dir = draft.options.dir;
     check_that_terraform_accepts_it(draft)?;
     // Before machines without a role are left out.
@@ -25,7 +25,7 @@ pub(super) fn before_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
     check_that_files_exist(draft)
 }
 
-pub(super) fn after_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
+pub(super) fn after_boot(draft: &mut ClusterDraft<'_>) -> Result<(), FromError> {
     find_sources_of_settings(draft);
     lint_the_booted_files(draft);
     for machine in &draft.aws.machines {
@@ -52,7 +52,7 @@ pub(super) fn after_boot(draft: &mut Draft<'_>) -> Result<(), FromError> {
 /// How many places in a refused configuration are listed.
 const REFUSED_MAX: usize = 5;
 
-fn check_that_terraform_accepts_it(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn check_that_terraform_accepts_it(draft: &mut ClusterDraft<'_>) -> Result<(), FromError> {
     let refused = draft.configuration.refused();
     let reasons = refused.iter().take(REFUSED_MAX).map(|open| {
         let (site, what) = (open.cause.site.exact(), &open.cause.what);
@@ -61,7 +61,7 @@ fn check_that_terraform_accepts_it(draft: &mut Draft<'_>) -> Result<(), FromErro
     refuse(draft, reasons.collect())
 }
 
-fn refuse(draft: &Draft<'_>, reasons: Vec<String>) -> Result<(), FromError> {
+fn refuse(draft: &ClusterDraft<'_>, reasons: Vec<String>) -> Result<(), FromError> {
     if reasons.is_empty() {
         Ok(())
     } else {
@@ -97,17 +97,17 @@ const SHOWN_BY_BOOT: &[&str] = &[
     "user-data-file-missing",
 ];
 
-fn find_sources_of_settings(draft: &mut Draft<'_>) {
-    let places = Places::of(&draft.configuration, draft.options.dir);
+fn find_sources_of_settings(draft: &mut ClusterDraft<'_>) {
+    let places = TextOrigins::of(&draft.configuration, draft.options.dir);
     for machine in &mut draft.aws.machines {
         if let Some(boot) = draft.boots.get(&machine.address) {
-            let lines = Lines::of(machine, boot.image.as_deref(), &places);
+            let lines = UserDataLines::of(machine, boot.image.as_deref(), &places);
             lines.relocate(&mut machine.agent, &boot.ran.disk);
         }
     }
 }
 
-fn lint_the_booted_files(draft: &mut Draft<'_>) {
+fn lint_the_booted_files(draft: &mut ClusterDraft<'_>) {
     for (address, boot) in &draft.boots {
         let template = boot.ran.disk.noted(crate::attempts::BROKEN_TEMPLATE);
         if !template.is_empty() {
@@ -125,34 +125,35 @@ fn lint_the_booted_files(draft: &mut Draft<'_>) {
         {
             continue;
         }
-        let of_kind = |kind: Kind| kind.with(&finding.message).blaming(&finding.site);
+        let of_kind = |kind: RunFindingKind| kind.with(&finding.message).blaming(&finding.site);
         let mut settings = draft.aws.machines.iter().flat_map(|all| all.agent.iter());
         let is_in_agents_file = settings.any(|setting| setting.site == finding.site);
         if OF_ANY_IMAGE.contains(&finding.rule) && finding.is_broken() {
-            draft.finding = Some(of_kind(Kind::Problem).on_any_image());
+            draft.finding = Some(of_kind(RunFindingKind::Problem).on_any_image());
             break;
         } else if finding.rule == NO_WAY_OUT && finding.is_broken() {
-            draft.finding = Some(of_kind(Kind::Problem));
+            draft.finding = Some(of_kind(RunFindingKind::Problem));
         } else if OF_A_PART.contains(&finding.rule) && finding.is_broken() {
-            draft.broken_parts.push(of_kind(Kind::Warning));
+            draft.broken_parts.push(of_kind(RunFindingKind::Warning));
         } else if finding.rule == "image-unreadable" {
-            draft.notes.insert(0, of_kind(Kind::Note).text);
-        } else if finding.effect == Effect::Start {
+            draft.notes.insert(0, of_kind(RunFindingKind::Note).text);
+        } else if finding.effect == LintImpact::Start {
             let is_doubt = finding.is_broken() && !SHOWN_BY_BOOT.contains(&finding.rule)
                 || finding.rule == "image-not-built";
             // Terraform 0.11 converted more values.
             let is_outdated =
                 finding.rule == "configuration-refused" && !draft.configuration.outdated.is_empty();
             if is_doubt && !is_outdated && draft.finding.is_none() {
-                draft.finding = Some(of_kind(Kind::Doubt).after("`rehearse lint` finds: "));
+                draft.finding =
+                    Some(of_kind(RunFindingKind::Doubt).after("`rehearse lint` finds: "));
             }
-        } else if finding.severity == Severity::Error && is_in_agents_file && has_all_settings {
-            draft.advice.push(of_kind(Kind::Note).text);
+        } else if finding.severity == LintSeverity::Error && is_in_agents_file && has_all_settings {
+            draft.advice.push(of_kind(RunFindingKind::Note).text);
         }
     }
 }
 
-fn set_aside_consul_servers(draft: &mut Draft<'_>) {
+fn set_aside_consul_servers(draft: &mut ClusterDraft<'_>) {
     let others = draft.aws.machines.extract_if(.., |machine| {
         machine.role.is_none() && machine.agent.is_empty() && machine.agent.has_consul
     });
@@ -172,7 +173,7 @@ fn set_aside_consul_servers(draft: &mut Draft<'_>) {
     draft.notes.extend(notes);
 }
 
-fn leave_out_machines_without_agent(draft: &mut Draft<'_>) {
+fn leave_out_machines_without_agent(draft: &mut ClusterDraft<'_>) {
     // The user data of Consul's servers runs, too.
     let of_consul = Vec::from_iter(draft.aws.machines.extract_if(.., |machine| {
         let words = machine.user_data.words();
@@ -186,7 +187,7 @@ fn leave_out_machines_without_agent(draft: &mut Draft<'_>) {
     draft.notes.extend(notes);
 }
 
-fn leave_out_named_machines(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn leave_out_named_machines(draft: &mut ClusterDraft<'_>) -> Result<(), FromError> {
     let servers = draft.aws.of_role(Role::Server).count();
     for machine in draft.options.leave_out {
         let note = draft.aws.take_out(machine);
@@ -196,7 +197,7 @@ fn leave_out_named_machines(draft: &mut Draft<'_>) -> Result<(), FromError> {
     Ok(())
 }
 
-fn note_outdated_syntax(draft: &mut Draft<'_>) {
+fn note_outdated_syntax(draft: &mut ClusterDraft<'_>) {
     let Some((first, others)) = draft.configuration.outdated.split_first() else {
         return;
     };
@@ -214,7 +215,7 @@ fn note_outdated_syntax(draft: &mut Draft<'_>) {
 }
 
 /// Terraform stops if user data is read from a file that does not exist, or if a provisioner copies one.
-fn check_that_files_exist(draft: &mut Draft<'_>) -> Result<(), FromError> {
+fn check_that_files_exist(draft: &mut ClusterDraft<'_>) -> Result<(), FromError> {
     let machines = draft.aws.machines.iter();
     let open = machines.filter(|machine| machine.user_data.stood_in.is_none());
     let mut causes = open.flat_map(|machine| &machine.user_data.unknown);
@@ -229,7 +230,7 @@ fn check_that_files_exist(draft: &mut Draft<'_>) -> Result<(), FromError> {
     refuse(draft, reason.into_iter().collect())
 }
 
-fn add_missing_server(draft: &mut Draft<'_>) {
+fn add_missing_server(draft: &mut ClusterDraft<'_>) {
     let mut unread = draft
         .configuration
         .unevaluated

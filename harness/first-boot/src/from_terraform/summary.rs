@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use rehearse_hcl::value::Cause;
-use rehearse_plan::aws::{AwsCluster, Machine};
+use rehearse_plan::aws::{AwsCluster, PlannedMachine};
 use rehearse_plan::lists::{grouped, machine_and_others};
 
 use super::agents::AgentSetup;
-use crate::Subject;
+use crate::BootableMachine;
 use crate::as_written::BootWithInputs;
 use crate::machines::made_up_note;
 use crate::scripts::without_our_paths;
@@ -65,8 +65,8 @@ impl BootSummary {
     pub(super) fn take_over(
         &mut self,
         agent: AgentSetup,
-        machine: &mut Machine,
-        subject: &Subject,
+        machine: &mut PlannedMachine,
+        subject: &BootableMachine,
     ) {
         let name = machine.name.clone();
         machine.booted(&agent.files);

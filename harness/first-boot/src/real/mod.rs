@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use rehearse_cluster::docker::archive::Member;
-use rehearse_cluster::engine::Supply;
-use rehearse_cluster::engine::gateway::Gateway;
+use rehearse_cluster::docker::archive::ArchiveMember;
+use rehearse_cluster::engine::ProgramProvider;
+use rehearse_cluster::engine::gateway::PackageGateway;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::Arch;
 use rehearse_plan::aws::AwsCluster;
 
-use crate::as_written::System;
+use crate::as_written::MachineSystem;
 use crate::from_terraform::BootResults;
 use crate::scripts::{BootScripts, for_container};
-use crate::{BootOptions, Subject};
+use crate::{BootOptions, BootableMachine};
 
 /// Long enough for an upgrade of all packages on a slow line.
 const LIMIT: Duration = Duration::from_secs(900);
@@ -45,7 +45,7 @@ pub enum NoDistribution {
 }
 
 pub(crate) struct RealPackages {
-    pub gateway: Gateway,
+    pub gateway: PackageGateway,
     /// By the machines' addresses.
     images: BTreeMap<String, (String, Arch)>,
 }
@@ -69,8 +69,8 @@ impl BootResults {
         &mut self,
         cluster: &AwsCluster,
         base: Option<&str>,
-        supply: &Supply<'_>,
-        gateway: Gateway,
+        supply: &ProgramProvider<'_>,
+        gateway: PackageGateway,
         run: &str,
     ) -> Result<(), NoDistribution> {
         let mut images = BTreeMap::new();
@@ -79,7 +79,7 @@ impl BootResults {
                 .systems
                 .get(&machine.address)
                 .copied()
-                .and_then(System::image);
+                .and_then(MachineSystem::image);
             let base = base
                 .or(public.as_deref())
                 .ok_or_else(|| NoDistribution::Unknown(machine.name.to_string()))?;
@@ -95,23 +95,24 @@ impl BootResults {
     }
 }
 
-pub(crate) fn uploads(subject: &Subject, scripts: &BootScripts) -> Vec<Member> {
+pub(crate) fn uploads(subject: &BootableMachine, scripts: &BootScripts) -> Vec<ArchiveMember> {
     let mut files = vec![
-        Member::file("/rehearse/real-packages", 0o644, WITH_SHIM),
-        Member::file(
+        ArchiveMember::file("/rehearse/real-packages", 0o644, WITH_SHIM),
+        ArchiveMember::file(
             "/rehearse/cloud-init.sh",
             0o755,
             include_str!("cloud-init.sh"),
         ),
-        Member::file(
+        ArchiveMember::file(
             "/rehearse/user-data",
             0o600,
             &for_container(&subject.user_data),
         ),
-        Member::file("/rehearse/part-names", 0o644, &scripts.names_in_cloud_init),
+        ArchiveMember::file("/rehearse/part-names", 0o644, &scripts.names_in_cloud_init),
     ];
     files.extend(
-        WRAPPED.map(|name| Member::link(format!("/rehearse/shims/{name}"), "/rehearse/shim")),
+        WRAPPED
+            .map(|name| ArchiveMember::link(format!("/rehearse/shims/{name}"), "/rehearse/shim")),
     );
     files
 }

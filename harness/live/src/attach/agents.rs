@@ -3,23 +3,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::EngineInfo;
 use serde::{Deserialize, Serialize};
 
-use super::{AttachError, Host};
-use crate::aws::Instance;
-use crate::cluster::Attachment;
+use super::{AttachError, SshHost};
+use crate::aws::Ec2Instance;
+use crate::cluster::AwsClusterDescription;
 
 /// The agents that a run may touch, or all of them for an inventory.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Roster {
+pub(crate) struct LiveAgents {
     /// The region of Nomad.
     pub(super) region: String,
     pub(super) is_simulated: bool,
     /// The servers come first.
-    pub(super) agents: Vec<Agent>,
+    pub(super) agents: Vec<LiveAgentInfo>,
     /// The nodes that are never touched, each with the reason.
     pub(super) left_out: Vec<String>,
     /// Also has the machines that are left out. Earlier releases did not store it.
@@ -27,14 +27,14 @@ pub(crate) struct Roster {
     pub(super) names: Names,
     /// The servers and nodes that are down. Their machines keep their names.
     #[serde(skip)]
-    pub(super) down: Vec<Agent>,
+    pub(super) down: Vec<LiveAgentInfo>,
 }
 
 /// The name of each machine, by its ID.
 pub(super) type Names = BTreeMap<String, AgentName>;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Agent {
+pub(super) struct LiveAgentInfo {
     /// Its name in scenarios, e.g. `client-1`.
     pub(super) name: AgentName,
     pub(super) nomad_name: String,
@@ -74,15 +74,15 @@ pub(super) struct NodeFacts {
     pub(super) takes_work: bool,
 }
 
-impl Roster {
-    pub(super) fn add_client(&mut self, client: Agent) {
+impl LiveAgents {
+    pub(super) fn add_client(&mut self, client: LiveAgentInfo) {
         let mut servers = self
             .agents
             .iter_mut()
             .take_while(|agent| agent.role == Role::Server);
         match servers.find(|server| server.node.is_none() && client.is_same_agent_as(server)) {
             Some(server) => {
-                *server = Agent {
+                *server = LiveAgentInfo {
                     role: Role::Server,
                     id: server.id.clone(),
                     address: server.address,
@@ -94,7 +94,10 @@ impl Roster {
     }
 
     /// Finds the machine of each agent. A client without one is left out and returned, and a server without one is an error.
-    pub(super) fn match_with(&mut self, machines: &[Instance]) -> Result<Vec<Agent>, AttachError> {
+    pub(super) fn match_with(
+        &mut self,
+        machines: &[Ec2Instance],
+    ) -> Result<Vec<LiveAgentInfo>, AttachError> {
         const HINT: &str =
             "nomad server members    # check NOMAD_ADDR; `--target nomad` needs no machines";
         let machines = MachineIndex::of(machines);
@@ -159,7 +162,7 @@ impl Roster {
 
     /// Names the agents for an inventory: none is left out, and no two share a name, even on one machine.
     pub(super) fn name_every_agent(&mut self, mut known: Names) {
-        self.agents.sort_by_cached_key(Agent::rank);
+        self.agents.sort_by_cached_key(LiveAgentInfo::rank);
         let mut free = FreeNames::beside(&known);
         for agent in &mut self.agents {
             let name = known.remove(&agent.host().id);
@@ -211,7 +214,10 @@ impl Roster {
     }
 
     /// Gives the agents the names that they have in the outputs of `terraform/`.
-    pub(super) fn name_agents_as_in(&mut self, attachment: &Attachment) -> Result<(), AttachError> {
+    pub(super) fn name_agents_as_in(
+        &mut self,
+        attachment: &AwsClusterDescription,
+    ) -> Result<(), AttachError> {
         let found = std::mem::take(&mut self.agents);
         for attached in &attachment.agents {
             let (name, role, instance_id) = (&attached.name, attached.role, &attached.instance_id);
@@ -227,7 +233,7 @@ impl Roster {
                     "nomad server members; nomad node status",
                 ));
             };
-            self.agents.push(Agent {
+            self.agents.push(LiveAgentInfo {
                 name: name.clone(),
                 ..agent.clone()
             });
@@ -257,7 +263,7 @@ impl Roster {
         }
     }
 
-    pub(super) fn servers(&self) -> impl Iterator<Item = &Agent> {
+    pub(super) fn servers(&self) -> impl Iterator<Item = &LiveAgentInfo> {
         self.agents
             .iter()
             .filter(|agent| agent.role == Role::Server)
@@ -269,7 +275,7 @@ impl Roster {
     }
 }
 
-impl Agent {
+impl LiveAgentInfo {
     pub(super) fn new(nomad_name: &str, role: Role, address: Ipv4Addr) -> Self {
         Self {
             name: AgentName(nomad_name.to_owned()),
@@ -297,16 +303,16 @@ impl Agent {
     }
 
     /// Says what Nomad and AWS call it, if that adds anything.
-    pub(super) fn finding(&self) -> Option<Finding> {
+    pub(super) fn finding(&self) -> Option<RunFinding> {
         let (name, nomad_name) = (self.name.as_str(), &self.nomad_name);
-        let finding = Kind::Machine
+        let finding = RunFindingKind::Machine
             .with(format!("{name} is `{nomad_name}`"))
-            .about(Subject::Machine(name.to_owned()))
-            .about(Subject::Machine(nomad_name.clone()));
+            .about(RunFindingSubject::Machine(name.to_owned()))
+            .about(RunFindingSubject::Machine(nomad_name.clone()));
         match &self.instance_id {
             Some(id) => {
                 let finding = finding.followed_by(format_args!(" on {id}"));
-                Some(finding.about(Subject::Machine(id.clone())))
+                Some(finding.about(RunFindingSubject::Machine(id.clone())))
             }
             None if nomad_name != name => Some(finding),
             None => None,
@@ -323,14 +329,14 @@ impl Agent {
         }
     }
 
-    pub(super) fn runs_on(&mut self, machine: &Instance) {
+    pub(super) fn runs_on(&mut self, machine: &Ec2Instance) {
         self.instance_id = Some(machine.id.clone());
         self.public_ip = machine.public_ip;
         self.arch = self.arch.or(machine.architecture.parse().ok());
     }
 
-    pub(super) fn host(&self) -> Host {
-        Host::new(
+    pub(super) fn host(&self) -> SshHost {
+        SshHost::new(
             self.instance_id.as_ref().unwrap_or(&self.id),
             [self.public_ip, Some(self.address)],
         )
@@ -340,16 +346,16 @@ impl Agent {
 /// Machines by their IDs and addresses.
 #[derive(Default)]
 struct MachineIndex<'m> {
-    by_id: BTreeMap<&'m str, &'m Instance>,
-    by_address: BTreeMap<Ipv4Addr, Vec<&'m Instance>>,
+    by_id: BTreeMap<&'m str, &'m Ec2Instance>,
+    by_address: BTreeMap<Ipv4Addr, Vec<&'m Ec2Instance>>,
 }
 
 impl<'m> MachineIndex<'m> {
-    fn of(machines: &'m [Instance]) -> Self {
+    fn of(machines: &'m [Ec2Instance]) -> Self {
         let mut index = Self::default();
         for machine in machines {
             index.by_id.insert(&machine.id, machine);
-            for address in Host::of(machine).addresses {
+            for address in SshHost::of(machine).addresses {
                 index.by_address.entry(address).or_default().push(machine);
             }
         }
@@ -357,7 +363,7 @@ impl<'m> MachineIndex<'m> {
     }
 
     /// Returns the machine that the agent names itself, or else those with its address.
-    fn candidates(&self, agent: &Agent) -> &[&'m Instance] {
+    fn candidates(&self, agent: &LiveAgentInfo) -> &[&'m Ec2Instance] {
         match agent
             .instance_id
             .as_deref()
@@ -406,11 +412,13 @@ pub(super) mod tests {
     use crate::aws::InstanceState;
 
     /// Returns a roster with a server at 10.0.0.1, and clients at the next addresses.
-    pub(in crate::attach) fn roster(clients: u8) -> Roster {
-        let mut roster = Roster::default();
-        roster
-            .agents
-            .push(Agent::new("boss", Role::Server, [10, 0, 0, 1].into()));
+    pub(in crate::attach) fn roster(clients: u8) -> LiveAgents {
+        let mut roster = LiveAgents::default();
+        roster.agents.push(LiveAgentInfo::new(
+            "boss",
+            Role::Server,
+            [10, 0, 0, 1].into(),
+        ));
         for last in 2..2 + clients {
             let node = NodeFacts {
                 id: format!("node-{last}"),
@@ -420,17 +428,17 @@ pub(super) mod tests {
                 takes_work: true,
                 ..NodeFacts::default()
             };
-            roster.add_client(Agent {
+            roster.add_client(LiveAgentInfo {
                 id: node.id.clone(),
                 node: Some(node),
-                ..Agent::new(&format!("ip-{last}"), Role::Client, [10, 0, 0, last].into())
+                ..LiveAgentInfo::new(&format!("ip-{last}"), Role::Client, [10, 0, 0, last].into())
             });
         }
         roster
     }
 
-    fn machine(last: u8) -> Instance {
-        Instance {
+    fn machine(last: u8) -> Ec2Instance {
+        Ec2Instance {
             id: format!("i-{last}"),
             state: InstanceState::Running,
             private_ip: Some([10, 0, 0, last].into()),
@@ -443,7 +451,7 @@ pub(super) mod tests {
     }
 
     /// Names the agents on these machines, and returns those that may be touched.
-    fn listed(roster: &mut Roster, known: Names, machines: &[u8]) -> Vec<String> {
+    fn listed(roster: &mut LiveAgents, known: Names, machines: &[u8]) -> Vec<String> {
         let machines = Vec::from_iter(machines.iter().copied().map(machine));
         roster.match_with(&machines).unwrap();
         roster.number_agents(
@@ -456,9 +464,9 @@ pub(super) mod tests {
             .collect()
     }
 
-    fn take_down(roster: &mut Roster, index: usize) {
+    fn take_down(roster: &mut LiveAgents, index: usize) {
         let agent = roster.agents.remove(index);
-        roster.down.push(Agent::of_stub(NodeStub {
+        roster.down.push(LiveAgentInfo::of_stub(NodeStub {
             id: agent.id,
             name: agent.nomad_name,
             address: agent.address.to_string(),

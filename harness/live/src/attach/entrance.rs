@@ -9,11 +9,11 @@ use rehearse_nomad::client::Api;
 use rehearse_nomad::readable::AGENTS_AT_ONCE;
 use rehearse_nomad::spec::Role;
 
-use super::agents::Agent;
+use super::agents::LiveAgentInfo;
 use super::intent::production;
 use super::route::Route;
-use super::{AttachError, Intent, Keys, Ssh, by_address};
-use crate::aws::{Instance, InstanceState};
+use super::{ApiCredentials, AttachError, Intent, Ssh, by_address};
+use crate::aws::{Ec2Instance, InstanceState};
 use crate::cluster::AccessError;
 
 const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TLS, also set NOMAD_CACERT, \
@@ -21,8 +21,8 @@ const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TL
 
 /// Returns a client for `NOMAD_ADDR`, or else for one of the machines. The route must outlive it.
 pub(super) async fn enter(
-    machines: &[Instance],
-    keys: &Keys,
+    machines: &[Ec2Instance],
+    keys: &ApiCredentials,
     ssh: Option<&Ssh>,
     intent: Intent,
 ) -> Result<(Api, Option<Route>), AttachError> {
@@ -44,7 +44,7 @@ pub(super) async fn enter(
                 machine.id
             ));
         } else if let Some(address) = machine.private_ip {
-            let mut agent = Agent::new(&machine.id, Role::Server, address);
+            let mut agent = LiveAgentInfo::new(&machine.id, Role::Server, address);
             agent.runs_on(machine);
             agents.push(agent);
         }
@@ -79,7 +79,11 @@ struct Tries {
 }
 
 impl Tries {
-    async fn of(agents: Vec<Agent>, keys: &Keys, ssh: Option<&Ssh>) -> Result<Self, AccessError> {
+    async fn of(
+        agents: Vec<LiveAgentInfo>,
+        keys: &ApiCredentials,
+        ssh: Option<&Ssh>,
+    ) -> Result<Self, AccessError> {
         let mut tries = Self::default();
         let mut routes = stream::iter(agents)
             .map(|agent| try_directly(agent, keys))
@@ -114,7 +118,7 @@ impl Tries {
     }
 }
 
-async fn try_directly(agent: Agent, keys: &Keys) -> Result<Route, AccessError> {
+async fn try_directly(agent: LiveAgentInfo, keys: &ApiCredentials) -> Result<Route, AccessError> {
     let region = keys.variable("NOMAD_REGION").unwrap_or("global");
     let mut route = Route::assumed(&agent, region, keys)?;
     route.try_directly(keys, None).await;

@@ -8,20 +8,20 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::AttachError;
-use super::agents::{Names, Roster};
+use super::agents::{LiveAgents, Names};
 
 const RECORD: &str = "agents.json";
 const FORMAT: u32 = 1;
 
 /// The folder of one cluster.
 #[derive(Clone, Debug)]
-pub struct Folder(pub(super) PathBuf);
+pub struct LiveClusterFolder(pub(super) PathBuf);
 
 /// What `heal` must know if Nomad does not answer, and what the last dry run showed.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Record {
     format: u32,
-    pub(super) roster: Roster,
+    pub(super) roster: LiveAgents,
     /// The namespace of the jobs in the journal.
     pub(super) namespace: String,
     /// The IDs of the machines that the last dry run listed.
@@ -31,7 +31,7 @@ pub(super) struct Record {
     listed_names: Names,
 }
 
-impl Folder {
+impl LiveClusterFolder {
     /// Returns the folder beside `new` that knows one of these machines, or else `new`. A cluster has no name that is
     /// the same for all ways to attach it, and one address may lead to another cluster tomorrow.
     pub(super) fn of_machines(ids: &BTreeSet<String>, new: PathBuf) -> Self {
@@ -121,7 +121,7 @@ impl Folder {
     }
 
     /// Refuses an agent that the last dry run did not list under this name.
-    pub(super) fn check_listed(&self, roster: &Roster) -> Result<(), AttachError> {
+    pub(super) fn check_listed(&self, roster: &LiveAgents) -> Result<(), AttachError> {
         let Some(Record {
             listed: Some(listed),
             listed_names,
@@ -157,7 +157,7 @@ impl Folder {
     /// Stores the agents. The journal of the machines must be open.
     pub(super) fn save(
         &self,
-        roster: &Roster,
+        roster: &LiveAgents,
         namespace: &str,
         is_dry_run: bool,
     ) -> Result<(), AttachError> {
@@ -197,7 +197,7 @@ fn has_entries(journal: &Path) -> bool {
     struct AnyEntry {
         number: u64,
     }
-    impl rehearse_nomad::journal::Numbered for AnyEntry {
+    impl rehearse_nomad::journal::NumberedJournalEntry for AnyEntry {
         fn number(&self) -> u64 {
             self.number
         }
@@ -213,22 +213,24 @@ mod tests {
     #[test]
     fn a_machine_that_joined_after_the_dry_run_is_refused_until_the_next_one() {
         let root = tempfile::tempdir().unwrap();
-        let first = Folder(root.path().join("first"));
+        let first = LiveClusterFolder(root.path().join("first"));
         std::fs::create_dir(&first.0).unwrap();
         first.save(&roster(2), "default", true).unwrap();
         first.save(&roster(2), "default", false).unwrap();
 
-        let folder = Folder::of_machines(&roster(3).machine_ids(), root.path().join("second"));
+        let folder =
+            LiveClusterFolder::of_machines(&roster(3).machine_ids(), root.path().join("second"));
         let error = folder.check_listed(&roster(3)).unwrap_err();
         assert!(error.to_string().contains("did not list `ip-4`"), "{error}");
         folder.save(&roster(3), "default", true).unwrap();
         folder.check_listed(&roster(3)).unwrap();
 
-        let other = Folder::of_machines(&["i-9".to_owned()].into(), root.path().join("third"));
+        let other =
+            LiveClusterFolder::of_machines(&["i-9".to_owned()].into(), root.path().join("third"));
         assert!(other.record().unwrap().is_none());
     }
 
-    fn numbered(clients: u8, known: Names) -> Roster {
+    fn numbered(clients: u8, known: Names) -> LiveAgents {
         let mut roster = roster(clients);
         roster.number_without_machines(known);
         roster
@@ -237,7 +239,7 @@ mod tests {
     #[test]
     fn a_name_that_has_moved_since_the_dry_run_is_refused() {
         let root = tempfile::tempdir().unwrap();
-        let folder = Folder(root.path().to_owned());
+        let folder = LiveClusterFolder(root.path().to_owned());
         folder
             .save(&numbered(2, Names::new()), "default", true)
             .unwrap();
@@ -258,7 +260,7 @@ mod tests {
     #[test]
     fn the_names_in_the_folder_of_an_earlier_release_stay() {
         let root = tempfile::tempdir().unwrap();
-        let folder = Folder(root.path().to_owned());
+        let folder = LiveClusterFolder(root.path().to_owned());
         let stored = r#"{
             "format": 1, "namespace": "default", "listed": ["node-3"],
             "roster": { "region": "global", "is_simulated": false, "left_out": [], "agents": [{

@@ -11,13 +11,13 @@ use rehearse_nomad::spec::{HTTP_PORT, Role};
 use reqwest::Url;
 
 use super::AttachError;
-use crate::cluster::{Access, AccessError};
+use crate::cluster::{AccessError, ApiCredentialFiles};
 
 const ADDRESS_HINT: &str = "export NOMAD_ADDR=https://HOST:4646";
 
 /// What a caller of Nomad's API needs. All of it is optional.
 #[derive(Clone)]
-pub struct Keys {
+pub struct ApiCredentials {
     /// The variables that give the `nomad` command the same access. None is empty.
     variables: BTreeMap<String, String>,
     config: ApiConfig,
@@ -25,7 +25,7 @@ pub struct Keys {
     is_behind_balancer: bool,
 }
 
-impl Keys {
+impl ApiCredentials {
     /// Collects the variables of the `nomad` command that count here.
     pub fn variables_of(environment: impl Fn(&str) -> Option<String>) -> BTreeMap<String, String> {
         let names = [
@@ -47,7 +47,7 @@ impl Keys {
 
     /// Reads the files that the outputs or the variables name.
     pub fn read(
-        outputs: &Access,
+        outputs: &ApiCredentialFiles,
         variables: &BTreeMap<String, String>,
     ) -> Result<Self, AccessError> {
         let mut variables = variables.clone();
@@ -241,7 +241,9 @@ mod tests {
         let variables = [("NOMAD_ADDR", "https://lb.test"), ("NOMAD_TOKEN", "t")];
         let variables = variables.map(|(name, value)| (name.to_owned(), value.to_owned()));
         for has_tls in [true, false] {
-            let mut keys = Keys::read(&Access::default(), &variables.clone().into()).unwrap();
+            let mut keys =
+                ApiCredentials::read(&ApiCredentialFiles::default(), &variables.clone().into())
+                    .unwrap();
             // A run asks again for its inventory.
             for _ in 0..2 {
                 keys.follow(&serde_json::json!({ "TLSConfig": { "EnableHTTP": has_tls } }));

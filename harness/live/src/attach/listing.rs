@@ -9,7 +9,7 @@ use rehearse_nomad::client::{ApiError, ReadOnlyApi, segment};
 use rehearse_nomad::spec::Role;
 use serde::Deserialize;
 
-use super::agents::{Agent, NodeFacts, Roster};
+use super::agents::{LiveAgentInfo, LiveAgents, NodeFacts};
 use super::intent::production;
 use super::{AttachError, Intent};
 
@@ -28,7 +28,7 @@ struct DynamicPorts {
     max_dynamic_port: u16,
 }
 
-impl Roster {
+impl LiveAgents {
     /// The agents have no names yet.
     pub(super) async fn ask(api: &ReadOnlyApi, intent: Intent) -> Result<Self, AttachError> {
         let explain = |error| intent.explain(error);
@@ -41,7 +41,7 @@ impl Roster {
         // A server that has just come back is a peer before gossip knows that it is alive.
         let peers = peer_names(api, &members, intent).await.map_err(explain)?;
         for member in members.own() {
-            let server = Agent::of_member(member, &roster.region, intent);
+            let server = LiveAgentInfo::of_member(member, &roster.region, intent);
             if member.status == "alive" || peers.contains(&member.name) {
                 roster.agents.push(server?);
             } else {
@@ -59,7 +59,7 @@ impl Roster {
         }
         let mut stubs: Vec<NodeStub> = api.get("nodes").await.map_err(explain)?;
         let down = stubs.extract_if(.., |node| node.status == "down");
-        roster.down.extend(down.map(Agent::of_stub));
+        roster.down.extend(down.map(LiveAgentInfo::of_stub));
         intent.check_size(stubs.len())?;
         let mut clients = stream::iter(stubs)
             .map(|stub| read_client(api, stub, intent))
@@ -106,21 +106,21 @@ async fn read_client(
     api: &ReadOnlyApi,
     stub: NodeStub,
     intent: Intent,
-) -> Result<Agent, AttachError> {
+) -> Result<LiveAgentInfo, AttachError> {
     let client = match api.get(&format!("node/{}", segment(&stub.id))).await {
-        Ok(node) => Agent::of_node(node, intent),
+        Ok(node) => LiveAgentInfo::of_node(node, intent),
         Err(error) => Err(error.into()),
     };
     match client {
-        Err(error) if intent == Intent::Read => Ok(Agent {
+        Err(error) if intent == Intent::Read => Ok(LiveAgentInfo {
             why_not_called: Some(format!("its address is not known: {error}")),
-            ..Agent::of_stub(stub)
+            ..LiveAgentInfo::of_stub(stub)
         }),
         client => client,
     }
 }
 
-impl Agent {
+impl LiveAgentInfo {
     fn of_member(member: &Member, region: &str, intent: Intent) -> Result<Self, AttachError> {
         let name = member
             .name

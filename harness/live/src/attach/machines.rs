@@ -7,20 +7,24 @@ use std::sync::Arc;
 use rehearse_nomad::spec::{AgentName, Role};
 use serde_json::Value;
 
-use super::agents::Roster;
+use super::agents::LiveAgents;
 use super::entrance::enter;
 use super::nomad_cluster::running_machine;
 use super::state::Managed;
-use super::{AttachError, Folder, Intent, Keys, Live, NomadCluster, Operator, Ssh, Survey, ask};
-use crate::aws::{Aws, GROUP_TAG, Instance};
+use super::{
+    ApiCredentials, AttachError, AttachedCluster, DiscoveredCluster, Intent, LiveClusterFolder,
+    NomadCluster, OperatorAccess, Ssh, ask,
+};
+use crate::aws::{AwsClient, Ec2Instance, GROUP_TAG};
 use crate::cluster::attachment::{access, outputs_in, parse};
 use crate::cluster::{
-    AttachedAgent, Attachment, Discovery, Journal, LiveCluster, Machines, Shell, Waits, discover,
+    AttachedAgent, AwsClusterDescription, AwsTimeouts, LiveCluster, LiveMachines, MachineDiscovery,
+    MachineJournal, ScriptTransport, discover,
 };
 
 /// Where to find the machines. With both parts, a machine of the state must also have the tag.
 pub struct MachineSearch {
-    pub description: Option<Description>,
+    pub description: Option<TerraformDescription>,
     pub tag: Option<(String, String)>,
     /// Whether to keep the machines on which Nomad lists no agent, under their IDs. A fault may be the reason.
     pub is_for_healing: bool,
@@ -28,14 +32,14 @@ pub struct MachineSearch {
 
 pub(super) enum Described {
     /// They name each agent and its machine, as those of `terraform/` do.
-    Outputs(Box<Attachment>),
+    Outputs(Box<AwsClusterDescription>),
     /// Null if there is only a tag.
     State(Value),
 }
 
 impl MachineSearch {
     pub(super) fn described(&self) -> Result<Described, AttachError> {
-        let Some(Description { text, file, .. }) = &self.description else {
+        let Some(TerraformDescription { text, file, .. }) = &self.description else {
             return Ok(Described::State(Value::Null));
         };
         let text = rehearse_hcl::without_mark(text);
@@ -43,14 +47,16 @@ impl MachineSearch {
         if self.tag.is_none()
             && outputs_in(&document)["cluster"]["value"]["cluster_tag"].is_object()
         {
-            return Ok(Described::Outputs(Box::new(Attachment::read(text, file)?)));
+            return Ok(Described::Outputs(Box::new(AwsClusterDescription::read(
+                text, file,
+            )?)));
         }
         Ok(Described::State(document))
     }
 }
 
 /// A state or outputs of Terraform.
-pub struct Description {
+pub struct TerraformDescription {
     pub text: String,
     /// The file's name in messages.
     pub file: String,
@@ -59,32 +65,38 @@ pub struct Description {
 }
 
 /// The machines of a cluster.
-pub struct Attached {
-    pub attachment: Attachment,
-    pub aws: Arc<Aws>,
-    pub discovery: Discovery,
-    pub folder: Folder,
+pub struct AttachedMachines {
+    pub attachment: AwsClusterDescription,
+    pub aws: Arc<AwsClient>,
+    pub discovery: MachineDiscovery,
+    pub folder: LiveClusterFolder,
     /// Whether the outputs name each agent and its machine, as those of `terraform/` do.
     pub is_declared: bool,
     /// The private addresses of all its machines, also of those that are left alone.
     pub addresses: BTreeSet<Ipv4Addr>,
-    operator: Operator,
+    operator: OperatorAccess,
     ssh: Arc<Ssh>,
-    shell: Shell,
+    shell: ScriptTransport,
     /// What Nomad said, if the agents could not be found without it.
-    survey: Option<Survey>,
+    survey: Option<DiscoveredCluster>,
 }
 
-impl Attached {
+impl AttachedMachines {
     /// Finds the machines, and which of them may be changed.
-    pub async fn find(source: &MachineSearch, operator: &Operator) -> Result<Self, AttachError> {
+    pub async fn find(
+        source: &MachineSearch,
+        operator: &OperatorAccess,
+    ) -> Result<Self, AttachError> {
         match source.described()? {
             Described::Outputs(attachment) => Self::declared(*attachment, operator).await,
             Described::State(state) => Self::searched(source, &state, operator).await,
         }
     }
 
-    async fn declared(attachment: Attachment, operator: &Operator) -> Result<Self, AttachError> {
+    async fn declared(
+        attachment: AwsClusterDescription,
+        operator: &OperatorAccess,
+    ) -> Result<Self, AttachError> {
         let operator = operator.without_address();
         let aws = operator.aws(&attachment.aws_region)?;
         let discovery = discover(&attachment, &aws).await?;
@@ -94,7 +106,7 @@ impl Attached {
             .into_iter()
             .map(str::to_owned)
             .collect();
-        let known = Folder::of_machines(&ids, own.0.clone());
+        let known = LiveClusterFolder::of_machines(&ids, own.0.clone());
         let folder = if known.has_changes() && !own.has_changes() {
             known
         } else {
@@ -102,7 +114,7 @@ impl Attached {
         };
         let (ssh, agents) = (operator.ssh(&folder)?, attachment.agents.iter());
         Ok(Self {
-            shell: Shell::find(&discovery, &ssh).await,
+            shell: ScriptTransport::find(&discovery, &ssh).await,
             addresses: agents.map(|agent| agent.private_ip).collect(),
             attachment,
             aws: Arc::new(aws),
@@ -118,7 +130,7 @@ impl Attached {
     async fn searched(
         source: &MachineSearch,
         document: &Value,
-        operator: &Operator,
+        operator: &OperatorAccess,
     ) -> Result<Self, AttachError> {
         let Found {
             mut attachment,
@@ -128,7 +140,8 @@ impl Attached {
         } = search(source, document, operator, Intent::Change).await?;
         let ids: BTreeSet<String> = machines.iter().map(|machine| machine.id.clone()).collect();
         let first = ids.first().map_or("", String::as_str);
-        let folder = Folder::of_machines(&ids, folder_named(first, &account, &aws, operator).0);
+        let folder =
+            LiveClusterFolder::of_machines(&ids, folder_named(first, &account, &aws, operator).0);
         let ssh = operator.ssh(&folder)?;
         // Nomad may not answer until the changes are undone.
         let (roster, survey) = match folder.record_of_changes()? {
@@ -139,7 +152,7 @@ impl Attached {
                     (survey.roster.clone(), Some(survey))
                 }
                 Err(AttachError::Environment { .. }) if source.is_for_healing => {
-                    (Roster::default(), None)
+                    (LiveAgents::default(), None)
                 }
                 Err(error) => return Err(error),
             },
@@ -152,7 +165,7 @@ impl Attached {
         let discovery = discover(&attachment, &aws).await?;
         let addresses = machines.iter().filter_map(|machine| machine.private_ip);
         Ok(Self {
-            shell: Shell::find(&discovery, &ssh).await,
+            shell: ScriptTransport::find(&discovery, &ssh).await,
             attachment,
             aws: Arc::new(aws),
             discovery,
@@ -166,12 +179,12 @@ impl Attached {
     }
 
     /// Opens the heal journal, and returns the machines for changes.
-    pub fn machines(&self) -> Result<Machines, AttachError> {
-        let journal = Journal::open(&self.folder.machine_journal())?;
-        let machines = Machines::new(
+    pub fn machines(&self) -> Result<LiveMachines, AttachError> {
+        let journal = MachineJournal::open(&self.folder.machine_journal())?;
+        let machines = LiveMachines::new(
             self.attachment.clone(),
             self.aws.clone(),
-            Waits::default(),
+            AwsTimeouts::default(),
             journal,
         );
         Ok(machines.with_shell(self.shell.clone()))
@@ -207,7 +220,7 @@ impl Attached {
     }
 
     /// Asks Nomad for the agents on the machines. All must run.
-    pub async fn survey(&mut self) -> Result<Survey, AttachError> {
+    pub async fn survey(&mut self) -> Result<DiscoveredCluster, AttachError> {
         if let Some(survey) = self.survey.take() {
             return Ok(survey);
         }
@@ -230,7 +243,10 @@ impl Attached {
 
     /// Like [`Self::survey`], after machines were healed. They may have new addresses, and only the `needed` agents
     /// must be there.
-    pub async fn survey_again(&self, needed: &[AgentName]) -> Result<Survey, AttachError> {
+    pub async fn survey_again(
+        &self,
+        needed: &[AgentName],
+    ) -> Result<DiscoveredCluster, AttachError> {
         let now = discover(&self.attachment, &self.aws).await?;
         let mut attachment = self.attachment.clone();
         let machines: Vec<_> = attachment
@@ -261,15 +277,15 @@ impl Attached {
     }
 
     /// Joins the machines and the agents, and finds out which faults work.
-    pub async fn live(&self, machines: Machines, nomad: NomadCluster) -> Live {
+    pub async fn live(&self, machines: LiveMachines, nomad: NomadCluster) -> AttachedCluster {
         let mut cluster = LiveCluster::of(machines, &self.discovery, nomad);
         cluster.inspect(&self.discovery).await;
-        Live::Aws(Box::new(cluster))
+        AttachedCluster::Aws(Box::new(cluster))
     }
 }
 
 /// Returns whether a URL has the public address that a machine had before its stop. A stranger may have it now.
-fn is_former_address(url: &str, machines: &[Instance], folder: &Folder) -> bool {
+fn is_former_address(url: &str, machines: &[Ec2Instance], folder: &LiveClusterFolder) -> bool {
     let ip = reqwest::Url::parse(url)
         .ok()
         .and_then(|url| url.host_str()?.parse().ok());
@@ -284,30 +300,35 @@ fn is_former_address(url: &str, machines: &[Instance], folder: &Folder) -> bool 
         && machines.iter().all(|machine| machine.public_ip != Some(ip))
 }
 
-fn folder_named(name: &str, account: &str, aws: &Aws, operator: &Operator) -> Folder {
-    let mut path = Journal::place(
+fn folder_named(
+    name: &str,
+    account: &str,
+    aws: &AwsClient,
+    operator: &OperatorAccess,
+) -> LiveClusterFolder {
+    let mut path = MachineJournal::place(
         &operator.environment.state_root,
         account,
         aws.region(),
         name,
     );
     path.pop();
-    Folder(path)
+    LiveClusterFolder(path)
 }
 
 /// The machines of a state or a tag. There is at least one.
 pub(super) struct Found {
     /// It has no agents yet.
-    pub(super) attachment: Attachment,
-    aws: Aws,
+    pub(super) attachment: AwsClusterDescription,
+    aws: AwsClient,
     account: String,
-    pub(super) machines: Vec<Instance>,
+    pub(super) machines: Vec<Ec2Instance>,
 }
 
 pub(super) async fn search(
     source: &MachineSearch,
     state: &Value,
-    operator: &Operator,
+    operator: &OperatorAccess,
     intent: Intent,
 ) -> Result<Found, AttachError> {
     let managed = Managed::of(state);
@@ -338,9 +359,9 @@ fn without_agents(
     source: &MachineSearch,
     document: &Value,
     managed: &Managed,
-    operator: &Operator,
+    operator: &OperatorAccess,
     intent: Intent,
-) -> Result<Attachment, AttachError> {
+) -> Result<AwsClusterDescription, AttachError> {
     const HINT: &str = "give the state (`terraform show -json | rehearse ... --attach -`), or `--attach-tag KEY=VALUE`";
     let name = match (&source.description, &source.tag) {
         (Some(description), None) if managed.is_empty() => {
@@ -370,7 +391,7 @@ fn without_agents(
             "export AWS_REGION=eu-central-1",
         ));
     };
-    Ok(Attachment {
+    Ok(AwsClusterDescription {
         name,
         aws_region: region,
         nomad_version: String::new(),
@@ -384,9 +405,9 @@ fn without_agents(
 async fn candidates(
     managed: &Managed,
     tag: Option<&(String, String)>,
-    aws: &Aws,
+    aws: &AwsClient,
     intent: Intent,
-) -> Result<Vec<Instance>, AttachError> {
+) -> Result<Vec<Ec2Instance>, AttachError> {
     let ids: Vec<&str> = managed.instances.iter().map(String::as_str).collect();
     let mut machines = aws.existing_instances(&ids).await?;
     for group in &managed.groups {
@@ -415,7 +436,7 @@ async fn candidates(
     Ok(machines)
 }
 
-fn attached_agents(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent> {
+fn attached_agents(roster: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
     let mut agents = Vec::new();
     for agent in &roster.agents {
         let instance_id = agent.host().id;
@@ -433,7 +454,7 @@ fn attached_agents(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent>
 }
 
 /// Returns the machines that the roster lacks. They count as clients until Nomad says otherwise.
-fn unlisted(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent> {
+fn unlisted(roster: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
     let listed = roster.machine_ids();
     let others = machines
         .iter()
@@ -451,17 +472,17 @@ fn unlisted(roster: &Roster, machines: &[Instance]) -> Vec<AttachedAgent> {
 
 /// Asks Nomad for its agents, and matches them with these machines.
 async fn survey(
-    attachment: &Attachment,
-    machines: &[Instance],
-    folder: &Folder,
+    attachment: &AwsClusterDescription,
+    machines: &[Ec2Instance],
+    folder: &LiveClusterFolder,
     ssh: &Arc<Ssh>,
-    operator: &Operator,
-) -> Result<Survey, AttachError> {
-    let mut keys = Keys::read(&attachment.access, &operator.variables)?;
+    operator: &OperatorAccess,
+) -> Result<DiscoveredCluster, AttachError> {
+    let mut keys = ApiCredentials::read(&attachment.access, &operator.variables)?;
     let (api, entrance) = enter(machines, &keys, Some(ssh), Intent::Change).await?;
     let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
     roster.match_with(machines)?;
-    Ok(Survey {
+    Ok(DiscoveredCluster {
         name: attachment.name.clone(),
         api,
         folder: folder.clone(),

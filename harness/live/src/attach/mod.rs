@@ -1,7 +1,7 @@
 //! Attaches to anybody's cluster. Nothing here changes it.
 //!
-//! [`Attached`] finds the machines on AWS, if there are any. A [`Survey`] asks Nomad for its agents, and matches them
-//! with the machines. A [`Live`] cluster has a way to each agent, and runs scenarios. A [`ReadableCluster`] is found by
+//! [`AttachedMachines`] finds the machines on AWS, if there are any. A [`DiscoveredCluster`] asks Nomad for its agents, and matches them
+//! with the machines. A [`AttachedCluster`] cluster has a way to each agent, and runs scenarios. A [`ReadableCluster`] is found by
 //! the same steps, for an inventory.
 
 mod agents;
@@ -26,37 +26,37 @@ use std::sync::Arc;
 
 use reqwest::Url;
 
-use self::agents::Roster;
+use self::agents::LiveAgents;
 pub use self::error::AttachError;
-pub use self::folder::Folder;
+pub use self::folder::LiveClusterFolder;
 use self::intent::Intent;
-pub use self::keys::Keys;
-pub use self::machines::{Attached, Description, MachineSearch};
+pub use self::keys::ApiCredentials;
+pub use self::machines::{AttachedMachines, MachineSearch, TerraformDescription};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
 pub use self::readable::ReadableCluster;
 use self::route::Route;
-pub(crate) use self::ssh::{Host, Ssh};
-use crate::aws::{Aws, AwsError, Instance, Patience};
-pub use crate::cluster::abilities::{Abilities, Group};
+pub(crate) use self::ssh::{Ssh, SshHost};
+use crate::aws::{AwsClient, AwsError, AwsRetryPolicy, Ec2Instance};
+pub use crate::cluster::abilities::{AutoscalingGroup, MachineCapabilities};
 use rehearse_nomad::client::{Api, ReadOnlyApi};
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::target::{EngineInfo, Target};
 
-use crate::cluster::{Access, Journal, LiveCluster, Machines};
+use crate::cluster::{ApiCredentialFiles, LiveCluster, LiveMachines, MachineJournal};
 
 /// What the user's machine has for reaching a cluster.
 #[derive(Clone)]
-pub struct Operator {
+pub struct OperatorAccess {
     pub environment: Environment,
-    /// See [`Keys::variables_of`].
+    /// See [`ApiCredentials::variables_of`].
     pub variables: BTreeMap<String, String>,
     /// Replaces `~/.ssh/config`.
     pub ssh_config: Option<PathBuf>,
 }
 
-impl Operator {
-    fn aws(&self, region: &str) -> Result<Aws, AwsError> {
-        Aws::new(&self.environment.aws, region, Patience::default())
+impl OperatorAccess {
+    fn aws(&self, region: &str) -> Result<AwsClient, AwsError> {
+        AwsClient::new(&self.environment.aws, region, AwsRetryPolicy::default())
     }
 
     /// For outputs that say where the cluster is. The variables may be left over from another one.
@@ -67,7 +67,7 @@ impl Operator {
         operator
     }
 
-    fn ssh(&self, folder: &Folder) -> Result<Arc<Ssh>, AttachError> {
+    fn ssh(&self, folder: &LiveClusterFolder) -> Result<Arc<Ssh>, AttachError> {
         self.check_ssh_config()?;
         folder.create()?;
         Ok(Arc::new(Ssh::new(self, Some(folder))))
@@ -93,23 +93,23 @@ impl Operator {
 }
 
 /// The agents of a cluster, and one address of its API.
-pub struct Survey {
+pub struct DiscoveredCluster {
     pub name: String,
     pub api: Api,
-    pub folder: Folder,
+    pub folder: LiveClusterFolder,
     /// `None` if only Nomad was asked.
-    machines: Option<Vec<Instance>>,
-    roster: Roster,
-    keys: Keys,
+    machines: Option<Vec<Ec2Instance>>,
+    roster: LiveAgents,
+    keys: ApiCredentials,
     ssh: Arc<Ssh>,
     /// Keeps the tunnel open, if `api` needs one.
     _entrance: Option<Route>,
 }
 
-impl Survey {
+impl DiscoveredCluster {
     /// Asks the cluster at `NOMAD_ADDR`. While it has changes to undo, its agents keep the names in the journal.
-    pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
-        let mut keys = Keys::read(&Access::default(), &operator.variables)?;
+    pub async fn of_address(operator: &OperatorAccess) -> Result<Self, AttachError> {
+        let mut keys = ApiCredentials::read(&ApiCredentialFiles::default(), &operator.variables)?;
         let (api, name) = by_address(&keys, Intent::Change)?;
         let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
         let ids = roster.machine_ids();
@@ -117,7 +117,7 @@ impl Survey {
             .first()
             .map_or("", String::as_str)
             .replace(|c: char| !c.is_ascii_alphanumeric(), "-");
-        let folder = Folder::of_machines(
+        let folder = LiveClusterFolder::of_machines(
             &ids,
             operator.environment.state_root.join(".nomad").join(first),
         );
@@ -181,9 +181,9 @@ impl Survey {
             .map_or_else(|| self.namespace().to_owned(), |record| record.namespace))
     }
 
-    /// Keeps other processes from changing the cluster, until the value is dropped. [`Machines`] does the same.
-    pub fn lock(&self) -> Result<Journal, AttachError> {
-        Ok(Journal::open(&self.folder.machine_journal())?)
+    /// Keeps other processes from changing the cluster, until the value is dropped. [`LiveMachines`] does the same.
+    pub fn lock(&self) -> Result<MachineJournal, AttachError> {
+        Ok(MachineJournal::open(&self.folder.machine_journal())?)
     }
 
     /// Refuses an agent that the last dry run did not list under this name.
@@ -204,12 +204,12 @@ impl Survey {
 }
 
 /// Returns the value of `--target`.
-fn kind(machines: Option<&[Instance]>) -> &'static str {
+fn kind(machines: Option<&[Ec2Instance]>) -> &'static str {
     if machines.is_some() { "aws" } else { "nomad" }
 }
 
 /// Returns a client for `NOMAD_ADDR`, and its host.
-fn by_address(keys: &Keys, intent: Intent) -> Result<(Api, String), AttachError> {
+fn by_address(keys: &ApiCredentials, intent: Intent) -> Result<(Api, String), AttachError> {
     let url = keys.url()?;
     if url.as_ref().and_then(Url::password).is_some() {
         let problem = "`NOMAD_ADDR` contains a password, which would appear in reports";
@@ -223,8 +223,12 @@ fn by_address(keys: &Keys, intent: Intent) -> Result<(Api, String), AttachError>
     Ok((keys.api()?, host.to_owned()))
 }
 
-async fn ask(api: &ReadOnlyApi, keys: &mut Keys, intent: Intent) -> Result<Roster, AttachError> {
-    let mut roster = Roster::ask(api, intent).await?;
+async fn ask(
+    api: &ReadOnlyApi,
+    keys: &mut ApiCredentials,
+    intent: Intent,
+) -> Result<LiveAgents, AttachError> {
+    let mut roster = LiveAgents::ask(api, intent).await?;
     let agent: serde_json::Value = api
         .get("agent/self")
         .await
@@ -247,12 +251,12 @@ async fn ask(api: &ReadOnlyApi, keys: &mut Keys, intent: Intent) -> Result<Roste
 }
 
 /// A live cluster that runs scenarios. No other process can change it meanwhile.
-pub enum Live {
+pub enum AttachedCluster {
     Aws(Box<LiveCluster>),
-    Nomad(Box<NomadCluster>, Journal),
+    Nomad(Box<NomadCluster>, MachineJournal),
 }
 
-impl Live {
+impl AttachedCluster {
     pub fn target(&self) -> &dyn Target {
         match self {
             Self::Aws(cluster) => cluster.as_ref(),
@@ -274,7 +278,7 @@ impl Live {
         }
     }
 
-    pub fn machines(&self) -> Option<&Machines> {
+    pub fn machines(&self) -> Option<&LiveMachines> {
         match self {
             Self::Aws(cluster) => Some(cluster.machines()),
             Self::Nomad(..) => None,
@@ -282,7 +286,7 @@ impl Live {
     }
 
     /// Returns what works on the machines, if there are any.
-    pub fn abilities(&self) -> Option<&Abilities> {
+    pub fn abilities(&self) -> Option<&MachineCapabilities> {
         match self {
             Self::Aws(cluster) => Some(&cluster.abilities),
             Self::Nomad(..) => None,

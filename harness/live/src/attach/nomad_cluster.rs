@@ -7,7 +7,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use futures::future::join_all;
 use rehearse_nomad::client::{Api, LiveAgent};
-use rehearse_nomad::finding::{Finding, Kind, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{
@@ -15,12 +15,12 @@ use rehearse_nomad::target::{
 };
 use serde_json::Value;
 
-use super::agents::{Agent, Roster};
+use super::agents::{LiveAgentInfo, LiveAgents};
 use super::route::Route;
 use super::sample::{PYTHON, SampleClients, needs_built_in_program, spread_over_nodes};
-use super::{AttachError, Keys, Ssh, Survey};
-use crate::aws::{Instance, InstanceState};
-use crate::cluster::{AccessError, Attachment, Discovery, Waits, failed};
+use super::{ApiCredentials, AttachError, DiscoveredCluster, Ssh};
+use crate::aws::{Ec2Instance, InstanceState};
+use crate::cluster::{AccessError, AwsClusterDescription, AwsTimeouts, MachineDiscovery, failed};
 
 /// Built-in scenarios expect their jobs on this many clients.
 const SAMPLE_CLIENTS: usize = 3;
@@ -38,13 +38,13 @@ pub struct TaskPorts {
 pub struct NomadCluster {
     name: String,
     engine: EngineInfo,
-    roster: Roster,
+    roster: LiveAgents,
     agents: Vec<AgentInfo>,
     pub(super) routes: BTreeMap<AgentName, Route>,
     /// The agents' names by the IDs of their nodes; `None` if Nomad was not asked.
     node_names: Option<Arc<BTreeMap<String, AgentName>>>,
     namespace: String,
-    keys: Keys,
+    keys: ApiCredentials,
     ssh: Arc<Ssh>,
     journal: Option<PathBuf>,
     sample_clients: usize,
@@ -59,7 +59,12 @@ pub struct NomadCluster {
 }
 
 impl NomadCluster {
-    fn new(name: &str, kind: &str, roster: Roster, keys: Keys) -> Result<Self, AccessError> {
+    fn new(
+        name: &str,
+        kind: &str,
+        roster: LiveAgents,
+        keys: ApiCredentials,
+    ) -> Result<Self, AccessError> {
         let mut routes = BTreeMap::new();
         for agent in &roster.agents {
             routes.insert(
@@ -88,17 +93,18 @@ impl NomadCluster {
 
     /// Returns the cluster that the outputs of `terraform/` describe, without asking Nomad.
     pub(crate) fn assumed(
-        attachment: &Attachment,
-        discovery: &Discovery,
+        attachment: &AwsClusterDescription,
+        discovery: &MachineDiscovery,
     ) -> Result<Self, AccessError> {
-        let keys = Keys::read(&attachment.access, &BTreeMap::new())?;
+        let keys = ApiCredentials::read(&attachment.access, &BTreeMap::new())?;
         let region = attachment.access.tls_server_name.split('.').nth(1);
-        let mut roster = Roster {
+        let mut roster = LiveAgents {
             region: region.unwrap_or("global").to_owned(),
-            ..Roster::default()
+            ..LiveAgents::default()
         };
         for attached in &attachment.agents {
-            let mut agent = Agent::new(attached.name.as_str(), attached.role, attached.private_ip);
+            let mut agent =
+                LiveAgentInfo::new(attached.name.as_str(), attached.role, attached.private_ip);
             agent.runs_on(running_machine(discovery, &attached.name)?);
             agent.version.clone_from(&attachment.nomad_version);
             roster.agents.push(agent);
@@ -107,8 +113,11 @@ impl NomadCluster {
     }
 
     /// Finds the way to each agent. `NOMAD_ADDR` stands for the servers that cannot be reached themselves.
-    pub(super) async fn connect(survey: &Survey, namespace: &str) -> Result<Self, AttachError> {
-        let Survey {
+    pub(super) async fn connect(
+        survey: &DiscoveredCluster,
+        namespace: &str,
+    ) -> Result<Self, AttachError> {
+        let DiscoveredCluster {
             roster, keys, ssh, ..
         } = survey;
         let mut cluster = Self::new(&survey.name, survey.kind(), roster.clone(), keys.clone())?;
@@ -290,8 +299,8 @@ impl NomadCluster {
     pub(crate) async fn reconnect(
         &self,
         agent: &AgentName,
-        machine: &Instance,
-        waits: &Waits,
+        machine: &Ec2Instance,
+        waits: &AwsTimeouts,
     ) -> Result<(), PollError> {
         let what = format!("the API of `{agent}` responds");
         let interval = waits.interval.min(std::time::Duration::from_millis(250));
@@ -303,9 +312,9 @@ impl NomadCluster {
 }
 
 pub(super) fn running_machine<'d>(
-    discovery: &'d Discovery,
+    discovery: &'d MachineDiscovery,
     agent: &AgentName,
-) -> Result<&'d Instance, AccessError> {
+) -> Result<&'d Ec2Instance, AccessError> {
     match discovery.instance(agent) {
         Some(machine) if machine.state == InstanceState::Running => Ok(machine),
         machine => Err(AccessError::NoAddress {
@@ -317,7 +326,7 @@ pub(super) fn running_machine<'d>(
 
 /// Returns the first agents that have a node. Those that are `spared` come last, and otherwise servers do.
 fn first_clients<'r>(
-    roster: &'r Roster,
+    roster: &'r LiveAgents,
     count: usize,
     spared: &BTreeSet<AgentName>,
 ) -> SampleClients<'r> {
@@ -331,7 +340,7 @@ fn first_clients<'r>(
     SampleClients(agents)
 }
 
-fn agent_infos(roster: &Roster, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
+fn agent_infos(roster: &LiveAgents, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
     let usual_arch = roster.usual_arch();
     let infos = roster.agents.iter().map(|agent| AgentInfo {
         name: agent.name.clone(),
@@ -390,7 +399,7 @@ impl Target for NomadCluster {
         to_notes(&self.findings())
     }
 
-    fn findings(&self) -> Vec<Finding> {
+    fn findings(&self) -> Vec<RunFinding> {
         let mut notes = Vec::new();
         let mut by_version = BTreeMap::<&str, Vec<&str>>::new();
         for agent in &self.roster.agents {
@@ -413,8 +422,8 @@ impl Target for NomadCluster {
                 "`{server}` cannot be reached from here, so another agent responded in its place"
             ));
         }
-        let mut findings = Vec::from_iter(notes.iter().map(|note| Kind::Note.with(note)));
-        findings.extend(self.roster.agents.iter().filter_map(Agent::finding));
+        let mut findings = Vec::from_iter(notes.iter().map(|note| RunFindingKind::Note.with(note)));
+        findings.extend(self.roster.agents.iter().filter_map(LiveAgentInfo::finding));
         findings
     }
 

@@ -7,20 +7,21 @@ use std::time::Duration;
 use async_trait::async_trait;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ApiError, ReadOnlyApi};
-use rehearse_nomad::readable::{ListedAgent, NodeId, Outline, Readable};
+use rehearse_nomad::readable::{ClusterOutline, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, Arch};
 use serde_json::Value;
 
-use super::agents::{Agent, Names, Roster};
+use super::agents::{LiveAgentInfo, LiveAgents, Names};
 use super::entrance::enter;
 use super::machines::{Described, search};
 use super::route::Route;
 use super::{
-    AttachError, Intent, Keys, MachineSearch, NomadCluster, Operator, Ssh, Survey, ask, by_address,
+    ApiCredentials, AttachError, DiscoveredCluster, Intent, MachineSearch, NomadCluster,
+    OperatorAccess, Ssh, ask, by_address,
 };
-use crate::aws::Instance;
-use crate::cluster::Access;
+use crate::aws::Ec2Instance;
+use crate::cluster::ApiCredentialFiles;
 use crate::cluster::discovery::{instances, mismatch};
 
 /// For all addresses, ports and names of one agent together.
@@ -29,11 +30,11 @@ const FOUND_WITHIN: Duration = Duration::from_secs(15);
 const LOGINS_MAX: usize = Intent::Change.nodes_max();
 
 pub struct ReadableCluster {
-    outline: Outline,
+    outline: ClusterOutline,
     /// Its agents are in the order of the outline's.
-    roster: Roster,
+    roster: LiveAgents,
     api: ReadOnlyApi,
-    keys: Keys,
+    keys: ApiCredentials,
     /// The ways that a run has already tried.
     tried: BTreeMap<AgentName, Result<ReadOnlyApi, String>>,
     ssh: Option<Ssh>,
@@ -44,16 +45,19 @@ pub struct ReadableCluster {
 
 impl ReadableCluster {
     /// Lists the cluster at `NOMAD_ADDR`.
-    pub async fn of_address(operator: &Operator) -> Result<Self, AttachError> {
+    pub async fn of_address(operator: &OperatorAccess) -> Result<Self, AttachError> {
         let ssh = operator.ssh_for_reading()?;
-        let keys = Keys::read(&Access::default(), &operator.variables)?;
+        let keys = ApiCredentials::read(&ApiCredentialFiles::default(), &operator.variables)?;
         let (api, name) = by_address(&keys, Intent::Read)?;
         let cluster = Self::list(name, api.read_only(), keys, None, Names::new()).await?;
         Ok(Self { ssh, ..cluster })
     }
 
     /// Lists the cluster on these machines.
-    pub async fn on_aws(source: &MachineSearch, operator: &Operator) -> Result<Self, AttachError> {
+    pub async fn on_aws(
+        source: &MachineSearch,
+        operator: &OperatorAccess,
+    ) -> Result<Self, AttachError> {
         let ssh = operator.ssh_for_reading()?;
         let (attachment, machines, operator) = match source.described()? {
             Described::Outputs(attachment) => {
@@ -68,7 +72,7 @@ impl ReadableCluster {
                 (found.attachment, found.machines, operator.clone())
             }
         };
-        let keys = Keys::read(&attachment.access, &operator.variables)?;
+        let keys = ApiCredentials::read(&attachment.access, &operator.variables)?;
         let (api, entrance) = enter(&machines, &keys, ssh.as_ref(), Intent::Read).await?;
         let agents = attachment.agents.into_iter();
         let names = agents
@@ -90,7 +94,10 @@ impl ReadableCluster {
     }
 
     /// Lists the cluster of a run, with the run's names. It does not log in to the machines that the run leaves alone.
-    pub async fn of_run(survey: &Survey, nomad: &NomadCluster) -> Result<Self, AttachError> {
+    pub async fn of_run(
+        survey: &DiscoveredCluster,
+        nomad: &NomadCluster,
+    ) -> Result<Self, AttachError> {
         let mut cluster = Self::list(
             survey.name.clone(),
             survey.api.read_only(),
@@ -108,8 +115,8 @@ impl ReadableCluster {
     async fn list(
         name: String,
         api: ReadOnlyApi,
-        mut keys: Keys,
-        machines: Option<&[Instance]>,
+        mut keys: ApiCredentials,
+        machines: Option<&[Ec2Instance]>,
         names: Names,
     ) -> Result<Self, AttachError> {
         let mut roster = ask(&api, &mut keys, Intent::Read).await?;
@@ -125,12 +132,16 @@ impl ReadableCluster {
         secrets.add(keys.variable("NOMAD_TOKEN").unwrap_or_default());
         let (agents, usual_arch) = (roster.agents.iter(), roster.usual_arch());
         Ok(Self {
-            outline: Outline {
+            outline: ClusterOutline {
                 name,
                 engine: roster.engine(super::kind(machines)),
                 agents: agents.map(|agent| listed(agent, usual_arch)).collect(),
                 down,
-                findings: roster.agents.iter().filter_map(Agent::finding).collect(),
+                findings: roster
+                    .agents
+                    .iter()
+                    .filter_map(LiveAgentInfo::finding)
+                    .collect(),
                 secrets,
             },
             roster,
@@ -143,7 +154,7 @@ impl ReadableCluster {
         })
     }
 
-    async fn find_route(&self, agent: &Agent) -> Result<Route, String> {
+    async fn find_route(&self, agent: &LiveAgentInfo) -> Result<Route, String> {
         if let Some(why) = &agent.why_not_called {
             return Err(why.clone());
         }
@@ -163,7 +174,7 @@ impl ReadableCluster {
     }
 }
 
-fn listed(agent: &Agent, usual_arch: Arch) -> ListedAgent {
+fn listed(agent: &LiveAgentInfo, usual_arch: Arch) -> ListedAgent {
     ListedAgent {
         name: agent.name.clone(),
         role: agent.role,
@@ -178,8 +189,8 @@ fn listed(agent: &Agent, usual_arch: Arch) -> ListedAgent {
 }
 
 #[async_trait]
-impl Readable for ReadableCluster {
-    fn outline(&self) -> &Outline {
+impl ReadOnlyCluster for ReadableCluster {
+    fn outline(&self) -> &ClusterOutline {
         &self.outline
     }
 

@@ -9,16 +9,16 @@ use futures::future::join_all;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::types::AgentSelf;
 use rehearse_nomad::client::{Api, ApiError, ReadOnlyApi, SharedAddress};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use tokio::net::TcpStream;
 
-use super::Keys;
-use super::agents::{Agent, Roster};
+use super::ApiCredentials;
+use super::agents::{LiveAgentInfo, LiveAgents};
 use super::listing::peers;
-use super::ssh::{Host, Ssh, SshError};
+use super::ssh::{Ssh, SshError, SshHost};
 use super::tunnel::Tunnel;
-use crate::aws::Instance;
+use crate::aws::Ec2Instance;
 
 /// Security groups drop packets without an answer. This is enough for one packet to be sent again.
 const CONNECT_WITHIN: Duration = Duration::from_millis(2500);
@@ -30,7 +30,7 @@ pub(super) struct Route {
     pub(super) problem: Option<String>,
     /// The servers that the agent knows.
     pub(super) peers: BTreeSet<Ipv4Addr>,
-    agent: Agent,
+    agent: LiveAgentInfo,
     place: SharedAddress,
     /// The names that its certificate may have.
     names: Vec<String>,
@@ -43,7 +43,11 @@ pub(super) struct Route {
 
 impl Route {
     /// Returns the most likely way, without trying it.
-    pub(super) fn assumed(agent: &Agent, region: &str, keys: &Keys) -> Result<Self, ApiError> {
+    pub(super) fn assumed(
+        agent: &LiveAgentInfo,
+        region: &str,
+        keys: &ApiCredentials,
+    ) -> Result<Self, ApiError> {
         let ports = match agent.node.as_ref().and_then(|node| node.http_port) {
             Some(port) => vec![port],
             None => keys.server_ports(),
@@ -64,7 +68,11 @@ impl Route {
     }
 
     /// Tries the machine's own addresses. With a roster, the agent that answers must be the right one.
-    pub(super) async fn try_directly(&mut self, keys: &Keys, roster: Option<&Roster>) {
+    pub(super) async fn try_directly(
+        &mut self,
+        keys: &ApiCredentials,
+        roster: Option<&LiveAgents>,
+    ) {
         let mut problems = Vec::new();
         for ip in self
             .agent
@@ -96,7 +104,12 @@ impl Route {
     }
 
     /// Tries `ssh`, if the API was not reached yet.
-    pub(super) async fn try_through(&mut self, ssh: &Ssh, keys: &Keys, roster: Option<&Roster>) {
+    pub(super) async fn try_through(
+        &mut self,
+        ssh: &Ssh,
+        keys: &ApiCredentials,
+        roster: Option<&LiveAgents>,
+    ) {
         let Some(problem) = self.problem.clone() else {
             return;
         };
@@ -146,8 +159,8 @@ impl Route {
     async fn try_at(
         &mut self,
         address: SocketAddr,
-        keys: &Keys,
-        roster: Option<&Roster>,
+        keys: &ApiCredentials,
+        roster: Option<&LiveAgents>,
     ) -> Result<(), String> {
         let place = SharedAddress::new(address);
         let why = |error: ApiError| with_causes(&error);
@@ -169,7 +182,7 @@ impl Route {
     async fn greet(
         &self,
         place: &SharedAddress,
-        keys: &Keys,
+        keys: &ApiCredentials,
     ) -> Result<(Api, BTreeSet<Ipv4Addr>), ApiError> {
         let mut first_error = None;
         for name in &self.names {
@@ -233,26 +246,26 @@ impl Route {
     }
 
     /// Checks once whether an agent answers again. After a stop, its machine has another public address.
-    pub(super) async fn reconnect(&self, machine: &Instance, ssh: &Ssh) -> Look<()> {
+    pub(super) async fn reconnect(&self, machine: &Ec2Instance, ssh: &Ssh) -> PollOutcome<()> {
         let before = self.place.address();
         let is_private = before.ip() == self.agent.address || before.ip().is_loopback();
         if let Some(ip) = machine.public_ip.filter(|_| !is_private) {
             self.place.move_to((ip, before.port()).into());
         }
         if let Some(tunnel) = self.tunnel()
-            && let Err(error) = tunnel.connect(ssh, &Host::of(machine)).await
+            && let Err(error) = tunnel.connect(ssh, &SshHost::of(machine)).await
         {
-            return Look::NotYet(format!("`ssh` fails: {error}"));
+            return PollOutcome::NotYet(format!("`ssh` fails: {error}"));
         }
         if self.problem.is_some() {
-            return Look::Done(());
+            return PollOutcome::Done(());
         }
         match self.api.agent_self().await {
             Err(error) if error.is_retryable() || error.status().is_none() => {
-                Look::NotYet(error.to_string())
+                PollOutcome::NotYet(error.to_string())
             }
             // Any reply counts, even an error.
-            _ => Look::Done(()),
+            _ => PollOutcome::Done(()),
         }
     }
 }

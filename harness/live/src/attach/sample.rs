@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::BUILT_IN;
 use serde_json::{Value, json};
 
-use super::agents::{Agent, NodeFacts};
+use super::agents::{LiveAgentInfo, NodeFacts};
 use super::state::items;
 
 pub(super) const PYTHON: &str = "/usr/bin/python3";
@@ -20,7 +20,7 @@ const DEADLINE_PERCENT_FOR_EXEC: u64 = 250;
 const PRIORITY: u64 = 1;
 
 /// The clients on which sample jobs run.
-pub(super) struct SampleClients<'a>(pub(super) Vec<&'a Agent>);
+pub(super) struct SampleClients<'a>(pub(super) Vec<&'a LiveAgentInfo>);
 
 impl SampleClients<'_> {
     fn nodes(&self) -> impl Iterator<Item = &NodeFacts> {

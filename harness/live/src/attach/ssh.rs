@@ -10,8 +10,8 @@ use std::time::Duration;
 use rehearse_nomad::escape;
 use tokio::process::Command;
 
-use super::{Folder, Operator};
-use crate::aws::{Instance, Invocation};
+use super::{LiveClusterFolder, OperatorAccess};
+use crate::aws::{Ec2Instance, SsmInvocation};
 
 /// How long a login may take, also through a jump host.
 pub(super) const LOGIN_WITHIN: Duration = Duration::from_secs(30);
@@ -32,14 +32,14 @@ const AS_ROOT: &str = r#"[ "$(id -u)" = 0 ] || exec sudo -n sh -c "$1"; exec sh 
 
 /// A machine.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Host {
+pub(crate) struct SshHost {
     /// An ID that stays when its addresses change.
     pub(super) id: String,
     /// The public one comes first.
     pub(super) addresses: Vec<Ipv4Addr>,
 }
 
-impl Host {
+impl SshHost {
     pub(super) fn new(id: &str, addresses: [Option<Ipv4Addr>; 2]) -> Self {
         let mut addresses: Vec<_> = addresses.into_iter().flatten().collect();
         addresses.dedup();
@@ -49,7 +49,7 @@ impl Host {
         }
     }
 
-    pub(crate) fn of(machine: &Instance) -> Self {
+    pub(crate) fn of(machine: &Ec2Instance) -> Self {
         Self::new(&machine.id, [machine.public_ip, machine.private_ip])
     }
 }
@@ -94,11 +94,11 @@ pub(crate) struct Ssh {
     config: Option<PathBuf>,
     /// Keeps the address by which the user's files know each machine. A stop gives it another one, but the same key.
     known_as_file: Option<PathBuf>,
-    logins: Mutex<BTreeMap<Host, Login>>,
+    logins: Mutex<BTreeMap<SshHost, Login>>,
 }
 
 impl Ssh {
-    pub(super) fn new(operator: &Operator, folder: Option<&Folder>) -> Self {
+    pub(super) fn new(operator: &OperatorAccess, folder: Option<&LiveClusterFolder>) -> Self {
         Self {
             program: operator.environment.find_program("ssh"),
             config: operator.ssh_config.clone(),
@@ -125,7 +125,7 @@ impl Ssh {
     }
 
     /// Finds the address of a machine at which the user can log in.
-    pub(crate) async fn login(&self, host: &Host) -> Result<Login, SshError> {
+    pub(crate) async fn login(&self, host: &SshHost) -> Result<Login, SshError> {
         if let Some(login) = self.logins().get(host) {
             return Ok(login.clone());
         }
@@ -197,7 +197,7 @@ impl Ssh {
         })
     }
 
-    fn logins(&self) -> MutexGuard<'_, BTreeMap<Host, Login>> {
+    fn logins(&self) -> MutexGuard<'_, BTreeMap<SshHost, Login>> {
         self.logins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -209,7 +209,7 @@ impl Ssh {
         serde_json::from_str(&text).unwrap_or_default()
     }
 
-    fn remember(&self, host: &Host, known_as: Ipv4Addr, login: Login) {
+    fn remember(&self, host: &SshHost, known_as: Ipv4Addr, login: Login) {
         let mut logins = self.logins();
         logins.insert(host.clone(), login);
         let mut all = self.known_as();
@@ -225,10 +225,10 @@ impl Ssh {
     /// Runs a script, and returns its result as Systems Manager would.
     pub(crate) async fn run_as_root(
         &self,
-        host: &Host,
+        host: &SshHost,
         script: &str,
         within: Duration,
-    ) -> Result<Invocation, SshError> {
+    ) -> Result<SsmInvocation, SshError> {
         let login = self.login(host).await?;
         let remote = format!(
             "sh -c {} sh {}",
@@ -236,7 +236,7 @@ impl Ssh {
             escape::shell(script)
         );
         let ended = output(self.command()?.args(&login.arguments).arg(remote), within).await?;
-        Ok(Invocation {
+        Ok(SsmInvocation {
             status: if ended.status.success() {
                 "Success"
             } else {

@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use tokio::task::JoinSet;
 
 use super::sample::PYTHON;
-use super::ssh::{Host, LOGIN_WITHIN, Ssh, SshError};
+use super::ssh::{LOGIN_WITHIN, Ssh, SshError, SshHost};
 
 /// A connection to one machine. Both ends stop when this program does, because their input closes.
 pub(super) struct Tunnel {
@@ -29,7 +29,7 @@ pub(super) struct Tunnel {
 
 impl Tunnel {
     /// `name` is the machine's name in messages.
-    pub(super) async fn open(ssh: &Ssh, host: &Host, name: &str) -> Result<Self, SshError> {
+    pub(super) async fn open(ssh: &Ssh, host: &SshHost, name: &str) -> Result<Self, SshError> {
         ssh.login(host).await?;
         let (near, reservation) = reserve_port()?;
         let secret = random_word();
@@ -46,7 +46,7 @@ impl Tunnel {
     }
 
     /// Starts `ssh`, unless it runs.
-    pub(super) async fn connect(&self, ssh: &Ssh, host: &Host) -> Result<(), SshError> {
+    pub(super) async fn connect(&self, ssh: &Ssh, host: &SshHost) -> Result<(), SshError> {
         let mut process = self.process.lock().await;
         if process.is_none() {
             let started = tokio::time::timeout(LOGIN_WITHIN, self.start(ssh, host)).await;
@@ -64,7 +64,7 @@ impl Tunnel {
         *self.process.lock().await = None;
     }
 
-    async fn start(&self, ssh: &Ssh, host: &Host) -> Result<Child, SshError> {
+    async fn start(&self, ssh: &Ssh, host: &SshHost) -> Result<Child, SshError> {
         let login = ssh.login(host).await?;
         let far = format!("/tmp/rehearse-{}", random_word());
         let mut process = ssh

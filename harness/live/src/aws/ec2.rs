@@ -6,7 +6,7 @@ use std::net::Ipv4Addr;
 
 use roxmltree::Node;
 
-use super::{Aws, AwsError};
+use super::{AwsClient, AwsError};
 
 /// The tag that AWS gives to the machines of an autoscaling group.
 pub(crate) const GROUP_TAG: &str = "aws:autoscaling:groupName";
@@ -50,7 +50,7 @@ impl fmt::Display for InstanceState {
 
 /// A machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Instance {
+pub struct Ec2Instance {
     /// `i-...`.
     pub id: String,
     pub state: InstanceState,
@@ -65,12 +65,12 @@ pub struct Instance {
     pub tags: BTreeMap<String, String>,
 }
 
-impl Aws {
+impl AwsClient {
     /// Returns these instances. If one does not exist, AWS returns an error.
     ///
     /// # Errors
     /// [`AwsError`].
-    pub async fn instances(&self, ids: &[String]) -> Result<Vec<Instance>, AwsError> {
+    pub async fn instances(&self, ids: &[String]) -> Result<Vec<Ec2Instance>, AwsError> {
         let wanted = numbered("InstanceId", ids.iter().map(String::as_str));
         self.describe(wanted).await
     }
@@ -83,12 +83,15 @@ impl Aws {
         &self,
         key: &str,
         value: &str,
-    ) -> Result<Vec<Instance>, AwsError> {
+    ) -> Result<Vec<Ec2Instance>, AwsError> {
         self.describe(filter(&format!("tag:{key}"), &[value])).await
     }
 
     /// Returns those of these instances that exist.
-    pub(crate) async fn existing_instances(&self, ids: &[&str]) -> Result<Vec<Instance>, AwsError> {
+    pub(crate) async fn existing_instances(
+        &self,
+        ids: &[&str],
+    ) -> Result<Vec<Ec2Instance>, AwsError> {
         /// The limit of AWS for the values of a filter.
         const IDS_MAX: usize = 200;
         let mut found = Vec::new();
@@ -112,7 +115,7 @@ impl Aws {
             .map(drop)
     }
 
-    /// Checks the permissions for [`Aws::tag_as_stopped`], without doing it.
+    /// Checks the permissions for [`AwsClient::tag_as_stopped`], without doing it.
     pub(crate) async fn may_tag(&self, ids: &[&str]) -> Result<(), AwsError> {
         self.dry_run(["DeleteTags", "CreateTags"], stopped_tag(ids, "true"))
             .await
@@ -153,7 +156,10 @@ impl Aws {
         Ok(())
     }
 
-    async fn describe(&self, parameters: Vec<(String, String)>) -> Result<Vec<Instance>, AwsError> {
+    async fn describe(
+        &self,
+        parameters: Vec<(String, String)>,
+    ) -> Result<Vec<Ec2Instance>, AwsError> {
         let mut found = Vec::new();
         let mut next = None;
         loop {
@@ -253,7 +259,7 @@ fn items<'a>(node: Node<'a, 'a>, set: &str) -> impl Iterator<Item = Node<'a, 'a>
 }
 
 /// Parses a page of instances, and the token of the next page.
-pub(super) fn read_instances(xml: &str) -> Result<(Vec<Instance>, Option<String>), AwsError> {
+pub(super) fn read_instances(xml: &str) -> Result<(Vec<Ec2Instance>, Option<String>), AwsError> {
     let unreadable = |reason: String| AwsError::unreadable("DescribeInstances", reason);
     let document =
         roxmltree::Document::parse(xml).map_err(|error| unreadable(error.to_string()))?;
@@ -274,7 +280,7 @@ pub(super) fn read_instances(xml: &str) -> Result<(Vec<Instance>, Option<String>
     Ok((found, more.map(str::to_owned)))
 }
 
-fn instance(item: Node<'_, '_>) -> Result<Instance, String> {
+fn instance(item: Node<'_, '_>) -> Result<Ec2Instance, String> {
     let id = text(item, "instanceId").to_owned();
     let word = child(item, "instanceState").map_or("", |state| text(state, "name"));
     let state = match word {
@@ -288,7 +294,7 @@ fn instance(item: Node<'_, '_>) -> Result<Instance, String> {
     };
     let tags = items(item, "tagSet")
         .map(|tag| (text(tag, "key").to_owned(), text(tag, "value").to_owned()));
-    Ok(Instance {
+    Ok(Ec2Instance {
         state,
         private_ip: text(item, "privateIpAddress").parse().ok(),
         public_ip: text(item, "ipAddress").parse().ok(),

@@ -3,7 +3,7 @@
 use super::Service;
 use super::credentials::CredentialsError;
 use super::ec2::text as child_text;
-use super::wire::Answer;
+use super::wire::AwsResponse;
 
 /// Why a call to AWS failed.
 #[derive(Debug, thiserror::Error)]
@@ -195,7 +195,7 @@ impl AwsError {
 }
 
 /// Returns the error code and message from a reply in any format.
-pub(super) fn code_and_message(answer: &Answer) -> (String, String) {
+pub(super) fn code_and_message(answer: &AwsResponse) -> (String, String) {
     from_json(&answer.text)
         .or_else(|| from_xml(&answer.text))
         .unwrap_or_else(|| {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::ec2::{filter, numbered, text};
-use super::{Aws, Service};
+use super::{AwsClient, Service};
 
 /// A private network may have a way to EC2, but none to autoscaling.
 const GROUPS_WITHIN: Duration = Duration::from_secs(10);
@@ -14,7 +14,7 @@ const GROUPS_MAX: usize = 50;
 /// One property of each thing, by its name. A thing is missing if AWS has not described it, e.g. for lack of a permission.
 type Properties = BTreeMap<String, String>;
 
-impl Aws {
+impl AwsClient {
     /// Returns whether one of these machines is a spot instance, or that could not be read.
     pub(crate) async fn may_have_spot_instance(&self, ids: &[&str]) -> bool {
         let wanted = numbered("InstanceId", ids.iter().copied());

@@ -24,15 +24,16 @@ use rehearse_nomad::environment::AwsEnvironment;
 use rehearse_nomad::poll;
 use rehearse_tools::cloud::sign;
 
+pub use crate::compat::in_aws::*;
 pub use credentials::{Credentials, CredentialsError};
+pub use ec2::{Ec2Instance, InstanceState};
 pub(crate) use ec2::{GROUP_TAG, STOPPED_TAG};
-pub use ec2::{Instance, InstanceState};
 pub use error::AwsError;
 pub(crate) use shared_files::region;
-pub use ssm::Invocation;
+pub use ssm::SsmInvocation;
 pub use sts::Caller;
 
-use wire::{Answer, Wire};
+use wire::{AwsResponse, Wire};
 
 /// A service of AWS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,7 +60,7 @@ impl Service {
 
 /// How many times a call is tried after temporary errors, and with which pauses.
 #[derive(Clone, Copy, Debug)]
-pub struct Patience {
+pub struct AwsRetryPolicy {
     /// The maximum number of attempts.
     pub attempts: u32,
     /// The first pause. Each further one is up to twice as long.
@@ -68,7 +69,7 @@ pub struct Patience {
     pub longest: Duration,
 }
 
-impl Default for Patience {
+impl Default for AwsRetryPolicy {
     /// AWS's own tools make 3 attempts, or more in their adaptive mode. EC2 allows new requests within
     /// seconds.
     fn default() -> Self {
@@ -97,17 +98,17 @@ fn domain(region: &str) -> &'static str {
 }
 
 /// A client for AWS in one region.
-pub struct Aws {
+pub struct AwsClient {
     wire: Wire,
     environment: AwsEnvironment,
     /// The addresses of services from the profile. The key `""` is for all others.
     configured: BTreeMap<String, String>,
     region: String,
-    patience: Patience,
+    patience: AwsRetryPolicy,
     credentials: tokio::sync::Mutex<Option<Credentials>>,
 }
 
-impl std::fmt::Debug for Aws {
+impl std::fmt::Debug for AwsClient {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Aws")
             .field("region", &self.region)
@@ -115,7 +116,7 @@ impl std::fmt::Debug for Aws {
     }
 }
 
-impl Aws {
+impl AwsClient {
     /// Creates a client. It does not connect yet.
     ///
     /// # Errors
@@ -123,7 +124,7 @@ impl Aws {
     pub fn new(
         environment: &AwsEnvironment,
         region: &str,
-        patience: Patience,
+        patience: AwsRetryPolicy,
     ) -> Result<Self, AwsError> {
         let attempts = environment.max_attempts.unwrap_or(patience.attempts);
         Ok(Self {
@@ -131,7 +132,7 @@ impl Aws {
             environment: environment.clone(),
             configured: shared_files::endpoints(environment),
             region: region.to_owned(),
-            patience: Patience {
+            patience: AwsRetryPolicy {
                 attempts,
                 ..patience
             },
@@ -236,7 +237,9 @@ impl Aws {
                 .post(&endpoint, name, &self.region, &credentials, headers, body)
                 .await;
             let error = match answered {
-                Ok(Answer { status, text }) if (200..300).contains(&status) => return Ok(text),
+                Ok(AwsResponse { status, text }) if (200..300).contains(&status) => {
+                    return Ok(text);
+                }
                 Ok(answer) => self.refusal(service, action, &answer, tries),
                 Err(reason) => AwsError::Unreachable {
                     action: action.to_owned(),
@@ -269,7 +272,13 @@ impl Aws {
         }
     }
 
-    fn refusal(&self, service: Service, action: &str, answer: &Answer, tries: u32) -> AwsError {
+    fn refusal(
+        &self,
+        service: Service,
+        action: &str,
+        answer: &AwsResponse,
+        tries: u32,
+    ) -> AwsError {
         let (code, message) = error::code_and_message(answer);
         AwsError::Refused {
             service,

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::{Aws, AwsError};
+use super::{AwsClient, AwsError};
 
 /// The only action that has another effect if it is sent twice.
 pub(super) const SEND_COMMAND: &str = "SendCommand";
 
 /// The state of a command on a machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Invocation {
+pub struct SsmInvocation {
     /// `Pending`, `InProgress`, `Success`, `Failed`, `TimedOut`, ...
     pub status: String,
     /// The exit code of the script; -1 while it is running.
@@ -22,7 +22,7 @@ pub struct Invocation {
     pub errors: String,
 }
 
-impl Invocation {
+impl SsmInvocation {
     /// Returns whether it has ended, successfully or not.
     #[must_use]
     pub fn is_over(&self) -> bool {
@@ -30,7 +30,7 @@ impl Invocation {
     }
 }
 
-impl Aws {
+impl AwsClient {
     /// Returns which of these machines Systems Manager can reach now.
     ///
     /// # Errors
@@ -85,7 +85,7 @@ impl Aws {
             .map(drop)
     }
 
-    /// Like [`Aws::send_command`], for up to 50 machines.
+    /// Like [`AwsClient::send_command`], for up to 50 machines.
     pub(crate) async fn send_to_all(
         &self,
         ids: &[&str],
@@ -116,7 +116,11 @@ impl Aws {
     ///
     /// # Errors
     /// [`AwsError`].
-    pub async fn command(&self, command: &str, id: &str) -> Result<Option<Invocation>, AwsError> {
+    pub async fn command(
+        &self,
+        command: &str,
+        id: &str,
+    ) -> Result<Option<SsmInvocation>, AwsError> {
         let body = json!({ "CommandId": command, "InstanceId": id });
         match self.json("GetCommandInvocation", &body).await {
             Ok(answer) => Ok(Some(invocation(&answer))),
@@ -126,9 +130,9 @@ impl Aws {
     }
 }
 
-fn invocation(answer: &Value) -> Invocation {
+fn invocation(answer: &Value) -> SsmInvocation {
     let text = |key: &str| answer[key].as_str().unwrap_or_default().to_owned();
-    Invocation {
+    SsmInvocation {
         status: text("Status"),
         code: answer["ResponseCode"].as_i64().unwrap_or(-1),
         output: text("StandardOutputContent"),

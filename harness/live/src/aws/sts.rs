@@ -1,6 +1,6 @@
 //! Identities.
 
-use super::{Aws, AwsError, Service};
+use super::{AwsClient, AwsError, Service};
 
 const ACTION: &str = "GetCallerIdentity";
 
@@ -13,7 +13,7 @@ pub struct Caller {
     pub arn: String,
 }
 
-impl Aws {
+impl AwsClient {
     /// Returns the identity to which the credentials belong. This needs no permission.
     ///
     /// # Errors

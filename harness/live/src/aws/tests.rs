@@ -34,7 +34,7 @@ async fn answer(
 }
 
 /// Starts a server that returns these replies one after the other. Returns a client for it.
-async fn fake_aws(answers: &[(u16, &str)]) -> (Aws, Shared) {
+async fn fake_aws(answers: &[(u16, &str)]) -> (AwsClient, Shared) {
     let script = Shared::default();
     let texts = answers
         .iter()
@@ -49,7 +49,7 @@ async fn fake_aws(answers: &[(u16, &str)]) -> (Aws, Shared) {
     (client(&format!("http://{address}")), script)
 }
 
-fn client(endpoint: &str) -> Aws {
+fn client(endpoint: &str) -> AwsClient {
     let environment = AwsEnvironment {
         access_key_id: Some("AKID".to_owned()),
         secret_access_key: Some("hush".to_owned()),
@@ -57,12 +57,12 @@ fn client(endpoint: &str) -> Aws {
         endpoint: Some(endpoint.to_owned()),
         ..AwsEnvironment::default()
     };
-    let patience = Patience {
+    let patience = AwsRetryPolicy {
         attempts: 4,
         pause: Duration::from_millis(1),
         longest: Duration::from_millis(2),
     };
-    Aws::new(&environment, "eu-central-1", patience).unwrap()
+    AwsClient::new(&environment, "eu-central-1", patience).unwrap()
 }
 
 fn refusal(code: &str, message: &str) -> String {
@@ -169,7 +169,7 @@ async fn expired_credentials_are_read_again() {
         endpoint: Some(fake.endpoint(Service::Ec2)),
         ..AwsEnvironment::default()
     };
-    let aws = Aws::new(&environment, "eu-central-1", Patience::default()).unwrap();
+    let aws = AwsClient::new(&environment, "eu-central-1", AwsRetryPolicy::default()).unwrap();
     aws.stop_instance("i-1").await.unwrap();
     write_credentials("new");
     aws.stop_instance("i-1").await.unwrap();

@@ -20,7 +20,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const REPLY_SIZE_MAX: usize = 32 << 20;
 
 /// A reply.
-pub(super) struct Answer {
+pub(super) struct AwsResponse {
     pub(super) status: u16,
     pub(super) text: String,
 }
@@ -70,7 +70,7 @@ impl Wire {
         credentials: &Credentials,
         headers: &[(&'static str, String)],
         body: &str,
-    ) -> Result<Answer, String> {
+    ) -> Result<AwsResponse, String> {
         let url: reqwest::Url = format!("{endpoint}/")
             .parse()
             .map_err(|error| format!("`{endpoint}` is not a valid address: {error}"))?;
@@ -109,7 +109,7 @@ impl Wire {
         method: &str,
         url: &str,
         headers: &[(&str, &str)],
-    ) -> Result<Answer, String> {
+    ) -> Result<AwsResponse, String> {
         let mut builder = match method {
             "PUT" => self.near.put(url),
             _ => self.near.get(url),
@@ -146,7 +146,7 @@ fn client_error(reason: impl std::fmt::Display) -> AwsError {
     }
 }
 
-async fn answer(request: reqwest::RequestBuilder) -> Result<Answer, String> {
+async fn answer(request: reqwest::RequestBuilder) -> Result<AwsResponse, String> {
     let mut response = request.send().await.map_err(|error| innermost(&error))?;
     let status = response.status().as_u16();
     let mut bytes = Vec::new();
@@ -159,7 +159,7 @@ async fn answer(request: reqwest::RequestBuilder) -> Result<Answer, String> {
             ));
         }
     }
-    Ok(Answer {
+    Ok(AwsResponse {
         status,
         text: String::from_utf8_lossy(&bytes).into_owned(),
     })

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Capability;
 
-use super::{Discovery, Machines, NEED_SSM, capabilities, scripts};
-use crate::aws::{GROUP_TAG, Instance};
+use super::{LiveMachines, MachineDiscovery, NEED_SSM, capabilities, scripts};
+use crate::aws::{Ec2Instance, GROUP_TAG};
 
 const NEED_SERVICE: [Capability; 3] = [Capability::Kill, Capability::Pause, Capability::KeepTasks];
 
 /// What can be done to the machines.
 #[derive(Default)]
-pub struct Abilities {
+pub struct MachineCapabilities {
     /// What works on at least one machine.
     pub(super) capabilities: BTreeSet<Capability>,
     /// For each capability of other live clusters, the agents that lack it here, and why.
@@ -28,20 +28,20 @@ pub struct Abilities {
     /// Whether a stopped machine is known to get the tag by which other computers heal it.
     pub may_tag: bool,
     /// The autoscaling group of each machine that has one.
-    pub groups: BTreeMap<AgentName, Group>,
+    pub groups: BTreeMap<AgentName, AutoscalingGroup>,
 }
 
 /// An autoscaling group.
-pub struct Group {
+pub struct AutoscalingGroup {
     /// Its name.
     pub name: String,
     /// Whether it replaces a machine that fails a load balancer's check, if that is known.
     pub follows_balancer: Option<bool>,
 }
 
-impl Abilities {
+impl MachineCapabilities {
     /// Returns what works if the machines are like those of `terraform/`.
-    pub(super) fn assumed(machines: &Machines, without_scripts: Option<String>) -> Self {
+    pub(super) fn assumed(machines: &LiveMachines, without_scripts: Option<String>) -> Self {
         let mut abilities = Self {
             capabilities: capabilities(without_scripts.is_none()),
             ..Self::default()
@@ -54,7 +54,7 @@ impl Abilities {
         abilities
     }
 
-    pub(super) async fn inspect(machines: &Machines, discovery: &Discovery) -> Self {
+    pub(super) async fn inspect(machines: &LiveMachines, discovery: &MachineDiscovery) -> Self {
         let mut abilities = Self::assumed(machines, None);
         abilities.capabilities.insert(Capability::KeepTasks);
         let agents = machines.attachment().agents.iter();
@@ -99,7 +99,7 @@ impl Abilities {
         self.why_machines_stay_on.is_none() || !self.has_service(agent)
     }
 
-    async fn ask_machines(&mut self, machines: &Machines, all: &[(&AgentName, &Instance)]) {
+    async fn ask_machines(&mut self, machines: &LiveMachines, all: &[(&AgentName, &Ec2Instance)]) {
         let mut failed = machines.shell().unreached.clone();
         let (agents, reached): (Vec<_>, Vec<_>) = all
             .iter()
@@ -143,7 +143,7 @@ impl Abilities {
         self.without_python = failed.is_empty().then_some(without_python);
     }
 
-    async fn ask_aws(&mut self, machines: &Machines, all: &[(&AgentName, &Instance)]) {
+    async fn ask_aws(&mut self, machines: &LiveMachines, all: &[(&AgentName, &Ec2Instance)]) {
         let (aws, ids) = (machines.aws(), machines.attachment().instance_ids());
         let groups = all
             .iter()
@@ -168,7 +168,7 @@ impl Abilities {
                 });
                 self.groups.insert(
                     agent.clone(),
-                    Group {
+                    AutoscalingGroup {
                         name,
                         follows_balancer,
                     },
@@ -176,16 +176,17 @@ impl Abilities {
             }
         }
         self.may_have_encrypted_volumes = !aws.has_only_plain_volumes(&ids).await;
-        self.why_machines_stay_on = if let Some(Group { name, .. }) = self.groups.values().next() {
-            Some(format!(
-                "the autoscaling group `{name}` would terminate a stopped machine"
-            ))
-        } else if aws.may_have_spot_instance(&ids).await {
-            Some("a spot instance may not start again".to_owned())
-        } else {
-            let refusal = aws.may_stop_and_start(&ids).await.err();
-            refusal.map(|error| error.to_string())
-        };
+        self.why_machines_stay_on =
+            if let Some(AutoscalingGroup { name, .. }) = self.groups.values().next() {
+                Some(format!(
+                    "the autoscaling group `{name}` would terminate a stopped machine"
+                ))
+            } else if aws.may_have_spot_instance(&ids).await {
+                Some("a spot instance may not start again".to_owned())
+            } else {
+                let refusal = aws.may_stop_and_start(&ids).await.err();
+                refusal.map(|error| error.to_string())
+            };
         self.may_tag = self.why_machines_stay_on.is_none() && aws.may_tag(&ids).await.is_ok();
     }
 

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 /// A cluster on AWS, as Terraform's outputs describe it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Attachment {
+pub struct AwsClusterDescription {
     /// Its name.
     pub name: String,
     /// The region of AWS.
@@ -24,7 +24,7 @@ pub struct Attachment {
     /// Its agents, servers first.
     pub agents: Vec<AttachedAgent>,
     /// The files for the access to Nomad.
-    pub access: Access,
+    pub access: ApiCredentialFiles,
 }
 
 /// An agent with its machine.
@@ -42,7 +42,7 @@ pub struct AttachedAgent {
 
 /// Files on this machine that are needed to access Nomad's API. What the outputs do not name is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Access {
+pub struct ApiCredentialFiles {
     /// The authority's certificate.
     pub ca_file: PathBuf,
     /// The operator's certificate.
@@ -98,12 +98,12 @@ impl AttachmentError {
 }
 
 #[derive(Deserialize)]
-struct Cluster {
+struct TerraformClusterOutput {
     name: String,
     aws_region: String,
     nomad_version: String,
     cluster_tag: Tag,
-    agents: BTreeMap<String, Agent>,
+    agents: BTreeMap<String, TerraformAgentOutput>,
 }
 
 #[derive(Deserialize)]
@@ -113,13 +113,13 @@ struct Tag {
 }
 
 #[derive(Deserialize)]
-struct Agent {
+struct TerraformAgentOutput {
     role: Role,
     instance_id: String,
     private_ip: Ipv4Addr,
 }
 
-impl Attachment {
+impl AwsClusterDescription {
     /// Parses the outputs. `from` is the name of the file for messages.
     ///
     /// # Errors
@@ -134,7 +134,7 @@ impl Attachment {
         }
         let mut problems = Vec::new();
         let cluster = &outputs["cluster"]["value"];
-        match Cluster::deserialize(cluster) {
+        match TerraformClusterOutput::deserialize(cluster) {
             Ok(cluster) => {
                 validate(&cluster, &mut problems);
                 if problems.is_empty() {
@@ -150,7 +150,7 @@ impl Attachment {
         })
     }
 
-    fn of(cluster: Cluster, access: Access) -> Self {
+    fn of(cluster: TerraformClusterOutput, access: ApiCredentialFiles) -> Self {
         let agents = cluster
             .agents
             .into_iter()
@@ -193,7 +193,7 @@ pub(crate) fn parse(text: &str, from: &str) -> Result<Value, AttachmentError> {
     })
 }
 
-fn validate(cluster: &Cluster, problems: &mut Vec<String>) {
+fn validate(cluster: &TerraformClusterOutput, problems: &mut Vec<String>) {
     if cluster.cluster_tag.key.is_empty() || cluster.cluster_tag.value.is_empty() {
         problems.push("output `cluster`: `cluster_tag` is empty".to_owned());
     }
@@ -230,9 +230,9 @@ pub(crate) fn outputs_in(document: &Value) -> &Value {
     }
 }
 
-pub(crate) fn access(outputs: &Value) -> Access {
+pub(crate) fn access(outputs: &Value) -> ApiCredentialFiles {
     let text = |name: &str| outputs[name]["value"].as_str().unwrap_or_default();
-    Access {
+    ApiCredentialFiles {
         ca_file: text("ca_file").into(),
         cert_file: text("cert_file").into(),
         key_file: text("key_file").into(),
@@ -294,7 +294,7 @@ pub(super) mod tests {
             json!({ "format_version": "1.0", "values": { "outputs": outputs } }),
         ];
         for format in formats {
-            let read = Attachment::read(&format.to_string(), "cluster.json").unwrap();
+            let read = AwsClusterDescription::read(&format.to_string(), "cluster.json").unwrap();
             let names: Vec<_> = read
                 .agents
                 .iter()
@@ -312,14 +312,14 @@ pub(super) mod tests {
             r#"{"version":4,"outputs":{}}"#,
             r#"{"format_version":"1.0"}"#,
         ] {
-            let error = Attachment::read(empty, "f").unwrap_err();
+            let error = AwsClusterDescription::read(empty, "f").unwrap_err();
             assert!(matches!(error, AttachmentError::Empty { .. }), "{error}");
         }
-        let error = Attachment::read("resource {", "f").unwrap_err();
+        let error = AwsClusterDescription::read("resource {", "f").unwrap_err();
         assert!(matches!(error, AttachmentError::NotJson { .. }));
         let mut wrong = outputs(&["i-1".into(), "i-1".into(), "srv; rm -rf".into()]);
         wrong["cluster"]["value"]["cluster_tag"]["key"] = "".into();
-        let error = Attachment::read(&wrong.to_string(), "f")
+        let error = AwsClusterDescription::read(&wrong.to_string(), "f")
             .unwrap_err()
             .to_string();
         for problem in [
@@ -329,7 +329,7 @@ pub(super) mod tests {
         ] {
             assert!(error.contains(problem), "{error}");
         }
-        let error = Attachment::read(r#"{"vpc":{"value":"v"}}"#, "f")
+        let error = AwsClusterDescription::read(r#"{"vpc":{"value":"v"}}"#, "f")
             .unwrap_err()
             .to_string();
         assert!(error.contains("no output `cluster`"), "{error}");

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 
-use crate::aws::{AwsError, Instance};
+use crate::aws::{AwsError, Ec2Instance};
 
 /// How long an answer is reused. One request returns all machines.
 const CACHE_TIME: Duration = Duration::from_secs(2);
 
-type ById = BTreeMap<String, Instance>;
-type Answer = Result<Arc<ById>, Arc<AwsError>>;
+type ById = BTreeMap<String, Ec2Instance>;
+type DescribeInstancesResult = Result<Arc<ById>, Arc<AwsError>>;
 
 #[derive(Default)]
 pub(super) struct Descriptions(Mutex<Cache>);
@@ -25,12 +25,12 @@ pub(super) struct Descriptions(Mutex<Cache>);
 struct Cache {
     /// How often a machine was changed.
     changes: u64,
-    newest: Option<(Instant, Shared<BoxFuture<'static, Answer>>)>,
+    newest: Option<(Instant, Shared<BoxFuture<'static, DescribeInstancesResult>>)>,
 }
 
 impl Descriptions {
     /// Returns an answer to a request that was sent after the last [`Self::clear`].
-    pub(super) async fn get<F>(&self, request: impl Fn() -> F) -> Answer
+    pub(super) async fn get<F>(&self, request: impl Fn() -> F) -> DescribeInstancesResult
     where
         F: Future<Output = Result<ById, AwsError>> + Send + 'static,
     {

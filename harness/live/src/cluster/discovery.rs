@@ -7,8 +7,8 @@ use rehearse_nomad::escape;
 use rehearse_nomad::spec::AgentName;
 use serde::Serialize;
 
-use super::attachment::{AttachedAgent, Attachment};
-use crate::aws::{Aws, AwsError, GROUP_TAG, Instance};
+use super::attachment::{AttachedAgent, AwsClusterDescription};
+use crate::aws::{AwsClient, AwsError, Ec2Instance, GROUP_TAG};
 
 /// Tags whose values describe the purpose of a machine.
 const PURPOSE_TAGS: &[&str] = &[
@@ -29,14 +29,14 @@ pub struct Seen {
     /// The agent in the outputs.
     pub agent: AttachedAgent,
     /// The machine; `None` if AWS has none with this ID.
-    pub instance: Option<Instance>,
+    pub instance: Option<Ec2Instance>,
     /// Why the machine must not be changed; `None` if it may be.
     pub refusal: Option<String>,
 }
 
 /// The result.
 #[derive(Clone, Debug)]
-pub struct Discovery {
+pub struct MachineDiscovery {
     /// The account ID.
     pub account: String,
     /// The identity that is used.
@@ -71,7 +71,10 @@ impl Refused {
 ///
 /// # Errors
 /// The error of AWS.
-pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, AwsError> {
+pub async fn discover(
+    attachment: &AwsClusterDescription,
+    aws: &AwsClient,
+) -> Result<MachineDiscovery, AwsError> {
     let caller = aws.caller().await?;
     let mut found = instances(attachment, aws).await?;
     for agent in &attachment.agents {
@@ -106,7 +109,7 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
         .reached_by_ssm(&ids)
         .await
         .map_err(|error| error.to_string());
-    Ok(Discovery {
+    Ok(MachineDiscovery {
         account: caller.account,
         caller: caller.arn,
         seen,
@@ -116,9 +119,9 @@ pub async fn discover(attachment: &Attachment, aws: &Aws) -> Result<Discovery, A
 
 /// Returns the machines with the cluster's tag by their IDs, or those of its agents if it has no tag.
 pub(crate) async fn instances(
-    attachment: &Attachment,
-    aws: &Aws,
-) -> Result<BTreeMap<String, Instance>, AwsError> {
+    attachment: &AwsClusterDescription,
+    aws: &AwsClient,
+) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
     let (key, value) = &attachment.tag;
     let found = if key.is_empty() {
         aws.existing_instances(&attachment.instance_ids()).await?
@@ -128,13 +131,16 @@ pub(crate) async fn instances(
     Ok(by_id(found).collect())
 }
 
-fn by_id(machines: Vec<Instance>) -> impl Iterator<Item = (String, Instance)> {
+fn by_id(machines: Vec<Ec2Instance>) -> impl Iterator<Item = (String, Ec2Instance)> {
     let machines = machines.into_iter();
     machines.map(|machine| (machine.id.clone(), machine))
 }
 
 /// Returns why a machine must not be changed; `None` if it may be.
-pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<String> {
+pub(super) fn refusal(
+    instance: &Ec2Instance,
+    attachment: &AwsClusterDescription,
+) -> Option<String> {
     if let Some(why) = mismatch(instance, attachment) {
         return Some(why);
     }
@@ -149,7 +155,10 @@ pub(super) fn refusal(instance: &Instance, attachment: &Attachment) -> Option<St
 }
 
 /// Returns why a machine is not one that the outputs describe; `None` if it is.
-pub(crate) fn mismatch(instance: &Instance, attachment: &Attachment) -> Option<String> {
+pub(crate) fn mismatch(
+    instance: &Ec2Instance,
+    attachment: &AwsClusterDescription,
+) -> Option<String> {
     let (key, value) = &attachment.tag;
     let id = &instance.id;
     let Some(expected) = attachment
@@ -229,7 +238,7 @@ fn words(text: &str) -> Vec<String> {
     spaced.split_whitespace().map(str::to_lowercase).collect()
 }
 
-impl Discovery {
+impl MachineDiscovery {
     /// Returns the reasons why machines must not be changed.
     #[must_use]
     pub fn refusals(&self) -> Vec<String> {
@@ -249,7 +258,7 @@ impl Discovery {
 
     /// Returns the machine of an agent, if it may be changed.
     #[must_use]
-    pub fn instance(&self, agent: &AgentName) -> Option<&Instance> {
+    pub fn instance(&self, agent: &AgentName) -> Option<&Ec2Instance> {
         let seen = self.seen.iter().find(|seen| seen.agent.name == *agent)?;
         seen.instance.as_ref().filter(|_| seen.refusal.is_none())
     }
@@ -276,7 +285,7 @@ impl Discovery {
 
     /// Returns a text for users.
     #[must_use]
-    pub fn text(&self, attachment: &Attachment) -> String {
+    pub fn text(&self, attachment: &AwsClusterDescription) -> String {
         self.text_with(
             attachment,
             self.without_ssm().map_or(Ok("Systems Manager"), Err),
@@ -286,7 +295,7 @@ impl Discovery {
     /// `scripts` is what runs scripts on the machines, or why nothing can.
     pub(crate) fn text_with(
         &self,
-        attachment: &Attachment,
+        attachment: &AwsClusterDescription,
         scripts: Result<&str, String>,
     ) -> String {
         let (key, value) = &attachment.tag;
@@ -402,8 +411,8 @@ mod tests {
     fn only_machines_of_the_outputs_with_the_clusters_tag_may_be_changed() {
         let ids: Vec<String> = (1..=2).map(|number| format!("i-0{number}")).collect();
         let outputs = crate::cluster::attachment::tests::outputs(&ids).to_string();
-        let mut attachment = Attachment::read(&outputs, "cluster.json").unwrap();
-        let machine = |id: &str, tags: &[(&str, &str)]| Instance {
+        let mut attachment = AwsClusterDescription::read(&outputs, "cluster.json").unwrap();
+        let machine = |id: &str, tags: &[(&str, &str)]| Ec2Instance {
             id: id.to_owned(),
             state: InstanceState::Running,
             private_ip: Some([10, 0, 1, 10].into()),

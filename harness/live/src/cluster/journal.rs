@@ -7,15 +7,14 @@
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::journal::JournalError;
-use rehearse_nomad::journal::{self, Numbered, now};
+use rehearse_nomad::journal::{self, JournalError, NumberedJournalEntry, now};
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 
 /// A change to a machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "do")]
-pub enum Done {
+pub enum MachineChange {
     /// The machine was stopped.
     Stop,
     /// The machine was rebooted. It starts again automatically.
@@ -35,7 +34,7 @@ pub enum Done {
     },
 }
 
-impl Done {
+impl MachineChange {
     /// Returns it as a verb for messages.
     #[must_use]
     pub fn verb(&self) -> &'static str {
@@ -67,7 +66,7 @@ impl Done {
 
 /// A recorded change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Entry {
+pub struct MachineJournalEntry {
     /// Its number, from 1.
     pub number: u64,
     /// The time, UTC.
@@ -78,10 +77,10 @@ pub struct Entry {
     pub instance_id: String,
     /// The change.
     #[serde(flatten)]
-    pub done: Done,
+    pub done: MachineChange,
 }
 
-impl Numbered for Entry {
+impl NumberedJournalEntry for MachineJournalEntry {
     fn number(&self) -> u64 {
         self.number
     }
@@ -89,9 +88,9 @@ impl Numbered for Entry {
 
 /// The journal of one cluster. No other process can write it at the same time.
 #[derive(Debug)]
-pub struct Journal(journal::Journal<Entry>);
+pub struct MachineJournal(journal::JournalFile<MachineJournalEntry>);
 
-impl Journal {
+impl MachineJournal {
     /// Returns the path of a cluster's journal in the folder for the state. It contains the account,
     /// because two accounts may have clusters with the same name.
     #[must_use]
@@ -108,7 +107,7 @@ impl Journal {
     /// # Errors
     /// [`JournalError`].
     pub fn open(path: &Path) -> Result<Self, JournalError> {
-        journal::Journal::open(path).map(Self)
+        journal::JournalFile::open(path).map(Self)
     }
 
     /// Returns the path of the file.
@@ -119,7 +118,7 @@ impl Journal {
 
     /// Returns the changes that are not undone yet, newest first.
     #[must_use]
-    pub fn unhealed(&self) -> Vec<Entry> {
+    pub fn unhealed(&self) -> Vec<MachineJournalEntry> {
         self.0.unhealed()
     }
 
@@ -131,9 +130,9 @@ impl Journal {
         &mut self,
         agent: &AgentName,
         instance_id: &str,
-        done: Done,
+        done: MachineChange,
     ) -> Result<u64, JournalError> {
-        self.0.about_to(|number| Entry {
+        self.0.about_to(|number| MachineJournalEntry {
             number,
             at: now(),
             agent: agent.clone(),
@@ -167,27 +166,31 @@ mod tests {
     #[test]
     fn the_next_process_knows_what_to_undo_newest_first() {
         let folder = tempfile::tempdir().unwrap();
-        let path = Journal::place(folder.path(), "123456789012", "us-east-2", "a/../b");
-        let other = Journal::place(folder.path(), "210987654321", "us-east-2", "a/../b");
+        let path = MachineJournal::place(folder.path(), "123456789012", "us-east-2", "a/../b");
+        let other = MachineJournal::place(folder.path(), "210987654321", "us-east-2", "a/../b");
         assert_ne!(path, other, "another account's cluster has another journal");
         assert!(
             path.starts_with(folder.path().join(".aws/123456789012.us-east-2.a_.._b")),
             "{path:?}"
         );
-        let mut journal = Journal::open(&path).unwrap();
-        let busy = Journal::open(&path).unwrap_err();
+        let mut journal = MachineJournal::open(&path).unwrap();
+        let busy = MachineJournal::open(&path).unwrap_err();
         assert!(matches!(busy, JournalError::Busy { .. }), "{busy}");
-        let stopped = journal.about_to(&name(1), "i-1", Done::Stop).unwrap();
+        let stopped = journal
+            .about_to(&name(1), "i-1", MachineChange::Stop)
+            .unwrap();
         let peers = vec![Ipv4Addr::new(10, 0, 0, 4)];
         journal
-            .about_to(&name(2), "i-2", Done::Isolate { peers })
+            .about_to(&name(2), "i-2", MachineChange::Isolate { peers })
             .unwrap();
-        journal.about_to(&name(3), "i-3", Done::Kill).unwrap();
+        journal
+            .about_to(&name(3), "i-3", MachineChange::Kill)
+            .unwrap();
         journal.healed(stopped).unwrap();
         drop(journal);
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!((mode(&path), mode(path.parent().unwrap())), (0o600, 0o700));
-        let mut journal = Journal::open(&path).unwrap();
+        let mut journal = MachineJournal::open(&path).unwrap();
         let left: Vec<_> = journal
             .unhealed()
             .into_iter()
@@ -204,19 +207,23 @@ mod tests {
     fn an_incomplete_line_is_ignored() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("j");
-        let mut journal = Journal::open(&path).unwrap();
-        journal.about_to(&name(1), "i-1", Done::Stop).unwrap();
+        let mut journal = MachineJournal::open(&path).unwrap();
+        journal
+            .about_to(&name(1), "i-1", MachineChange::Stop)
+            .unwrap();
         drop(journal);
         let mut text = fs::read_to_string(&path).unwrap();
         text.push_str("{\"fault\":{\"num");
         fs::write(&path, &text).unwrap();
-        let mut journal = Journal::open(&path).unwrap();
+        let mut journal = MachineJournal::open(&path).unwrap();
         assert_eq!(journal.unhealed().len(), 1);
-        journal.about_to(&name(2), "i-2", Done::Kill).unwrap();
+        journal
+            .about_to(&name(2), "i-2", MachineChange::Kill)
+            .unwrap();
         drop(journal);
-        assert_eq!(Journal::open(&path).unwrap().unhealed().len(), 2);
+        assert_eq!(MachineJournal::open(&path).unwrap().unhealed().len(), 2);
         fs::write(&path, "{}\n").unwrap();
-        let error = Journal::open(&path).unwrap_err().to_string();
+        let error = MachineJournal::open(&path).unwrap_err().to_string();
         assert!(
             error.starts_with("cannot parse `") && error.contains(":1: "),
             "{error}"

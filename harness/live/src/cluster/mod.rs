@@ -24,7 +24,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{
     AgentInfo, AgentState, Capability, ControlError, EngineInfo, ExecOutput, FaultInterrupted,
@@ -32,17 +32,17 @@ use rehearse_nomad::target::{
 };
 use tokio::sync::Semaphore;
 
-use self::abilities::Abilities;
+use self::abilities::MachineCapabilities;
 use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
-use crate::aws::{AwsError, Instance, InstanceState};
+use crate::aws::{AwsError, Ec2Instance, InstanceState};
 
 pub use crate::compat::in_cluster::*;
-pub use attachment::{Access, AttachedAgent, Attachment, AttachmentError};
-pub use discovery::{Discovery, Refused, Row, Seen, discover, names_production};
-pub use journal::{Done, Entry, Journal};
-pub(crate) use machines::Shell;
-pub use machines::{LeverError, Machines, Waits};
+pub use attachment::{ApiCredentialFiles, AttachedAgent, AttachmentError, AwsClusterDescription};
+pub use discovery::{MachineDiscovery, Refused, Row, Seen, discover, names_production};
+pub use journal::{MachineChange, MachineJournal, MachineJournalEntry};
+pub(crate) use machines::ScriptTransport;
+pub use machines::{AwsTimeouts, LiveMachines, MachineError};
 
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]
@@ -105,9 +105,9 @@ pub fn capabilities(with_ssm: bool) -> BTreeSet<Capability> {
 
 /// A running cluster on AWS.
 pub struct LiveCluster {
-    machines: Machines,
+    machines: LiveMachines,
     pub(crate) nomad: NomadCluster,
-    pub(crate) abilities: Abilities,
+    pub(crate) abilities: MachineCapabilities,
     without_ssm: Option<String>,
     descriptions: Descriptions,
     /// Limits the scripts that read from all machines at once.
@@ -129,15 +129,19 @@ impl LiveCluster {
     ///
     /// # Errors
     /// [`AccessError`].
-    pub fn new(machines: Machines, discovery: &Discovery) -> Result<Self, AccessError> {
+    pub fn new(machines: LiveMachines, discovery: &MachineDiscovery) -> Result<Self, AccessError> {
         let nomad = NomadCluster::assumed(machines.attachment(), discovery)?;
         Ok(Self::of(machines, discovery, nomad))
     }
 
-    pub(crate) fn of(machines: Machines, discovery: &Discovery, nomad: NomadCluster) -> Self {
+    pub(crate) fn of(
+        machines: LiveMachines,
+        discovery: &MachineDiscovery,
+        nomad: NomadCluster,
+    ) -> Self {
         machines.renew_faults();
         Self {
-            abilities: Abilities::assumed(&machines, discovery.without_ssm()),
+            abilities: MachineCapabilities::assumed(&machines, discovery.without_ssm()),
             machines,
             nomad,
             readers: Semaphore::new(machines::AT_ONCE),
@@ -148,14 +152,14 @@ impl LiveCluster {
     }
 
     /// Finds out which faults work here. It changes nothing.
-    pub(crate) async fn inspect(&mut self, discovery: &Discovery) {
-        self.abilities = Abilities::inspect(&self.machines, discovery).await;
+    pub(crate) async fn inspect(&mut self, discovery: &MachineDiscovery) {
+        self.abilities = MachineCapabilities::inspect(&self.machines, discovery).await;
         self.nomad.without_python = self.abilities.without_python.clone();
     }
 
     /// Returns the machines.
     #[must_use]
-    pub fn machines(&self) -> &Machines {
+    pub fn machines(&self) -> &LiveMachines {
         &self.machines
     }
 
@@ -199,14 +203,14 @@ impl LiveCluster {
         Ok(())
     }
 
-    async fn described(&self, agent: &AgentName) -> Result<Option<Instance>, Arc<AwsError>> {
+    async fn described(&self, agent: &AgentName) -> Result<Option<Ec2Instance>, Arc<AwsError>> {
         let described = self.descriptions.get(|| self.machines.look_later()).await?;
         let attached = self.machines.attachment().agent(agent);
         Ok(attached.and_then(|agent| described.get(&agent.instance_id).cloned()))
     }
 
     /// Runs a script that only reads, and returns its output.
-    async fn read(&self, agent: &AgentName, script: &str) -> Result<String, LeverError> {
+    async fn read(&self, agent: &AgentName, script: &str) -> Result<String, MachineError> {
         let _turn = self.readers.acquire().await;
         let machine = match self.described(agent).await {
             Ok(Some(machine)) => machine,
@@ -277,7 +281,7 @@ impl Target for LiveCluster {
         self.nomad.notes()
     }
 
-    fn findings(&self) -> Vec<Finding> {
+    fn findings(&self) -> Vec<RunFinding> {
         self.nomad.findings()
     }
 

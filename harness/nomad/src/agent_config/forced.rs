@@ -3,7 +3,7 @@
 
 use semver::Version;
 
-use super::adopted::{Changes, JOINING, Site, replace_addresses};
+use super::adopted::{AdoptionChanges, AgentInCluster, JOINING, replace_addresses};
 use super::hcl::{Tree, list, quote};
 use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB, ConfigError, HTTP_CONNECTIONS_MAX, add_settings,
@@ -11,7 +11,7 @@ use super::{
 use crate::spec::{Adopted, AgentPlan, ClusterSpec, Role};
 
 /// One agent of an adopted cluster.
-pub struct Forced<'a> {
+pub struct AdoptedAgent<'a> {
     pub adopted: &'a Adopted,
     pub spec: &'a ClusterSpec,
     pub plan: &'a [AgentPlan],
@@ -25,10 +25,10 @@ pub struct Forced<'a> {
     pub is_kept: bool,
 }
 
-impl Forced<'_> {
+impl AdoptedAgent<'_> {
     /// Returns the text of the file, and the keys that are forced.
     pub fn file(&self) -> Result<(String, Vec<String>), ConfigError> {
-        let mut all = Changes {
+        let mut all = AdoptionChanges {
             adopted: self.adopted,
             version: self.version,
             made: Vec::new(),
@@ -83,7 +83,7 @@ impl Forced<'_> {
     }
 
     /// Nomad refuses the old keys together with `server_join`, so the agent's own form is used.
-    fn joining(&self, all: &Changes<'_>) -> (String, String) {
+    fn joining(&self, all: &AdoptionChanges<'_>) -> (String, String) {
         let key = match self.agent.role {
             Role::Client => "client.servers",
             Role::Server if uses_old_joining(all) => "server.retry_join",
@@ -100,12 +100,12 @@ impl Forced<'_> {
     #[must_use]
     pub fn with_addresses(&self, text: &str) -> String {
         let (spec, plan, agent) = (self.spec, self.plan, self.agent);
-        replace_addresses(text, Site { spec, plan, agent })
+        replace_addresses(text, AgentInCluster { spec, plan, agent })
     }
 }
 
 /// Returns whether a server's own settings join the others without the block `server_join`.
-fn uses_old_joining(all: &Changes<'_>) -> bool {
+fn uses_old_joining(all: &AdoptionChanges<'_>) -> bool {
     JOINING.iter().any(|key| {
         key.starts_with("server.") && !key.contains(".server_join.") && all.theirs(key).is_some()
     })

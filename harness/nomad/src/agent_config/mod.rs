@@ -36,10 +36,10 @@ use semver::Version;
 
 pub use crate::compat::in_agent_config::*;
 use crate::spec::{AgentName, AgentPlan, ClusterSpec, RPC_PORT, Role, SERF_PORT};
-use adopted::Site;
+use adopted::AgentInCluster;
 pub use adopted::substitutions;
 #[doc(hidden)]
-pub use forced::Forced;
+pub use forced::AdoptedAgent;
 use hcl::{Tree, expression, list, quote};
 #[doc(hidden)]
 pub use key_fault::doubt;
@@ -227,7 +227,7 @@ fn check_setting(key: &str, version: &Version) -> Result<(), ConfigError> {
 
 /// The secrets in the configuration of servers.
 #[derive(Clone, Copy)]
-pub struct Secrets<'a> {
+pub struct ServerSecrets<'a> {
     /// Standard base64 of 32 bytes.
     pub gossip_key: &'a str,
     /// A management token of the first region. Servers of additional regions copy the access control
@@ -247,7 +247,7 @@ pub fn render(
     plan: &[AgentPlan],
     agent: &AgentPlan,
     version: &Version,
-    secrets: Secrets<'_>,
+    secrets: ServerSecrets<'_>,
 ) -> Result<String, ConfigError> {
     render_changed(spec, plan, agent, version, secrets, &BTreeMap::new())
 }
@@ -259,7 +259,7 @@ pub fn render_changed(
     plan: &[AgentPlan],
     agent: &AgentPlan,
     version: &Version,
-    secrets: Secrets<'_>,
+    secrets: ServerSecrets<'_>,
     changes: &BTreeMap<String, String>,
 ) -> Result<String, ConfigError> {
     let mut agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
@@ -268,7 +268,7 @@ pub fn render_changed(
         tree: Tree::default(),
         version,
     };
-    let site = Site { spec, plan, agent };
+    let site = AgentInCluster { spec, plan, agent };
     if let Some(adopted) = adopted {
         // At least one role is always enabled in the original configuration, so it is never empty.
         if adopted.settings.is_empty() {
@@ -407,8 +407,8 @@ impl File<'_> {
         }
     }
 
-    fn server(&mut self, site: Site<'_>, secrets: Secrets<'_>) {
-        let Site { spec, plan, agent } = site;
+    fn server(&mut self, site: AgentInCluster<'_>, secrets: ServerSecrets<'_>) {
+        let AgentInCluster { spec, plan, agent } = site;
         let others = plan
             .iter()
             .filter(|peer| peer.role == Role::Server && peer.name != agent.name);

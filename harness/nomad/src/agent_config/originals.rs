@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use super::companions;
 use super::reported::is_reported;
 use crate::companion::Product;
-use crate::finding::{Finding, Kind, Subject};
-use crate::setting::expected::Scope;
-use crate::setting::{Path, REDACTED, UNKNOWN};
+use crate::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use crate::setting::expected::ExpectedDifferenceScope;
+use crate::setting::{REDACTED, SettingPath, UNKNOWN};
 use crate::spec::{Adopted, PLACEHOLDER, PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Role};
 
 /// Parts of the values that only AWS knows.
@@ -25,7 +25,7 @@ const MADE_UP: &[&str] = &[
 
 /// Returns a finding for each original value of a setting that reports contain. `products` run beside the agents.
 #[must_use]
-pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<Finding> {
+pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<RunFinding> {
     let mut changed: BTreeMap<_, (Option<Value>, Vec<&str>)> = BTreeMap::new();
     for agent in agents {
         let overridden = companions::keys(products).into_iter();
@@ -56,14 +56,16 @@ pub fn findings(agents: &[Adopted], products: &[Product]) -> Vec<Finding> {
     }
     let mut findings = Vec::new();
     for ((key, shown), (value, names)) in changed {
-        let mut finding = Kind::Original
+        let mut finding = RunFindingKind::Original
             .with(format!("{key} was {shown} on {}", describe(&names, agents)))
-            .about(Subject::Setting {
+            .about(RunFindingSubject::Setting {
                 key: key.to_owned(),
                 value,
             });
         let names = names.into_iter().map(str::to_owned);
-        finding.subjects.extend(names.map(Subject::Machine));
+        finding
+            .subjects
+            .extend(names.map(RunFindingSubject::Machine));
         findings.push(finding);
     }
     findings
@@ -75,8 +77,13 @@ fn is_compared(key: &str, agent: &Adopted) -> bool {
         Some("client") => agent.role == Role::Client || agent.is_client,
         _ => true,
     };
-    let scope = Path::parse(key).expected().map(|entry| entry.scope);
-    has_role && Key::is_known(key) && !matches!(scope, Some(Scope::Always | Scope::Host))
+    let scope = SettingPath::parse(key).expected().map(|entry| entry.scope);
+    has_role
+        && Key::is_known(key)
+        && !matches!(
+            scope,
+            Some(ExpectedDifferenceScope::Always | ExpectedDifferenceScope::Host)
+        )
 }
 
 /// Returns what an inventory has for an agent with this value in its files; `None` if that is as good as not set.
@@ -94,7 +101,7 @@ fn stored(key: &str, text: &str, agents: &[Adopted]) -> Option<Value> {
     } else if is_reported(key) {
         Some(value)
     } else {
-        Some(Path::parse(key).stored_value(&value))
+        Some(SettingPath::parse(key).stored_value(&value))
     }
 }
 

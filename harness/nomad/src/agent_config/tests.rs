@@ -1,7 +1,7 @@
 use super::*;
 use crate::spec::Arch;
 
-const SECRETS: Secrets<'static> = Secrets {
+const SECRETS: ServerSecrets<'static> = ServerSecrets {
     gossip_key: "cmVoZWFyc2UgcmVoZWFyc2UgcmVoZWFyc2UgcmVoZWE=",
     replication_token: None,
 };
@@ -96,7 +96,7 @@ fn additional_regions_join_all_servers_and_copy_the_access_control() {
     spec.region = "east".to_owned();
     spec.further_regions = vec!["west".to_owned()];
     let plan = spec.plan("10.84.3.0/24".parse().unwrap());
-    let secrets = Secrets {
+    let secrets = ServerSecrets {
         replication_token: Some("a-management-token"),
         ..SECRETS
     };

@@ -5,10 +5,10 @@
 use semver::Version;
 use serde_json::Value;
 
-use super::adopted::{ChangedKey, Changes, Site};
+use super::adopted::{AdoptionChanges, AgentInCluster, ChangedKey};
 use super::hcl::{list, quote};
 use super::{ALLOC_MOUNTS_DIR, CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR};
-use crate::setting::Path;
+use crate::setting::SettingPath;
 use crate::spec::{Adopted, ClusterSpec, RPC_PORT, Role, SERF_PORT};
 
 const DATA: &str = "the data is in the container's volume";
@@ -42,9 +42,9 @@ const SCHEDULERS_LIMITED: Version = Version::new(1, 10, 0);
 /// The first version with `raft_logstore`.
 const LOGSTORE: Version = Version::new(2, 0, 0);
 
-impl Changes<'_> {
+impl AdoptionChanges<'_> {
     /// Changes all settings that would prevent the agent from starting or joining the cluster.
-    pub(super) fn replace_unusable(&mut self, site: Site<'_>) {
+    pub(super) fn replace_unusable(&mut self, site: AgentInCluster<'_>) {
         for setting in &self.adopted.settings {
             let left_out = LEFT_OUT.iter().find(|(key, _)| {
                 setting.key == *key || (key.ends_with('.') && setting.key.starts_with(key))
@@ -69,7 +69,7 @@ impl Changes<'_> {
             self.made.push(ChangedKey {
                 key: key.to_owned(),
                 ours: None,
-                hidden: key.starts_with("keyring.") || Path::parse(key).is_secret(),
+                hidden: key.starts_with("keyring.") || SettingPath::parse(key).is_secret(),
                 shown: None,
                 why: why.to_owned(),
             });
@@ -118,7 +118,7 @@ impl Changes<'_> {
     }
 
     /// Adds the addresses of the servers, if the agent finds them through Consul.
-    fn join_without_consul(&mut self, site: Site<'_>) {
+    fn join_without_consul(&mut self, site: AgentInCluster<'_>) {
         let settings = &self.adopted.settings;
         if settings.iter().any(|setting| names_servers(&setting.key)) {
             return;
@@ -206,7 +206,7 @@ const DENIED_DRIVERS: [&str; 2] = [
     "client.options.driver.blacklist",
 ];
 
-impl Changes<'_> {
+impl AdoptionChanges<'_> {
     /// Permits the driver `raw_exec`.
     fn drivers(&mut self) {
         const WHY: &str = "the scenarios' tasks use it";

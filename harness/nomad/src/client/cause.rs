@@ -36,7 +36,7 @@ const REASONS_MAX: usize = 3;
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub struct Eval {
+pub struct TimedEvaluation {
     #[serde(flatten)]
     pub info: Evaluation,
     pub namespace: String,
@@ -46,7 +46,7 @@ pub struct Eval {
     pub wait_until: String,
 }
 
-impl Eval {
+impl TimedEvaluation {
     pub fn created(&self) -> SystemTime {
         UNIX_EPOCH + Duration::from_nanos(self.create_time)
     }
@@ -66,7 +66,7 @@ impl Eval {
 /// What Nomad says about an allocation that does not work, or about one that is missing.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq)]
-pub enum Reason {
+pub enum AllocationFailureReason {
     Event {
         allocation: String,
         status: String,
@@ -104,7 +104,7 @@ pub enum Reason {
     },
 }
 
-impl fmt::Display for Reason {
+impl fmt::Display for AllocationFailureReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Event {
@@ -151,7 +151,7 @@ impl Api {
     /// Returns why allocations of a job do not work or are missing. For a periodic or parameterized job, that is about
     /// the jobs that it has launched.
     #[doc(hidden)]
-    pub async fn reasons(&self, job: &str) -> Result<Vec<Reason>, ApiError> {
+    pub async fn reasons(&self, job: &str) -> Result<Vec<AllocationFailureReason>, ApiError> {
         let whole = self.job_whole(job).await?;
         let is_parent = whole["ParentID"].as_str().is_none_or(str::is_empty)
             && (whole["Periodic"].is_object() || whole["ParameterizedJob"].is_object());
@@ -165,7 +165,7 @@ impl Api {
         let first_index = whole["CreateIndex"].as_u64().unwrap_or_default();
         let is_own = |id: &str, index: u64| id.starts_with(&id_prefix) && index >= first_index;
         let query = Query::default();
-        let mut evaluations: Vec<Eval> = self
+        let mut evaluations: Vec<TimedEvaluation> = self
             .get_pages(&format!("{path}evaluations"), &query)
             .await?;
         evaluations.retain(|eval| is_own(&eval.info.job_id, eval.info.create_index));
@@ -176,7 +176,7 @@ impl Api {
 
         let mut reasons = explain(&Vec::from_iter(&allocations), &Vec::from_iter(&evaluations));
         let checks = self.failing_checks_of(&allocations, REASONS_MAX).await;
-        reasons.extend(checks.into_iter().map(Reason::Check));
+        reasons.extend(checks.into_iter().map(AllocationFailureReason::Check));
         Ok(reasons)
     }
 }
@@ -184,10 +184,13 @@ impl Api {
 /// Returns the reasons that these allocations and evaluations give, each the newest first.
 #[doc(hidden)]
 #[must_use]
-pub fn explain(allocations: &[&AllocStub], evaluations: &[&Eval]) -> Vec<Reason> {
+pub fn explain(
+    allocations: &[&AllocStub],
+    evaluations: &[&TimedEvaluation],
+) -> Vec<AllocationFailureReason> {
     let mut reasons = of_allocations(allocations);
 
-    let mut by_job: BTreeMap<&str, Vec<&Eval>> = BTreeMap::new();
+    let mut by_job: BTreeMap<&str, Vec<&TimedEvaluation>> = BTreeMap::new();
     for eval in evaluations {
         by_job.entry(&eval.info.job_id).or_default().push(eval);
     }
@@ -205,7 +208,7 @@ pub fn explain(allocations: &[&AllocStub], evaluations: &[&Eval]) -> Vec<Reason>
 }
 
 /// Of the allocations with the same message, only the newest is named.
-fn of_allocations(allocations: &[&AllocStub]) -> Vec<Reason> {
+fn of_allocations(allocations: &[&AllocStub]) -> Vec<AllocationFailureReason> {
     let mut newest_first = allocations.to_vec();
     newest_first.sort_by_key(|alloc| Reverse(alloc.create_index));
 
@@ -223,13 +226,13 @@ fn of_allocations(allocations: &[&AllocStub]) -> Vec<Reason> {
 
         messages.push(message);
         reasons.push(match event {
-            Some((task, event)) => Reason::Event {
+            Some((task, event)) => AllocationFailureReason::Event {
                 allocation: alloc.name.clone(),
                 status: alloc.client_status.clone(),
                 task: task.to_owned(),
                 message: event.display_message.trim().to_owned(),
             },
-            None => Reason::Unreported {
+            None => AllocationFailureReason::Unreported {
                 allocation: alloc.name.clone(),
                 client: alloc.node_name.clone(),
             },
@@ -242,15 +245,19 @@ fn of_allocations(allocations: &[&AllocStub]) -> Vec<Reason> {
 }
 
 /// `evaluations` are those of one job, the newest first.
-fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason> {
+fn of_scheduler(
+    evaluations: &[&TimedEvaluation],
+    allocations: &[&AllocStub],
+) -> Vec<AllocationFailureReason> {
     let mut reasons = Vec::new();
     let job = evaluations[0].info.job_id.clone();
     let pending = evaluations
         .iter()
         .filter(|eval| eval.info.status == "pending");
-    let (delayed, due): (Vec<&Eval>, Vec<&Eval>) = pending.partition(|eval| eval.has_timer());
+    let (delayed, due): (Vec<&TimedEvaluation>, Vec<&TimedEvaluation>) =
+        pending.partition(|eval| eval.has_timer());
     if let Some(oldest) = due.last() {
-        reasons.push(Reason::Pending {
+        reasons.push(AllocationFailureReason::Pending {
             job: job.clone(),
             trigger: oldest.info.triggered_by.clone(),
             created: oldest.created(),
@@ -260,7 +267,7 @@ fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason
         .iter()
         .any(|eval| eval.info.triggered_by == "alloc-failure")
     {
-        reasons.push(Reason::RescheduleDelay { job: job.clone() });
+        reasons.push(AllocationFailureReason::RescheduleDelay { job: job.clone() });
     }
 
     // What the scheduler said before the last change of the job no longer applies.
@@ -280,7 +287,7 @@ fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason
         return reasons;
     };
     if last.status == "failed" {
-        reasons.push(Reason::EvaluationFailed {
+        reasons.push(AllocationFailureReason::EvaluationFailed {
             job: job.clone(),
             description: last.status_description.clone(),
         });
@@ -294,7 +301,7 @@ fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason
         let is_per_node = matches!(last.eval_type.as_str(), "system" | "sysbatch");
         let is_stopped = last_change.is_some_and(|eval| eval.info.triggered_by == "job-deregister");
         if is_per_node && !is_stopped && own.is_empty() && reasons.is_empty() {
-            reasons.push(Reason::NoNode { job });
+            reasons.push(AllocationFailureReason::NoNode { job });
         }
         return reasons;
     };
@@ -302,7 +309,7 @@ fn of_scheduler(evaluations: &[&Eval], allocations: &[&AllocStub]) -> Vec<Reason
         failure.id == last.id || evaluations.iter().any(|eval| eval.info.status == "blocked");
     for (group, why) in &failure.failed_tg_allocs {
         if still_applies || own.iter().all(|alloc| alloc.task_group != *group) {
-            reasons.push(Reason::Unplaced {
+            reasons.push(AllocationFailureReason::Unplaced {
                 job: job.clone(),
                 group: group.clone(),
                 why: of_placement(why),
@@ -496,11 +503,11 @@ mod tests {
         }
     }
 
-    fn texts(allocations: &[&AllocStub], evaluations: &[&Eval]) -> Vec<String> {
+    fn texts(allocations: &[&AllocStub], evaluations: &[&TimedEvaluation]) -> Vec<String> {
         Vec::from_iter(
             explain(allocations, evaluations)
                 .iter()
-                .map(Reason::to_string),
+                .map(AllocationFailureReason::to_string),
         )
     }
 
@@ -528,7 +535,7 @@ mod tests {
     #[test]
     fn an_evaluation_is_a_reason_only_while_it_applies() {
         const UNPLACED: &str = "Nomad cannot place `web.g`: 2 nodes evaluated, 2 exhausted: cpu";
-        let eval = |index: u64, trigger: &str, status: &str| -> Eval {
+        let eval = |index: u64, trigger: &str, status: &str| -> TimedEvaluation {
             let eval = json!({
                 "ID": index.to_string(), "JobID": "web", "Type": "system", "CreateIndex": index,
                 "TriggeredBy": trigger, "Status": status, "StatusDescription": "too often",
@@ -545,7 +552,7 @@ mod tests {
         let later = eval(3, "node-update", "complete");
         let running = alloc("running", None, &[]);
 
-        let cases: [(&[&AllocStub], &[&Eval], &str); 10] = [
+        let cases: [(&[&AllocStub], &[&TimedEvaluation], &str); 10] = [
             (&[&running], &[&full], UNPLACED),
             (&[&running], &[&full, &later], ""),
             (

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use super::api::{Api, ApiError, Call};
-use crate::poll::{Look, eventually};
+use crate::poll::{PollOutcome, eventually};
 
 /// How often the evaluation is read. It usually ends within a few milliseconds.
 const INTERVAL: Duration = Duration::from_millis(20);
@@ -36,10 +36,12 @@ impl Api {
         leader.defaults.stale = false;
         let ended = eventually(within, INTERVAL, "the evaluation", || async {
             match leader.evaluation(id).await {
-                Ok(evaluation) if evaluation.status == "pending" => Look::NotYet(evaluation.status),
+                Ok(evaluation) if evaluation.status == "pending" => {
+                    PollOutcome::NotYet(evaluation.status)
+                }
                 // Only evaluations that have ended are garbage collected.
-                Err(error) if error.status() == Some(404) => Look::Done(Ok(())),
-                answer => Look::Done(answer.map(drop)),
+                Err(error) if error.status() == Some(404) => PollOutcome::Done(Ok(())),
+                answer => PollOutcome::Done(answer.map(drop)),
             }
         })
         .await;

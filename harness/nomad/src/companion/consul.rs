@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::{Companion, Product, encoded};
 use crate::client::{ApiError, Exchange};
-use crate::poll::Look;
+use crate::poll::PollOutcome;
 
 impl Companion {
     /// Sets a key of Consul.
@@ -29,7 +29,7 @@ impl Companion {
 }
 
 /// Checks that all Consul servers among these name the same leader, that it is one of them, and that it has a quorum.
-pub async fn consul_leader(all: &[Companion]) -> Look<&Companion> {
+pub async fn consul_leader(all: &[Companion]) -> PollOutcome<&Companion> {
     let servers: Vec<&Companion> = all
         .iter()
         .filter(|companion| companion.product == Product::Consul && companion.is_server)
@@ -38,7 +38,7 @@ pub async fn consul_leader(all: &[Companion]) -> Look<&Companion> {
     for server in &servers {
         let named = match server.get("status/leader").await {
             Ok(named) => named.as_str().unwrap_or_default().to_owned(),
-            Err(error) => return Look::Silent(format!("`{}`: {error}", server.name)),
+            Err(error) => return PollOutcome::Silent(format!("`{}`: {error}", server.name)),
         };
         match servers
             .iter()
@@ -48,16 +48,16 @@ pub async fn consul_leader(all: &[Companion]) -> Look<&Companion> {
                 leader = Some(found)
             }
             _ if named.is_empty() => {
-                return Look::NotYet(format!("`{}` knows no leader", server.name));
+                return PollOutcome::NotYet(format!("`{}` knows no leader", server.name));
             }
-            _ => return Look::NotYet(format!("`{}` still names {named}", server.name)),
+            _ => return PollOutcome::NotYet(format!("`{}` still names {named}", server.name)),
         }
     }
     let Some(leader) = leader else {
-        return Look::NotYet("no Consul server runs".to_owned());
+        return PollOutcome::NotYet("no Consul server runs".to_owned());
     };
     match leader.get("catalog/services?consistent").await {
-        Ok(_) => Look::Done(leader),
-        Err(error) => Look::NotYet(format!("`{}`: {error}", leader.name)),
+        Ok(_) => PollOutcome::Done(leader),
+        Err(error) => PollOutcome::NotYet(format!("`{}`: {error}", leader.name)),
     }
 }

@@ -7,27 +7,27 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::{FuturesOrdered, FuturesUnordered};
 
-use super::Directory;
+use super::AgentDirectory;
 use crate::client::{Api, ApiError};
 
 /// The response to a read that may be stale.
 #[doc(hidden)]
 #[derive(Debug, PartialEq)]
-pub enum Read<T> {
+pub enum MaybeStale<T> {
     /// From the leader.
     Consistent(T),
     /// From a server's own state, because none has reached a leader.
     Stale(T),
 }
 
-impl<T> Read<T> {
+impl<T> MaybeStale<T> {
     pub fn into_value(self) -> T {
         let (Self::Consistent(value) | Self::Stale(value)) = self;
         value
     }
 }
 
-impl Directory {
+impl AgentDirectory {
     /// Returns the servers in the order in which they are asked.
     fn ranked(&self) -> Vec<&Api> {
         let mut servers = Vec::from_iter(self.servers().map(|server| &server.api));
@@ -52,11 +52,11 @@ impl Directory {
         self.ask_while(|_| true, call).await
     }
 
-    /// Like [`Directory::ask`], for calls that must not be repeated after every error. If an error is
+    /// Like [`AgentDirectory::ask`], for calls that must not be repeated after every error. If an error is
     /// not `harmless`, no other server is called.
     ///
     /// # Errors
-    /// The same as for [`Directory::ask`].
+    /// The same as for [`AgentDirectory::ask`].
     pub async fn ask_while<T, F, Fut>(
         &self,
         harmless: impl Fn(&ApiError) -> bool,
@@ -97,13 +97,13 @@ impl Directory {
     /// `read` must change nothing, because several servers may get it at once.
     ///
     /// # Errors
-    /// The same as for [`Directory::ask`].
+    /// The same as for [`AgentDirectory::ask`].
     #[doc(hidden)]
     pub async fn read_or_stale<T, F, Fut>(
         &self,
         within: Duration,
         read: F,
-    ) -> Result<Read<T>, ApiError>
+    ) -> Result<MaybeStale<T>, ApiError>
     where
         F: Fn(Api) -> Fut,
         Fut: Future<Output = Result<T, ApiError>>,
@@ -111,8 +111,8 @@ impl Directory {
         let first = *self.ranked().first().ok_or(ApiError::NoServer)?;
         let attempt = || async {
             match self.read_consistent(within, &read).await {
-                Some(outcome) => outcome.map(Read::Consistent),
-                None => self.read_stale(within, &read).await.map(Read::Stale),
+                Some(outcome) => outcome.map(MaybeStale::Consistent),
+                None => self.read_stale(within, &read).await.map(MaybeStale::Stale),
             }
         };
         Box::pin(self.token_wait.call(first, attempt)).await

@@ -8,9 +8,9 @@ use std::time::Duration;
 use futures::future::join_all;
 use tokio::time::Instant;
 
-use super::{Directory, Entry, Read};
+use super::{AgentDirectory, AgentWithApi, MaybeStale};
 use crate::client::{Api, ApiError};
-use crate::poll::{self, Look};
+use crate::poll::{self, PollOutcome};
 use crate::spec::AgentName;
 
 const CHECK_WITHIN: Duration = Duration::from_secs(2);
@@ -27,34 +27,34 @@ const CLIENT_CHECK_WITHIN: Duration = Duration::from_secs(5);
 const REPEAT_AFTER: Duration = Duration::from_millis(100);
 
 /// A server that responds, and the leader that it names.
-struct Report<'d> {
-    server: &'d Entry,
-    leader: Option<&'d Entry>,
+struct LeaderReport<'d> {
+    server: &'d AgentWithApi,
+    leader: Option<&'d AgentWithApi>,
 }
 
-impl Report<'_> {
+impl LeaderReport<'_> {
     fn claims_to_lead(&self) -> bool {
         self.leader
             .is_some_and(|leader| leader.info.name == self.server.info.name)
     }
 }
 
-impl Directory {
+impl AgentDirectory {
     /// Returns the leader if it responds, because a follower may not know a new token yet. The result is stale if no
     /// server reaches a leader. Fails if no server responds.
     #[doc(hidden)]
-    pub async fn choose_server(&self) -> Result<Read<&Entry>, ApiError> {
+    pub async fn choose_server(&self) -> Result<MaybeStale<&AgentWithApi>, ApiError> {
         let mut report = match self.report(&BTreeSet::new()).await? {
-            Read::Consistent(report) => report,
-            Read::Stale(report) => return Ok(Read::Stale(report.server)),
+            MaybeStale::Consistent(report) => report,
+            MaybeStale::Stale(report) => return Ok(MaybeStale::Stale(report.server)),
         };
 
         // A leader that was cut off needs a moment to notice that, so the word of the other servers counts.
         let first = report.server;
         if report.claims_to_lead() {
             match self.report(&[first.info.name.clone()].into()).await {
-                Ok(Read::Consistent(of_another)) => report = of_another,
-                Ok(Read::Stale(_)) => return Ok(Read::Stale(first)),
+                Ok(MaybeStale::Consistent(of_another)) => report = of_another,
+                Ok(MaybeStale::Stale(_)) => return Ok(MaybeStale::Stale(first)),
                 Err(_) => {}
             }
         }
@@ -62,15 +62,15 @@ impl Directory {
         if let Some(leader) = report.leader
             && (leader.info.name == first.info.name || self.reaches_leader(&leader.api).await)
         {
-            return Ok(Read::Consistent(leader));
+            return Ok(MaybeStale::Consistent(leader));
         }
-        Ok(Read::Consistent(report.server))
+        Ok(MaybeStale::Consistent(report.server))
     }
 
-    /// Like [`Directory::choose_server`], but waits for an election if enough servers respond. During one outage, all
+    /// Like [`AgentDirectory::choose_server`], but waits for an election if enough servers respond. During one outage, all
     /// clones of this directory wait only once.
     #[doc(hidden)]
-    pub async fn wait_for_server(&self) -> Result<Read<&Entry>, ApiError> {
+    pub async fn wait_for_server(&self) -> Result<MaybeStale<&AgentWithApi>, ApiError> {
         loop {
             let choice = self.choose_server().await?;
             let Some(outage) = self.note_outage(&choice) else {
@@ -86,13 +86,13 @@ impl Directory {
     /// Returns a server for an address that is handed out: the first one that reaches a leader. Always taking the leader
     /// would break the address with every failover. Returns `None` only if the directory has no servers.
     #[doc(hidden)]
-    pub async fn first_working_server(&self) -> Option<&Entry> {
+    pub async fn first_working_server(&self) -> Option<&AgentWithApi> {
         let chosen = match self.wait_for_server().await {
-            Ok(Read::Consistent(chosen)) => chosen,
-            Ok(Read::Stale(any)) => return Some(any),
+            Ok(MaybeStale::Consistent(chosen)) => chosen,
+            Ok(MaybeStale::Stale(any)) => return Some(any),
             Err(_) => return self.servers().next(),
         };
-        let servers: Vec<&Entry> = self.servers().collect();
+        let servers: Vec<&AgentWithApi> = self.servers().collect();
         for server in servers {
             if server.info.name == chosen.info.name || self.reaches_leader(&server.api).await {
                 return Some(server);
@@ -101,7 +101,7 @@ impl Directory {
         Some(chosen)
     }
 
-    /// Makes a call on the server of [`Directory::wait_for_server`], and again on the next one if the leader changes
+    /// Makes a call on the server of [`AgentDirectory::wait_for_server`], and again on the next one if the leader changes
     /// meanwhile. So the call may take long, as a stream does, but repeating it must be harmless.
     #[doc(hidden)]
     pub async fn ask_leader<T, F, Fut>(&self, call: F) -> Result<T, ApiError>
@@ -114,9 +114,9 @@ impl Directory {
             let choice = match Box::pin(self.wait_for_server()).await {
                 Ok(choice) => choice,
                 // On a busy machine, a server may still respond within the call's own timeout.
-                Err(error) => Read::Stale(self.servers().next().ok_or(error)?),
+                Err(error) => MaybeStale::Stale(self.servers().next().ok_or(error)?),
             };
-            let had_leader = matches!(choice, Read::Consistent(_));
+            let had_leader = matches!(choice, MaybeStale::Consistent(_));
             let server = choice.into_value();
 
             let attempt = self
@@ -142,11 +142,11 @@ impl Directory {
     /// Completes when a server reaches no leader any more, but another one does. An open request cannot show that: a
     /// paused server keeps its connections open, and a blocking query waits for minutes by design.
     #[doc(hidden)]
-    pub async fn wait_until_replaced(&self, server: &Entry) {
+    pub async fn wait_until_replaced(&self, server: &AgentWithApi) {
         loop {
             poll::rest(CHECK_INTERVAL).await;
             if !self.reaches_leader(&server.api).await
-                && let Ok(Read::Consistent(other)) = self.choose_server().await
+                && let Ok(MaybeStale::Consistent(other)) = self.choose_server().await
                 && other.info.name != server.info.name
             {
                 return;
@@ -156,14 +156,14 @@ impl Directory {
 
     /// Waits until a client is connected to a server, which it needs to check a token. Returns whether it is.
     #[doc(hidden)]
-    pub async fn wait_for_client(&self, client: &Entry) -> bool {
+    pub async fn wait_for_client(&self, client: &AgentWithApi) -> bool {
         let within = self.slowness.allowed(CLIENT_CHECK_WITHIN);
         let api = client.api.stale().timeout(within);
         let look = || async {
             match api.leader().await {
-                Ok(_) => Look::Done(()),
-                Err(error @ ApiError::Unreachable { .. }) => Look::Never(error.to_string()),
-                Err(error) => Look::failed(&error),
+                Ok(_) => PollOutcome::Done(()),
+                Err(error @ ApiError::Unreachable { .. }) => PollOutcome::Never(error.to_string()),
+                Err(error) => PollOutcome::failed(&error),
             }
         };
         let waited = poll::eventually(CLIENT_FAILOVER, REPEAT_AFTER, "a server", look);
@@ -171,13 +171,16 @@ impl Directory {
     }
 
     /// Asks the servers, except for some, who leads.
-    async fn report(&self, except: &BTreeSet<AgentName>) -> Result<Read<Report<'_>>, ApiError> {
+    async fn report(
+        &self,
+        except: &BTreeSet<AgentName>,
+    ) -> Result<MaybeStale<LeaderReport<'_>>, ApiError> {
         let ask = |api: Api| async move {
             let leader = leader_of(&api).await?;
             let server = self
                 .servers()
                 .find(|server| server.api.addr() == api.addr());
-            Ok(Report {
+            Ok(LeaderReport {
                 server: server.ok_or(ApiError::NoServer)?,
                 leader: leader.and_then(|address| self.at(&address)),
             })
@@ -204,12 +207,12 @@ impl Directory {
     }
 
     /// Returns for how long all choices have been stale, if this one is.
-    fn note_outage(&self, choice: &Read<&Entry>) -> Option<Duration> {
+    fn note_outage(&self, choice: &MaybeStale<&AgentWithApi>) -> Option<Duration> {
         let since = self.no_leader_since.lock();
         let mut since = since.unwrap_or_else(PoisonError::into_inner);
         *since = match choice {
-            Read::Consistent(_) => None,
-            Read::Stale(_) => since.or(Some(Instant::now())),
+            MaybeStale::Consistent(_) => None,
+            MaybeStale::Stale(_) => since.or(Some(Instant::now())),
         };
         since.map(|since| since.elapsed())
     }

@@ -16,17 +16,18 @@ use crate::client::types::{AllocStub, TaskState};
 use crate::client::{Api, ApiError, DEFAULT_NAMESPACE};
 use crate::companion::Companion;
 use crate::relay::Relay;
-use crate::slowness::Slowness;
+use crate::slowness::EmulationSlowdown;
 use crate::spec::{AgentName, Role, other_address};
 use crate::target::{AgentInfo, Target};
 use crate::token_wait::TokenWait;
 
 #[doc(hidden)]
-pub use self::ask::Read;
+pub use self::ask::MaybeStale;
+pub use crate::compat::in_directory::*;
 
 /// An agent with its API client.
 #[derive(Clone, Debug)]
-pub struct Entry {
+pub struct AgentWithApi {
     /// Name, role and address.
     pub info: AgentInfo,
     /// Its HTTP API, with the management token.
@@ -35,29 +36,29 @@ pub struct Entry {
 
 /// Some or all agents of a cluster.
 #[derive(Clone, Debug)]
-pub struct Directory {
-    entries: Arc<Vec<Entry>>,
-    /// The agents that [`Directory::without`] has removed.
-    left_out: Arc<Vec<Entry>>,
+pub struct AgentDirectory {
+    entries: Arc<Vec<AgentWithApi>>,
+    /// The agents that [`AgentDirectory::without`] has removed.
+    left_out: Arc<Vec<AgentWithApi>>,
     companions: Arc<Vec<Companion>>,
     /// See [`Target::runs_tasks`].
     with_nodes: Arc<BTreeSet<AgentName>>,
     /// When all tasks of a client had ended together with it.
     tasks_ended: Arc<BTreeMap<AgentName, SystemTime>>,
     token_wait: TokenWait,
-    slowness: Slowness,
-    /// Since when [`Directory::wait_for_server`] has found no leader.
+    slowness: EmulationSlowdown,
+    /// Since when [`AgentDirectory::wait_for_server`] has found no leader.
     no_leader_since: Arc<Mutex<Option<Instant>>>,
 }
 
-/// The client status that [`Directory::job_allocations`] gives to an allocation which the servers still list as running.
+/// The client status that [`AgentDirectory::job_allocations`] gives to an allocation which the servers still list as running.
 const ENDED_WITH_CLIENT: &str = "ended with its client";
 
-impl Directory {
+impl AgentDirectory {
     /// Lists all agents of a target.
     #[must_use]
     pub fn of(target: &dyn Target) -> Self {
-        let entries = target.agents().iter().map(|info| Entry {
+        let entries = target.agents().iter().map(|info| AgentWithApi {
             info: info.clone(),
             api: target.api(&info.name),
         });
@@ -77,7 +78,7 @@ impl Directory {
         &self.companions
     }
 
-    fn new(entries: Vec<Entry>) -> Self {
+    fn new(entries: Vec<AgentWithApi>) -> Self {
         Self {
             entries: Arc::new(entries),
             left_out: Arc::default(),
@@ -85,7 +86,7 @@ impl Directory {
             with_nodes: Arc::default(),
             tasks_ended: Arc::default(),
             token_wait: TokenWait::default(),
-            slowness: Slowness::default(),
+            slowness: EmulationSlowdown::default(),
             no_leader_since: Arc::default(),
         }
     }
@@ -113,7 +114,7 @@ impl Directory {
         }
     }
 
-    /// Returns the agents that [`Directory::without`] has removed.
+    /// Returns the agents that [`AgentDirectory::without`] has removed.
     #[must_use]
     pub fn left_out(&self) -> Self {
         Self {
@@ -199,24 +200,24 @@ impl Directory {
 
     /// Returns all agents, servers first.
     #[must_use]
-    pub fn all(&self) -> &[Entry] {
+    pub fn all(&self) -> &[AgentWithApi] {
         &self.entries
     }
 
     /// Returns the agents of one role.
-    pub fn of_role(&self, role: Role) -> impl Iterator<Item = &Entry> {
+    pub fn of_role(&self, role: Role) -> impl Iterator<Item = &AgentWithApi> {
         self.entries
             .iter()
             .filter(move |entry| entry.info.role == role)
     }
 
     /// Returns the servers.
-    pub fn servers(&self) -> impl Iterator<Item = &Entry> {
+    pub fn servers(&self) -> impl Iterator<Item = &AgentWithApi> {
         self.of_role(Role::Server)
     }
 
     /// Returns the clients, including servers that are also clients.
-    pub fn clients(&self) -> impl Iterator<Item = &Entry> {
+    pub fn clients(&self) -> impl Iterator<Item = &AgentWithApi> {
         self.entries
             .iter()
             .filter(|entry| self.with_nodes.contains(&entry.info.name))
@@ -224,13 +225,13 @@ impl Directory {
 
     /// Returns an agent by its name.
     #[must_use]
-    pub fn get(&self, name: &AgentName) -> Option<&Entry> {
+    pub fn get(&self, name: &AgentName) -> Option<&AgentWithApi> {
         self.entries.iter().find(|entry| &entry.info.name == name)
     }
 
     /// Returns the agent with this address, `IP:PORT`.
     #[must_use]
-    pub fn at(&self, address: &str) -> Option<&Entry> {
+    pub fn at(&self, address: &str) -> Option<&AgentWithApi> {
         let ip: Ipv4Addr = address.rsplit_once(':')?.0.parse().ok()?;
         if let Some(entry) = self.entries.iter().find(|entry| entry.info.address == ip) {
             return Some(entry);
@@ -305,7 +306,7 @@ impl Directory {
         all.filter_map(|entry| entry.api.relay.as_ref())
     }
 
-    fn machine_at(&self, ip: Ipv4Addr) -> Option<&Entry> {
+    fn machine_at(&self, ip: Ipv4Addr) -> Option<&AgentWithApi> {
         let mut all = self.entries.iter().chain(self.left_out.iter());
         all.find(|entry| entry.info.address == ip)
     }
@@ -315,7 +316,7 @@ impl Directory {
     /// client, it gets another status here.
     ///
     /// # Errors
-    /// The same as for [`Directory::ask`].
+    /// The same as for [`AgentDirectory::ask`].
     pub async fn job_allocations(&self, job: &str) -> Result<Vec<AllocStub>, ApiError> {
         let listed = self.ask(|api| async move { api.job_allocations(job).await });
         let mut listed = listed.await?;
@@ -336,7 +337,7 @@ impl Directory {
     }
 }
 
-fn in_region(entries: &[Entry], region: Option<&str>) -> Vec<Entry> {
+fn in_region(entries: &[AgentWithApi], region: Option<&str>) -> Vec<AgentWithApi> {
     entries
         .iter()
         .filter(|entry| entry.info.region.as_deref() == region)
@@ -379,7 +380,7 @@ mod tests {
             key_pem: String::new(),
             token: None,
         };
-        let entry = |number: u16, address: [u8; 4]| Entry {
+        let entry = |number: u16, address: [u8; 4]| AgentWithApi {
             info: AgentInfo {
                 name: AgentName::new(Role::Server, number),
                 role: Role::Server,
@@ -392,7 +393,7 @@ mod tests {
             api: Api::new(config("http://127.0.0.1")).unwrap(),
         };
         // The last one is in a cloud, where the second address of the first one is in use.
-        let agents = Directory::new(vec![
+        let agents = AgentDirectory::new(vec![
             entry(1, [127, 1, 2, 11]),
             entry(2, [127, 1, 2, 12]),
             entry(3, [127, 1, 2, 247]),
@@ -428,7 +429,7 @@ mod tests {
             api_addr: String::new(),
         };
         let api = Api::at(config, place.clone()).unwrap();
-        let agents = Directory::new(vec![Entry { info, api }]);
+        let agents = AgentDirectory::new(vec![AgentWithApi { info, api }]);
         let task = ([10, 0, 1, 7].into(), 20_001);
         assert_eq!(agents.way_to(task), ([203, 0, 113, 5].into(), 20_001));
         place.move_to(([203, 0, 113, 6], 4646).into());

@@ -8,9 +8,11 @@ use serde::Serialize;
 
 use crate::spec::Arch;
 
+pub use crate::compat::in_emulation::*;
+
 /// How the probe's process ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum EmulationProbeEnd {
     /// It ended with this exit code; 128 + signal if it was killed.
     Exited(i64),
     /// It did not end within this time.
@@ -19,16 +21,16 @@ pub enum End {
 
 /// Programs for this architecture work.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Working {
+pub struct WorkingEmulation {
     /// The architecture.
     pub arch: Arch,
     /// Their speed.
-    pub rates: Rates,
+    pub rates: EmulationSpeed,
 }
 
 /// The speed of the probe: how many times per second it did each part of its work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct Rates {
+pub struct EmulationSpeed {
     /// Starting itself, as each task begins.
     pub starts: u32,
     /// Parsing a JSON text twenty times.
@@ -37,7 +39,7 @@ pub struct Rates {
     pub multiplications: u32,
 }
 
-impl Rates {
+impl EmulationSpeed {
     /// Returns how many times faster `other` is in each part of the work.
     #[must_use]
     pub fn times_slower_than(&self, other: &Self) -> [(&'static str, f64); 3] {
@@ -70,11 +72,11 @@ impl Rates {
     "{arch} programs do not work in containers here: {fault}{}",
     last_seen_text(last_seen)
 )]
-pub struct NotWorking {
+pub struct BrokenEmulation {
     /// The architecture.
     pub arch: Arch,
     /// The problem.
-    pub fault: Fault,
+    pub fault: EmulationFailure,
     /// The line of the probe's log that shows it.
     pub last_seen: Option<String>,
 }
@@ -89,7 +91,7 @@ fn last_seen_text(line: &Option<String>) -> String {
 /// 6.18).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
-pub enum Fault {
+pub enum EmulationFailure {
     /// The kernel does not know the format of the program.
     NotRegistered,
     /// The emulator's program is looked for inside the container, where it does not exist.
@@ -124,7 +126,7 @@ pub enum Fault {
     },
 }
 
-impl fmt::Display for Fault {
+impl fmt::Display for EmulationFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotRegistered => f.write_str("no emulator is registered"),
@@ -156,10 +158,14 @@ impl fmt::Display for Fault {
 /// the last line is `probe ok`, and the exit code is 0.
 ///
 /// # Errors
-/// [`NotWorking`] with the most useful cause.
-pub fn judge(arch: Arch, log: &str, end: End) -> Result<Working, NotWorking> {
+/// [`BrokenEmulation`] with the most useful cause.
+pub fn judge(
+    arch: Arch,
+    log: &str,
+    end: EmulationProbeEnd,
+) -> Result<WorkingEmulation, BrokenEmulation> {
     let failed = |fault, line: Option<&str>| {
-        Err(NotWorking {
+        Err(BrokenEmulation {
             arch,
             fault,
             last_seen: line.map(str::to_owned),
@@ -173,7 +179,7 @@ pub fn judge(arch: Arch, log: &str, end: End) -> Result<Working, NotWorking> {
         && seen != reported_arch(arch)
     {
         let seen = seen.to_owned();
-        return failed(Fault::OtherArch { seen }, None);
+        return failed(EmulationFailure::OtherArch { seen }, None);
     }
     // A failed check explains more than the errors after it.
     if let Some((fault, line)) = failed_check(log) {
@@ -181,15 +187,15 @@ pub fn judge(arch: Arch, log: &str, end: End) -> Result<Working, NotWorking> {
     }
     let last = log.lines().rfind(|line| !line.trim().is_empty());
     match end {
-        End::StillRunning(after) => failed(Fault::Hang { after }, last),
-        End::Exited(code) if (129..=192).contains(&code) => {
-            failed(Fault::Crash { signal: code - 128 }, last)
+        EmulationProbeEnd::StillRunning(after) => failed(EmulationFailure::Hang { after }, last),
+        EmulationProbeEnd::Exited(code) if (129..=192).contains(&code) => {
+            failed(EmulationFailure::Crash { signal: code - 128 }, last)
         }
-        End::Exited(code) => match rates(log) {
+        EmulationProbeEnd::Exited(code) => match rates(log) {
             Some(rates) if code == 0 && first_is(log, arch) && last == Some("probe ok") => {
-                Ok(Working { arch, rates })
+                Ok(WorkingEmulation { arch, rates })
             }
-            _ => failed(Fault::Unproved { code }, last),
+            _ => failed(EmulationFailure::Unproved { code }, last),
         },
     }
 }
@@ -197,35 +203,35 @@ pub fn judge(arch: Arch, log: &str, end: End) -> Result<Working, NotWorking> {
 /// Finds out from a program's log why its container did not start. Emulation may have worked when the
 /// cluster was created, and be gone when an agent starts again.
 #[must_use]
-pub fn fault_in_log(log: &str) -> Option<Fault> {
+pub fn fault_in_log(log: &str) -> Option<EmulationFailure> {
     refused_start(log).map(|(fault, _)| fault)
 }
 
 /// Finds the message of the process that should have started the program:
 /// `exec /probe: exec format error`.
-fn refused_start(log: &str) -> Option<(Fault, &str)> {
+fn refused_start(log: &str) -> Option<(EmulationFailure, &str)> {
     log.lines().find_map(|line| {
         let lower = line.to_lowercase();
         if !lower.contains("exec") {
             None
         } else if lower.contains("exec format error") {
-            Some((Fault::NotRegistered, line))
+            Some((EmulationFailure::NotRegistered, line))
         } else if lower.contains("no such file or directory") {
-            Some((Fault::WithoutF, line))
+            Some((EmulationFailure::WithoutF, line))
         } else {
             None
         }
     })
 }
 
-fn failed_check(log: &str) -> Option<(Fault, &str)> {
+fn failed_check(log: &str) -> Option<(EmulationFailure, &str)> {
     log.lines().find_map(|line| {
         let check = line.strip_prefix("FAIL ")?.split(' ').next()?;
         let fault = match check {
-            "netlink_link" | "netlink_addr" | "netlink_route" => Fault::Netlink,
-            "fork_exec" => Fault::Processes,
-            "signal" => Fault::Signals,
-            _ => Fault::Timers,
+            "netlink_link" | "netlink_addr" | "netlink_route" => EmulationFailure::Netlink,
+            "fork_exec" => EmulationFailure::Processes,
+            "signal" => EmulationFailure::Signals,
+            _ => EmulationFailure::Timers,
         };
         Some((fault, line))
     })
@@ -244,8 +250,8 @@ fn first_is(log: &str, arch: Arch) -> bool {
     log.lines().next() == Some(&format!("arch {}", reported_arch(arch)))
 }
 
-fn rates(log: &str) -> Option<Rates> {
-    Some(Rates {
+fn rates(log: &str) -> Option<EmulationSpeed> {
+    Some(EmulationSpeed {
         starts: rate(log, "starts ")?,
         json: rate(log, "json ")?,
         multiplications: rate(log, "multiplications ")?,

@@ -28,7 +28,7 @@ const GARBLED: &str = "arch s390x big-endian\n\
     ok epoll_timerfd set 0 events 1\n\
     probe FAIL\n";
 
-fn fault(log: &str, end: End) -> Fault {
+fn fault(log: &str, end: EmulationProbeEnd) -> EmulationFailure {
     judge(Arch::S390x, log, end)
         .expect_err("it does not work")
         .fault
@@ -36,8 +36,8 @@ fn fault(log: &str, end: End) -> Fault {
 
 #[test]
 fn a_complete_log_of_the_right_architecture_is_a_success() {
-    let working = judge(Arch::S390x, GOOD, End::Exited(0)).expect("all is well");
-    let native = Rates {
+    let working = judge(Arch::S390x, GOOD, EmulationProbeEnd::Exited(0)).expect("all is well");
+    let native = EmulationSpeed {
         starts: 2127,
         json: 60_000,
         multiplications: 469_870,
@@ -50,29 +50,36 @@ fn a_complete_log_of_the_right_architecture_is_a_success() {
 
 #[test]
 fn each_sign_of_success_is_required() {
-    assert_eq!(fault(GOOD, End::Exited(1)), Fault::Unproved { code: 1 });
+    assert_eq!(
+        fault(GOOD, EmulationProbeEnd::Exited(1)),
+        EmulationFailure::Unproved { code: 1 }
+    );
     let unfinished = GOOD.replace("probe ok\n", "");
     assert_eq!(
-        fault(&unfinished, End::Exited(0)),
-        Fault::Unproved { code: 0 }
+        fault(&unfinished, EmulationProbeEnd::Exited(0)),
+        EmulationFailure::Unproved { code: 0 }
     );
     let unmeasured = GOOD.replace("measured json 20000\n", "");
     assert_eq!(
-        fault(&unmeasured, End::Exited(0)),
-        Fault::Unproved { code: 0 }
+        fault(&unmeasured, EmulationProbeEnd::Exited(0)),
+        EmulationFailure::Unproved { code: 0 }
     );
     let headless = GOOD.replace("arch s390x big-endian\n", "");
     assert_eq!(
-        fault(&headless, End::Exited(0)),
-        Fault::Unproved { code: 0 }
+        fault(&headless, EmulationProbeEnd::Exited(0)),
+        EmulationFailure::Unproved { code: 0 }
     );
-    assert_eq!(fault("", End::Exited(0)), Fault::Unproved { code: 0 });
+    assert_eq!(
+        fault("", EmulationProbeEnd::Exited(0)),
+        EmulationFailure::Unproved { code: 0 }
+    );
 }
 
 #[test]
 fn damaged_netlink_replies_are_reported_with_their_line() {
-    let failure = judge(Arch::S390x, GARBLED, End::Exited(1)).expect_err("it does not work");
-    assert_eq!(failure.fault, Fault::Netlink);
+    let failure =
+        judge(Arch::S390x, GARBLED, EmulationProbeEnd::Exited(1)).expect_err("it does not work");
+    assert_eq!(failure.fault, EmulationFailure::Netlink);
     let text = failure.to_string();
     assert!(text.contains("so that Go programs do not start"), "{text}");
     assert!(text.contains("type 16768 with 4 bytes left"), "{text}");
@@ -82,18 +89,18 @@ fn damaged_netlink_replies_are_reported_with_their_line() {
 fn a_missing_emulator_and_a_missing_f_flag_are_different_faults() {
     // Engine 20.10 exits with 1, Engine 28.5 with 255.
     for code in [1, 255] {
-        let end = End::Exited(code);
+        let end = EmulationProbeEnd::Exited(code);
         assert_eq!(
             fault("exec /probe: exec format error\n", end),
-            Fault::NotRegistered
+            EmulationFailure::NotRegistered
         );
         assert_eq!(
             fault("exec /probe: no such file or directory\n", end),
-            Fault::WithoutF
+            EmulationFailure::WithoutF
         );
     }
     let older = "standard_init_linux.go:228: exec user process caused: exec format error\n";
-    assert_eq!(fault_in_log(older), Some(Fault::NotRegistered));
+    assert_eq!(fault_in_log(older), Some(EmulationFailure::NotRegistered));
     assert_eq!(
         fault_in_log("open /etc/nomad.d: no such file or directory\n"),
         None
@@ -104,48 +111,79 @@ fn a_missing_emulator_and_a_missing_f_flag_are_different_faults() {
 fn a_program_for_another_architecture_is_not_a_success() {
     let native = GOOD.replace("s390x big", "amd64 little");
     let seen = "amd64 little-endian".to_owned();
-    assert_eq!(fault(&native, End::Exited(0)), Fault::OtherArch { seen });
+    assert_eq!(
+        fault(&native, EmulationProbeEnd::Exited(0)),
+        EmulationFailure::OtherArch { seen }
+    );
     let half = GOOD.replace("s390x big", "s390x little");
     let seen = "s390x little-endian".to_owned();
-    assert_eq!(fault(&half, End::Exited(0)), Fault::OtherArch { seen });
+    assert_eq!(
+        fault(&half, EmulationProbeEnd::Exited(0)),
+        EmulationFailure::OtherArch { seen }
+    );
 }
 
 #[test]
 fn a_crash_and_a_hang_are_reported() {
     // QEMU 5.2 fails immediately with SIGSEGV. An unknown instruction causes SIGILL.
-    assert_eq!(fault("", End::Exited(139)), Fault::Crash { signal: 11 });
     assert_eq!(
-        fault("arch s390x big-endian\n", End::Exited(132)),
-        Fault::Crash { signal: 4 }
+        fault("", EmulationProbeEnd::Exited(139)),
+        EmulationFailure::Crash { signal: 11 }
+    );
+    assert_eq!(
+        fault("arch s390x big-endian\n", EmulationProbeEnd::Exited(132)),
+        EmulationFailure::Crash { signal: 4 }
     );
     let after = Duration::from_secs(20);
     let failure = judge(
         Arch::S390x,
         "arch s390x big-endian\n",
-        End::StillRunning(after),
+        EmulationProbeEnd::StillRunning(after),
     );
     let failure = failure.expect_err("it hangs");
-    assert_eq!(failure.fault, Fault::Hang { after });
+    assert_eq!(failure.fault, EmulationFailure::Hang { after });
     assert_eq!(failure.last_seen.as_deref(), Some("arch s390x big-endian"));
 }
 
 #[test]
 fn a_failed_check_is_reported_instead_of_the_crash_after_it() {
-    assert_eq!(fault(GARBLED, End::Exited(139)), Fault::Netlink);
+    assert_eq!(
+        fault(GARBLED, EmulationProbeEnd::Exited(139)),
+        EmulationFailure::Netlink
+    );
     let after = Duration::from_secs(20);
-    assert_eq!(fault(GARBLED, End::StillRunning(after)), Fault::Netlink);
+    assert_eq!(
+        fault(GARBLED, EmulationProbeEnd::StillRunning(after)),
+        EmulationFailure::Netlink
+    );
 }
 
 #[test]
 fn each_failed_check_is_reported_as_its_own_fault() {
     for (line, expected) in [
-        ("FAIL fork_exec status 25344 took_us 989", Fault::Processes),
-        ("FAIL signal status 0", Fault::Signals),
-        ("FAIL timer_signal set 0 slept 0 taken 0", Fault::Timers),
-        ("FAIL epoll_timerfd set 0 events 0", Fault::Timers),
-        ("FAIL netlink_addr socket call answered -97", Fault::Netlink),
+        (
+            "FAIL fork_exec status 25344 took_us 989",
+            EmulationFailure::Processes,
+        ),
+        ("FAIL signal status 0", EmulationFailure::Signals),
+        (
+            "FAIL timer_signal set 0 slept 0 taken 0",
+            EmulationFailure::Timers,
+        ),
+        (
+            "FAIL epoll_timerfd set 0 events 0",
+            EmulationFailure::Timers,
+        ),
+        (
+            "FAIL netlink_addr socket call answered -97",
+            EmulationFailure::Netlink,
+        ),
     ] {
         let log = format!("arch s390x big-endian\n{line}\nprobe FAIL\n");
-        assert_eq!(fault(&log, End::Exited(1)), expected, "{line}");
+        assert_eq!(
+            fault(&log, EmulationProbeEnd::Exited(1)),
+            expected,
+            "{line}"
+        );
     }
 }

@@ -1,10 +1,12 @@
 //! What is expected to differ between two clusters that are set up alike. Everything else is compared.
 
-use Scope::{Always, Chosen, Device, Host, Installed, Measured, Preset, Target, Unique};
+use ExpectedDifferenceScope::{
+    Always, Chosen, Device, Host, Installed, Measured, Preset, Target, Unique,
+};
 
 /// When a difference is expected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scope {
+pub enum ExpectedDifferenceScope {
     /// Between any two clusters. It is not even stored.
     Always,
     /// If a side is local. Live agents must still agree with their peers.
@@ -26,15 +28,19 @@ pub enum Scope {
 }
 
 #[derive(Debug)]
-pub struct Expected {
-    /// See [`super::Path::is_in`].
+pub struct ExpectedDifference {
+    /// See [`super::SettingPath::is_in`].
     pub pattern: &'static str,
-    pub scope: Scope,
+    pub scope: ExpectedDifferenceScope,
     pub why: &'static str,
 }
 
-const fn entry(pattern: &'static str, scope: Scope, why: &'static str) -> Expected {
-    Expected {
+const fn entry(
+    pattern: &'static str,
+    scope: ExpectedDifferenceScope,
+    why: &'static str,
+) -> ExpectedDifference {
+    ExpectedDifference {
         pattern,
         scope,
         why,
@@ -56,7 +62,7 @@ const TARGET: &str = "rehearse sets this differently for agents that are plain p
 
 /// The first entry that matches counts.
 #[rustfmt::skip]
-pub const TABLE: &[Expected] = &[
+pub const TABLE: &[ExpectedDifference] = &[
     entry("name", Always, IDENTITY),
     entry("*.name", Always, IDENTITY),
     entry("*.Name", Always, IDENTITY),

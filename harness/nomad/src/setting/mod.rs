@@ -6,7 +6,7 @@ mod names;
 
 use serde_json::{Value, json};
 
-use self::expected::{Expected, Scope};
+use self::expected::{ExpectedDifference, ExpectedDifferenceScope};
 use crate::secrets::{is_secret_name, password_in};
 
 /// Is stored in place of a secret.
@@ -78,7 +78,7 @@ enum Next {
 
 /// The path of a setting. The default is the root.
 #[derive(Clone, Debug, Default)]
-pub struct Path {
+pub struct SettingPath {
     /// As in Nomad's configuration files, or else as in its API.
     name: String,
     /// The name without the user's own words, e.g. `namespace.NAME.Quota`.
@@ -87,7 +87,7 @@ pub struct Path {
     is_secret: bool,
 }
 
-impl Path {
+impl SettingPath {
     /// Reads a key of a configuration file, such as `client.cni_path`, or of an inventory: `agent.Client.CNIPath`.
     #[must_use]
     pub fn parse(dotted: &str) -> Self {
@@ -192,7 +192,7 @@ impl Path {
 
     /// Returns why it may differ between clusters that are set up alike.
     #[must_use]
-    pub fn expected(&self) -> Option<&'static Expected> {
+    pub fn expected(&self) -> Option<&'static ExpectedDifference> {
         expected::TABLE
             .iter()
             .find(|entry| self.is_in(entry.pattern))
@@ -202,7 +202,7 @@ impl Path {
     #[must_use]
     pub fn is_stored(&self) -> bool {
         self.expected()
-            .is_none_or(|entry| entry.scope != Scope::Always)
+            .is_none_or(|entry| entry.scope != ExpectedDifferenceScope::Always)
     }
 
     /// Returns what a report stores of a value.
@@ -262,7 +262,10 @@ mod tests {
             ("node.Meta.Rack.0", "client.meta.Rack.0"),
         ] {
             assert_eq!(
-                [Path::parse(api).name(), Path::parse(file).name()],
+                [
+                    SettingPath::parse(api).name(),
+                    SettingPath::parse(file).name()
+                ],
                 [file; 2]
             );
         }
@@ -280,7 +283,7 @@ mod tests {
             "node.Meta.cache_dir",
             "plugin.docker.config.auth.helper",
         ] {
-            let path = Path::parse(key);
+            let path = SettingPath::parse(key);
             assert!(!path.is_secret() && path.is_stored(), "{key}");
         }
         for key in [
@@ -289,7 +292,7 @@ mod tests {
             "namespace.web.Meta.api_key",
             "plugin.own.config.auth.pin",
         ] {
-            assert!(Path::parse(key).is_secret(), "{key}");
+            assert!(SettingPath::parse(key).is_secret(), "{key}");
         }
     }
 }

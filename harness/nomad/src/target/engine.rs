@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::slowness::Slowness;
+use crate::slowness::EmulationSlowdown;
 use crate::time_scale::TimeScale;
 
 /// The program that the agents run, for all outputs and reports.
@@ -19,8 +19,8 @@ pub struct EngineInfo {
     pub time_scale: TimeScale,
     /// How many times slower emulated agents are, as measured at the start of the cluster. All time
     /// limits are multiplied by it.
-    #[serde(default, skip_serializing_if = "Slowness::is_one")]
-    pub slowness: Slowness,
+    #[serde(default, skip_serializing_if = "EmulationSlowdown::is_one")]
+    pub slowness: EmulationSlowdown,
     /// The planted defect, to check that a test finds it. Only for the simulator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub planted: Option<String>,

@@ -16,9 +16,9 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::companion::Companion;
-use crate::finding::{Finding, Kind};
+use crate::finding::{RunFinding, RunFindingKind};
 use crate::spec::{AgentName, Arch, Role};
-use crate::tls::Pair;
+use crate::tls::CertificateAndKey;
 
 pub use self::capability::Capability;
 #[doc(hidden)]
@@ -87,9 +87,9 @@ pub enum CertificateKind {
 #[derive(Clone, Debug)]
 pub struct Signer {
     /// The authority. Further trusted authorities may follow its certificate.
-    pub authority: Pair,
+    pub authority: CertificateAndKey,
     /// What callers present.
-    pub caller: Pair,
+    pub caller: CertificateAndKey,
 }
 
 /// The target does not support a function.
@@ -328,8 +328,12 @@ pub trait Target: Send + Sync {
     }
     /// Returns these notes as data.
     #[doc(hidden)]
-    fn findings(&self) -> Vec<Finding> {
-        Vec::from_iter(self.notes().iter().map(|note| Kind::Note.with(note)))
+    fn findings(&self) -> Vec<RunFinding> {
+        Vec::from_iter(
+            self.notes()
+                .iter()
+                .map(|note| RunFindingKind::Note.with(note)),
+        )
     }
     /// Returns a folder on this machine's disk to which the agents write, if it is known.
     fn disk(&self) -> Option<&Path> {

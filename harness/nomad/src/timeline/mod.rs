@@ -13,13 +13,14 @@ use time::format_description::well_known::Rfc3339;
 use crate::secrets::RunSecrets;
 use crate::spec::AgentName;
 
-pub use series::{Sample, Series, Slice};
-pub use stretch::{Standing, Stretch, Stretches};
+pub use crate::compat::in_timeline::*;
+pub use series::{RequestBucket, RequestSample, RequestSeries};
+pub use stretch::{AgentStatePeriod, AgentStatePeriods, ReportedAgentState};
 
 /// The kind of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Kind {
+pub enum TimelineEventKind {
     /// The run began.
     RunStarted,
     /// The run ended, and all faults are healed.
@@ -62,7 +63,7 @@ pub enum Kind {
 
 /// An event.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Event {
+pub struct TimelineEvent {
     /// Milliseconds since the start of the run.
     pub at_ms: f64,
     /// The same moment as a time of day, RFC 3339.
@@ -71,7 +72,7 @@ pub struct Event {
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub agent: Option<AgentName>,
     /// Its kind.
-    pub kind: Kind,
+    pub kind: TimelineEventKind,
     /// Its description.
     pub detail: String,
 }
@@ -80,28 +81,28 @@ pub struct Event {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Timeline {
     /// The events, oldest first.
-    pub events: Vec<Event>,
+    pub events: Vec<TimelineEvent>,
     /// The states of each agent over time.
     #[serde(default)]
-    pub stretches: Vec<Stretch>,
+    pub stretches: Vec<AgentStatePeriod>,
     /// The requests of the workloads over time.
     #[serde(default)]
-    pub series: Vec<Series>,
+    pub series: Vec<RequestSeries>,
 }
 
 impl Timeline {
     /// Returns the events of one kind.
-    pub fn of(&self, kind: Kind) -> impl Iterator<Item = &Event> {
+    pub fn of(&self, kind: TimelineEventKind) -> impl Iterator<Item = &TimelineEvent> {
         self.events.iter().filter(move |event| event.kind == kind)
     }
 }
 
 /// Receives events as they happen.
-pub type Listener = Box<dyn Fn(&Event) + Send + Sync>;
+pub type TimelineListener = Box<dyn Fn(&TimelineEvent) + Send + Sync>;
 
 /// Records events. All clones write to the same timeline, from any task.
 #[derive(Clone)]
-pub struct Recorder {
+pub struct TimelineRecorder {
     inner: Arc<Inner>,
 }
 
@@ -109,21 +110,21 @@ struct Inner {
     start: Instant,
     started_at: OffsetDateTime,
     timeline: Mutex<Timeline>,
-    listener: Option<Listener>,
+    listener: Option<TimelineListener>,
     secrets: RunSecrets,
 }
 
-impl Recorder {
+impl TimelineRecorder {
     /// Starts a timeline now.
     #[must_use]
-    pub fn new(listener: Option<Listener>) -> Self {
+    pub fn new(listener: Option<TimelineListener>) -> Self {
         Self::hiding(RunSecrets::default(), listener)
     }
 
     /// Starts a timeline whose events contain none of these secrets.
     #[doc(hidden)]
     #[must_use]
-    pub fn hiding(secrets: RunSecrets, listener: Option<Listener>) -> Self {
+    pub fn hiding(secrets: RunSecrets, listener: Option<TimelineListener>) -> Self {
         Self {
             inner: Arc::new(Inner {
                 start: Instant::now(),
@@ -155,7 +156,12 @@ impl Recorder {
     }
 
     /// Records an event that happened now.
-    pub fn record(&self, kind: Kind, agent: Option<&AgentName>, detail: impl Into<String>) {
+    pub fn record(
+        &self,
+        kind: TimelineEventKind,
+        agent: Option<&AgentName>,
+        detail: impl Into<String>,
+    ) {
         self.record_at(Instant::now(), kind, agent, detail);
     }
 
@@ -163,12 +169,12 @@ impl Recorder {
     pub fn record_at(
         &self,
         at: Instant,
-        kind: Kind,
+        kind: TimelineEventKind,
         agent: Option<&AgentName>,
         detail: impl Into<String>,
     ) {
         let offset = at.saturating_duration_since(self.inner.start);
-        let mut event = Event {
+        let mut event = TimelineEvent {
             at_ms: millis(offset),
             wall: rfc3339(self.inner.started_at + offset),
             agent: agent.cloned(),
@@ -193,12 +199,12 @@ impl Recorder {
     }
 
     /// Stores the states of the agents.
-    pub fn keep_stretches(&self, stretches: Vec<Stretch>) {
+    pub fn keep_stretches(&self, stretches: Vec<AgentStatePeriod>) {
         self.lock().stretches = stretches;
     }
 
     /// Stores the requests of a workload, unless there were none.
-    pub fn keep_series(&self, series: Series) {
+    pub fn keep_series(&self, series: RequestSeries) {
         if !series.slices.is_empty() {
             self.lock().series.push(series);
         }
@@ -238,10 +244,10 @@ mod tests {
 
     #[test]
     fn events_are_sorted_by_time() {
-        let recorder = Recorder::new(None);
+        let recorder = TimelineRecorder::new(None);
         let later = Instant::now() + Duration::from_millis(500);
-        recorder.record_at(later, Kind::Note, None, "second");
-        recorder.record(Kind::Note, None, "first");
+        recorder.record_at(later, TimelineEventKind::Note, None, "second");
+        recorder.record(TimelineEventKind::Note, None, "first");
         let details: Vec<_> = recorder
             .timeline()
             .events
@@ -253,9 +259,9 @@ mod tests {
 
     #[test]
     fn a_timeline_can_be_written_and_read_as_json() {
-        let recorder = Recorder::new(None);
+        let recorder = TimelineRecorder::new(None);
         recorder.record(
-            Kind::Injected,
+            TimelineEventKind::Injected,
             Some(&AgentName("server-1".into())),
             "killed",
         );

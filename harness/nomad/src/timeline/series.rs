@@ -15,7 +15,7 @@ const SLICES_MAX: f64 = 240.0;
 
 /// One request of a workload.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Sample {
+pub struct RequestSample {
     /// When it ended, in milliseconds since the start of the run.
     pub at_ms: f64,
     /// How long it took; `None` if it failed.
@@ -24,18 +24,18 @@ pub struct Sample {
 
 /// The requests of a workload over time.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Series {
+pub struct RequestSeries {
     /// A description of the requests, e.g. `requests to whoami`.
     pub name: String,
     /// The length of a slice.
     pub slice_ms: f64,
     /// The slices, oldest first, without gaps.
-    pub slices: Vec<Slice>,
+    pub slices: Vec<RequestBucket>,
 }
 
 /// The requests that ended in one slice.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct Slice {
+pub struct RequestBucket {
     /// When the slice begins, in milliseconds since the start of the run.
     pub from_ms: f64,
     /// The number of successful requests.
@@ -50,10 +50,10 @@ pub struct Slice {
     pub worst_ms: Option<f64>,
 }
 
-impl Series {
+impl RequestSeries {
     /// Divides the requests into slices. The start of the first slice is a multiple of the length.
     #[must_use]
-    pub fn of(name: impl Into<String>, mut samples: Vec<Sample>) -> Self {
+    pub fn of(name: impl Into<String>, mut samples: Vec<RequestSample>) -> Self {
         samples.sort_by(|a, b| a.at_ms.total_cmp(&b.at_ms));
         let first = samples.first().map_or(0.0, |sample| sample.at_ms);
         let last = samples.last().map_or(0.0, |sample| sample.at_ms);
@@ -78,10 +78,10 @@ impl Series {
     }
 }
 
-fn slice(from_ms: f64, samples: &[Sample]) -> Slice {
+fn slice(from_ms: f64, samples: &[RequestSample]) -> RequestBucket {
     let mut took: Vec<f64> = samples.iter().filter_map(|sample| sample.took_ms).collect();
     took.sort_by(f64::total_cmp);
-    Slice {
+    RequestBucket {
         from_ms,
         ok: took.len(),
         failed: samples.len() - took.len(),
@@ -94,14 +94,14 @@ fn slice(from_ms: f64, samples: &[Sample]) -> Slice {
 mod tests {
     use super::*;
 
-    fn samples(all: &[(f64, Option<f64>)]) -> Vec<Sample> {
-        let sample = |&(at_ms, took_ms)| Sample { at_ms, took_ms };
+    fn samples(all: &[(f64, Option<f64>)]) -> Vec<RequestSample> {
+        let sample = |&(at_ms, took_ms)| RequestSample { at_ms, took_ms };
         all.iter().map(sample).collect()
     }
 
     #[test]
     fn each_request_is_in_the_right_slice_and_gaps_are_empty_slices() {
-        let series = Series::of(
+        let series = RequestSeries::of(
             "writes",
             samples(&[
                 (350.0, Some(9.0)),
@@ -123,10 +123,10 @@ mod tests {
     #[test]
     fn a_long_run_has_longer_slices_with_all_requests() {
         let all = (0..7200).map(|n| (f64::from(n) * 500.0, Some(1.0)));
-        let series = Series::of("writes", samples(&all.collect::<Vec<_>>()));
+        let series = RequestSeries::of("writes", samples(&all.collect::<Vec<_>>()));
         assert!(series.slices.len() <= 241, "{}", series.slices.len());
         let count: usize = series.slices.iter().map(|slice| slice.ok).sum();
         assert_eq!(count, 7200);
-        assert_eq!(Series::of("none", Vec::new()).slices, []);
+        assert_eq!(RequestSeries::of("none", Vec::new()).slices, []);
     }
 }

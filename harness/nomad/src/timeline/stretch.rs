@@ -7,7 +7,7 @@ use crate::spec::AgentName;
 /// The state of an agent, as the cluster reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Standing {
+pub enum ReportedAgentState {
     /// A server that reports itself as the leader.
     Leader,
     /// A server that reports another one as the leader.
@@ -26,11 +26,11 @@ pub enum Standing {
 
 /// A period in which an agent had the same state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Stretch {
+pub struct AgentStatePeriod {
     /// The agent.
     pub agent: AgentName,
     /// Its state.
-    pub standing: Standing,
+    pub standing: ReportedAgentState,
     /// When this state was first seen, in milliseconds since the start of the run.
     pub from_ms: f64,
     /// When another state was first seen, or the observation ended.
@@ -39,13 +39,13 @@ pub struct Stretch {
 
 /// Collects the periods from single observations.
 #[derive(Clone, Debug, Default)]
-pub struct Stretches {
-    all: Vec<Stretch>,
+pub struct AgentStatePeriods {
+    all: Vec<AgentStatePeriod>,
 }
 
-impl Stretches {
+impl AgentStatePeriods {
     /// Adds the state of an agent at a moment.
-    pub fn enter(&mut self, agent: &AgentName, standing: Standing, at_ms: f64) {
+    pub fn enter(&mut self, agent: &AgentName, standing: ReportedAgentState, at_ms: f64) {
         let last = self.all.iter_mut().rfind(|stretch| stretch.agent == *agent);
         if let Some(last) = last {
             last.to_ms = at_ms;
@@ -53,7 +53,7 @@ impl Stretches {
                 return;
             }
         }
-        self.all.push(Stretch {
+        self.all.push(AgentStatePeriod {
             agent: agent.clone(),
             standing,
             from_ms: at_ms,
@@ -63,9 +63,10 @@ impl Stretches {
 
     /// Returns the periods, sorted by agent and time. The last one of each agent lasts until `end_ms`.
     #[must_use]
-    pub fn end(mut self, end_ms: f64) -> Vec<Stretch> {
-        let order =
-            |a: &Stretch, b: &Stretch| a.agent.cmp(&b.agent).then(a.from_ms.total_cmp(&b.from_ms));
+    pub fn end(mut self, end_ms: f64) -> Vec<AgentStatePeriod> {
+        let order = |a: &AgentStatePeriod, b: &AgentStatePeriod| {
+            a.agent.cmp(&b.agent).then(a.from_ms.total_cmp(&b.from_ms))
+        };
         self.all.sort_by(order);
         for place in 0..self.all.len() {
             let next = self.all.get(place + 1).map(|next| next.agent.clone());
@@ -88,11 +89,11 @@ mod tests {
             AgentName::new(Role::Server, 1),
             AgentName::new(Role::Server, 2),
         );
-        let mut stretches = Stretches::default();
-        stretches.enter(&first, Standing::Leader, 0.0);
-        stretches.enter(&second, Standing::Follower, 1.0);
-        stretches.enter(&first, Standing::Leader, 250.0);
-        stretches.enter(&first, Standing::Silent, 500.0);
+        let mut stretches = AgentStatePeriods::default();
+        stretches.enter(&first, ReportedAgentState::Leader, 0.0);
+        stretches.enter(&second, ReportedAgentState::Follower, 1.0);
+        stretches.enter(&first, ReportedAgentState::Leader, 250.0);
+        stretches.enter(&first, ReportedAgentState::Silent, 500.0);
         let all: Vec<_> = stretches
             .end(900.0)
             .into_iter()
@@ -108,9 +109,24 @@ mod tests {
         assert_eq!(
             all,
             [
-                ("server-1".to_owned(), Standing::Leader, 0.0, 500.0),
-                ("server-1".to_owned(), Standing::Silent, 500.0, 900.0),
-                ("server-2".to_owned(), Standing::Follower, 1.0, 900.0),
+                (
+                    "server-1".to_owned(),
+                    ReportedAgentState::Leader,
+                    0.0,
+                    500.0
+                ),
+                (
+                    "server-1".to_owned(),
+                    ReportedAgentState::Silent,
+                    500.0,
+                    900.0
+                ),
+                (
+                    "server-2".to_owned(),
+                    ReportedAgentState::Follower,
+                    1.0,
+                    900.0
+                ),
             ]
         );
     }

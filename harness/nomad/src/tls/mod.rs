@@ -15,6 +15,8 @@ use time::{Duration, OffsetDateTime};
 
 use crate::spec::{AgentPlan, Role};
 
+pub use crate::compat::in_tls::*;
+
 /// The authority's certificate.
 pub const CA_FILE: &str = "nomad-agent-ca.pem";
 /// The authority's key.
@@ -79,13 +81,13 @@ pub fn leaf_files(region: &str, kind: LeafKind) -> (String, String) {
 
 /// A certificate and its private key, as PEM files. The key is SEC 1 (`EC PRIVATE KEY`).
 #[derive(Clone)]
-pub struct Pair {
+pub struct CertificateAndKey {
     pub certificate: String,
     /// The private key. It is a secret.
     pub key: String,
 }
 
-impl std::fmt::Debug for Pair {
+impl std::fmt::Debug for CertificateAndKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Pair")
             .field("certificate", &self.certificate)
@@ -94,14 +96,14 @@ impl std::fmt::Debug for Pair {
 }
 
 /// The authority of a cluster, which can sign certificates.
-pub struct Authority {
-    pair: Pair,
+pub struct CertificateAuthority {
+    pair: CertificateAndKey,
     region: String,
     issuer: Issuer<'static, KeyPair>,
     now: OffsetDateTime,
 }
 
-impl Authority {
+impl CertificateAuthority {
     /// Creates a new authority for the agents of `region`, valid from `now` on.
     ///
     /// # Errors
@@ -126,7 +128,7 @@ impl Authority {
         params.not_before = now - CLOCK_LAG_MAX;
         params.not_after = now + CA_LIFE;
         let certificate = params.self_signed(&key).map_err(failed)?;
-        let pair = Pair {
+        let pair = CertificateAndKey {
             certificate: certificate.pem(),
             key: sec1_pem(&key),
         };
@@ -143,7 +145,11 @@ impl Authority {
     ///
     /// # Errors
     /// If the files do not contain an authority with a P-256 key.
-    pub fn of_pair(region: &str, pair: Pair, now: OffsetDateTime) -> Result<Self, TlsError> {
+    pub fn of_pair(
+        region: &str,
+        pair: CertificateAndKey,
+        now: OffsetDateTime,
+    ) -> Result<Self, TlsError> {
         let failed = |source| TlsError {
             what: "CA from its files".to_owned(),
             source,
@@ -160,7 +166,7 @@ impl Authority {
 
     /// Returns the authority's own certificate and key.
     #[must_use]
-    pub fn pair(&self) -> &Pair {
+    pub fn pair(&self) -> &CertificateAndKey {
         &self.pair
     }
 
@@ -169,7 +175,7 @@ impl Authority {
     ///
     /// # Errors
     /// If the system has no random numbers.
-    pub fn agent_leaf(&self, agent: &AgentPlan) -> Result<Pair, TlsError> {
+    pub fn agent_leaf(&self, agent: &AgentPlan) -> Result<CertificateAndKey, TlsError> {
         let mut addresses = vec![Ipv4Addr::LOCALHOST, agent.address];
         // Certificates for a real cluster contain no other address.
         addresses.dedup();
@@ -181,7 +187,7 @@ impl Authority {
     ///
     /// # Errors
     /// If the system has no random numbers.
-    pub fn cli_leaf(&self) -> Result<Pair, TlsError> {
+    pub fn cli_leaf(&self) -> Result<CertificateAndKey, TlsError> {
         self.leaf(&self.region, LeafKind::Cli, "", &[])
     }
 
@@ -191,7 +197,7 @@ impl Authority {
         kind: LeafKind,
         own: &str,
         addresses: &[Ipv4Addr],
-    ) -> Result<Pair, TlsError> {
+    ) -> Result<CertificateAndKey, TlsError> {
         let role = kind.as_str();
         let name = format!("{role}.{region}.nomad");
         let mut names = vec![name.clone()];
@@ -218,7 +224,7 @@ impl Authority {
     ///
     /// # Errors
     /// If the system has no random numbers, or a name is invalid.
-    pub fn server_leaf(&self, names: Vec<String>) -> Result<Pair, TlsError> {
+    pub fn server_leaf(&self, names: Vec<String>) -> Result<CertificateAndKey, TlsError> {
         let name = names.first().cloned().unwrap_or_default();
         let signed = self.sign(&name, names, &[], &[ExtendedKeyUsagePurpose::ServerAuth]);
         signed.map_err(|source| TlsError {
@@ -228,7 +234,11 @@ impl Authority {
     }
 
     /// Creates the certificate of Consul or Vault, for both ends of a connection. It is also valid on this machine.
-    pub fn companion_leaf(&self, names: &[&str], address: Ipv4Addr) -> Result<Pair, TlsError> {
+    pub fn companion_leaf(
+        &self,
+        names: &[&str],
+        address: Ipv4Addr,
+    ) -> Result<CertificateAndKey, TlsError> {
         let all = names
             .iter()
             .chain(&["localhost"])
@@ -251,7 +261,7 @@ impl Authority {
         names: Vec<String>,
         addresses: &[Ipv4Addr],
         usages: &[ExtendedKeyUsagePurpose],
-    ) -> Result<Pair, rcgen::Error> {
+    ) -> Result<CertificateAndKey, rcgen::Error> {
         let mut params = CertificateParams::new(names)?;
         for &address in addresses {
             params
@@ -270,7 +280,7 @@ impl Authority {
         params.not_after = self.now + LEAF_LIFE;
         let key = new_key()?;
         let certificate = params.signed_by(&key, &self.issuer)?;
-        Ok(Pair {
+        Ok(CertificateAndKey {
             certificate: certificate.pem(),
             key: sec1_pem(&key),
         })
@@ -356,7 +366,8 @@ mod tests {
     #[test]
     fn a_reopened_authority_signs_certificates_that_are_trusted() {
         let first = authority("eu");
-        let again = Authority::of_pair("eu", first.pair().clone(), OffsetDateTime::now_utc());
+        let again =
+            CertificateAuthority::of_pair("eu", first.pair().clone(), OffsetDateTime::now_utc());
         let again = again.unwrap();
         let (old, new) = (
             first.cli_leaf().unwrap(),
@@ -365,22 +376,22 @@ mod tests {
         let ca = &first.pair().certificate;
         handshake(ca, &new, &old, "server.eu.nomad").unwrap();
         let other = authority("eu");
-        let mixed = Pair {
+        let mixed = CertificateAndKey {
             certificate: ca.clone(),
             key: other.pair().key.clone(),
         };
-        let wrong = Authority::of_pair("eu", mixed, OffsetDateTime::now_utc()).unwrap();
+        let wrong = CertificateAuthority::of_pair("eu", mixed, OffsetDateTime::now_utc()).unwrap();
         let leaf = wrong.agent_leaf(&server()).unwrap();
         assert!(handshake(ca, &leaf, &old, "server.eu.nomad").is_err());
-        let broken = Pair {
+        let broken = CertificateAndKey {
             certificate: ca.clone(),
             key: "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n".to_owned(),
         };
-        assert!(Authority::of_pair("eu", broken, OffsetDateTime::now_utc()).is_err());
+        assert!(CertificateAuthority::of_pair("eu", broken, OffsetDateTime::now_utc()).is_err());
     }
 
-    fn authority(region: &str) -> Authority {
-        Authority::new(region, OffsetDateTime::now_utc()).unwrap()
+    fn authority(region: &str) -> CertificateAuthority {
+        CertificateAuthority::new(region, OffsetDateTime::now_utc()).unwrap()
     }
 
     pub(super) fn server() -> AgentPlan {
@@ -396,16 +407,17 @@ mod tests {
     /// Does a TLS handshake in memory. The client expects `name` in the server's certificate.
     pub(super) fn handshake(
         ca: &str,
-        listener: &Pair,
-        dialler: &Pair,
+        listener: &CertificateAndKey,
+        dialler: &CertificateAndKey,
         name: &str,
     ) -> Result<(), rustls::Error> {
         use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject as _};
         let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
-        let chain = |pair: &Pair| {
+        let chain = |pair: &CertificateAndKey| {
             vec![CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap()]
         };
-        let key = |pair: &Pair| PrivateKeyDer::from_pem_slice(pair.key.as_bytes()).unwrap();
+        let key =
+            |pair: &CertificateAndKey| PrivateKeyDer::from_pem_slice(pair.key.as_bytes()).unwrap();
         let mut roots = rustls::RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(ca.as_bytes()).unwrap())?;
         let roots = std::sync::Arc::new(roots);

@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, PrivateSec1KeyDer};
 use time::OffsetDateTime;
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
-use super::{Authority, Pair, TlsError, named};
+use super::{CertificateAndKey, CertificateAuthority, TlsError, named};
 
 /// The bytes of a P-256 key in PKCS #8 before its private number, and between that and its public point
 /// (RFC 5208, RFC 5915).
@@ -20,13 +20,17 @@ const HEAD: [u8; 36] = [
 ];
 const POINT: [u8; 5] = [0xa1, 0x44, 0x03, 0x42, 0x00];
 
-impl Authority {
-    /// Opens an authority that [`Authority::new`] has created for `region`. The certificates that it
+impl CertificateAuthority {
+    /// Opens an authority that [`CertificateAuthority::new`] has created for `region`. The certificates that it
     /// signs are valid from `now` on.
     ///
     /// # Errors
     /// If the files do not contain such an authority.
-    pub fn reopen(region: &str, pair: Pair, now: OffsetDateTime) -> Result<Self, TlsError> {
+    pub fn reopen(
+        region: &str,
+        pair: CertificateAndKey,
+        now: OffsetDateTime,
+    ) -> Result<Self, TlsError> {
         let failed = |source| TlsError {
             what: "certificate authority from its files".to_owned(),
             source,
@@ -76,8 +80,8 @@ mod tests {
     #[test]
     fn certificates_of_a_reopened_authority_are_trusted() {
         let now = OffsetDateTime::now_utc();
-        let first = Authority::new("global", now).unwrap();
-        let again = Authority::reopen("global", first.pair().clone(), now).unwrap();
+        let first = CertificateAuthority::new("global", now).unwrap();
+        let again = CertificateAuthority::reopen("global", first.pair().clone(), now).unwrap();
         let (old, new) = (
             first.cli_leaf().unwrap(),
             again.agent_leaf(&server()).unwrap(),
@@ -85,10 +89,13 @@ mod tests {
         let ca = &first.pair().certificate;
         handshake(ca, &new, &old, "server.global.nomad").unwrap();
         // Certificates of another authority with the same name are refused.
-        let foreign = Authority::new("global", now).unwrap().cli_leaf().unwrap();
+        let foreign = CertificateAuthority::new("global", now)
+            .unwrap()
+            .cli_leaf()
+            .unwrap();
         handshake(ca, &new, &foreign, "server.global.nomad").unwrap_err();
         let past = now - time::Duration::days(366);
-        let expired = Authority::reopen("global", first.pair().clone(), past).unwrap();
+        let expired = CertificateAuthority::reopen("global", first.pair().clone(), past).unwrap();
         let expired = expired.cli_leaf().unwrap();
         handshake(ca, &new, &expired, "server.global.nomad").unwrap_err();
     }
@@ -96,16 +103,19 @@ mod tests {
     #[test]
     fn other_files_are_refused() {
         let now = OffsetDateTime::now_utc();
-        let pair = Authority::new("global", now).unwrap().pair().clone();
-        let broken = Pair {
+        let pair = CertificateAuthority::new("global", now)
+            .unwrap()
+            .pair()
+            .clone();
+        let broken = CertificateAndKey {
             key: "no key".to_owned(),
             ..pair.clone()
         };
-        assert!(Authority::reopen("global", broken, now).is_err());
-        let broken = Pair {
+        assert!(CertificateAuthority::reopen("global", broken, now).is_err());
+        let broken = CertificateAndKey {
             certificate: String::new(),
             ..pair
         };
-        assert!(Authority::reopen("global", broken, now).is_err());
+        assert!(CertificateAuthority::reopen("global", broken, now).is_err());
     }
 }

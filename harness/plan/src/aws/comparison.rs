@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::user_data::sha1;
-use super::{AwsCluster, Fact, Machine, UserData};
+use super::{AwsCluster, PlannedMachine, TerraformFact, UserData};
 
 /// The result of the comparison.
 #[derive(Debug, Default, Serialize)]
@@ -71,18 +71,18 @@ enum Side {
     Unknown(String),
 }
 
-impl<T: std::fmt::Display> From<&Fact<T>> for Side {
-    fn from(fact: &Fact<T>) -> Self {
+impl<T: std::fmt::Display> From<&TerraformFact<T>> for Side {
+    fn from(fact: &TerraformFact<T>) -> Self {
         match fact {
-            Fact::Known { value, .. } => Self::Value(value.to_string()),
-            Fact::Unknown { expression, .. } => Self::Unknown(format!("<{expression}>")),
-            Fact::Absent => Self::NotSet,
+            TerraformFact::Known { value, .. } => Self::Value(value.to_string()),
+            TerraformFact::Unknown { expression, .. } => Self::Unknown(format!("<{expression}>")),
+            TerraformFact::Absent => Self::NotSet,
         }
     }
 }
 
 impl MachineComparison {
-    fn compare(&mut self, machine: &Machine, twin: &Machine) {
+    fn compare(&mut self, machine: &PlannedMachine, twin: &PlannedMachine) {
         // Compressed text was decompressed on both sides. Its digest would be that of the compressed data.
         let texts = [machine, twin].map(|machine| {
             let text = machine.user_data.text.as_deref();
@@ -93,7 +93,7 @@ impl MachineComparison {
             _ => [machine, twin].map(|machine| digest(&machine.user_data)),
         };
         self.compare_values(machine, "user data of sha1", digests);
-        let sides_of = |fact: fn(&Machine) -> Side| [fact(machine), fact(twin)];
+        let sides_of = |fact: fn(&PlannedMachine) -> Side| [fact(machine), fact(twin)];
         for (what, sides) in [
             ("the type", sides_of(|own| (&own.instance_type).into())),
             ("the image", sides_of(|own| (&own.image).into())),
@@ -116,7 +116,7 @@ impl MachineComparison {
         self.compare_values(machine, "additional tags", additional);
     }
 
-    fn compare_values(&mut self, machine: &Machine, what: &str, sides: [Side; 2]) {
+    fn compare_values(&mut self, machine: &PlannedMachine, what: &str, sides: [Side; 2]) {
         let (address, site) = (&machine.address, &machine.site);
         if matches!(sides, [Side::NotSet, Side::NotSet]) {
             return;
@@ -154,7 +154,7 @@ fn digest(data: &UserData) -> Side {
     }
 }
 
-fn tag(machine: &Machine, name: &str) -> Side {
+fn tag(machine: &PlannedMachine, name: &str) -> Side {
     match machine.tags.get(name) {
         Some(value) if machine.known_tag(name).is_none() => Side::Unknown(value.clone()),
         Some(value) => Side::Value(value.clone()),
@@ -167,7 +167,7 @@ fn tag(machine: &Machine, name: &str) -> Side {
 mod tests {
     use std::path::Path;
 
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -193,7 +193,7 @@ resource "aws_instance" "server" {{
     fn parsed(text: &str) -> AwsCluster {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         AwsCluster::of(&configuration, Path::new("."))
     }
 

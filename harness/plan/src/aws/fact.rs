@@ -8,7 +8,7 @@ use serde::Serialize;
 /// A value of the configuration, with its place.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state")]
-pub enum Fact<T> {
+pub enum TerraformFact<T> {
     Known {
         value: T,
         /// Where it is set.
@@ -25,7 +25,7 @@ pub enum Fact<T> {
     Absent,
 }
 
-impl<T> Fact<T> {
+impl<T> TerraformFact<T> {
     #[doc(hidden)]
     pub fn new(value: T, site: &Site) -> Self {
         let site = site.clone();
@@ -90,7 +90,7 @@ impl<T> Fact<T> {
     }
 }
 
-impl Fact<String> {
+impl TerraformFact<String> {
     pub(super) fn text(value: Option<&Value>, site: &Site) -> Self {
         Self::read(value, site, Value::to_text)
     }
@@ -107,7 +107,7 @@ impl Fact<String> {
     }
 }
 
-impl<T: std::fmt::Display> std::fmt::Display for Fact<T> {
+impl<T: std::fmt::Display> std::fmt::Display for TerraformFact<T> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Known { value, .. } => write!(f, "{value}"),

@@ -21,7 +21,10 @@ use std::path::Path;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_nomad::spec::{Arch, Role};
-use rehearse_terraform::{Basis, Configuration, Remark, Resource, Unevaluated, without_keys};
+use rehearse_terraform::{
+    ConfigurationInput, Resource, TerraformConfiguration, TerraformDiagnostic, UnevaluatedPart,
+    without_keys,
+};
 use serde::Serialize;
 
 use crate::lists::{grouped, quoted};
@@ -29,21 +32,23 @@ use crate::lists::{grouped, quoted};
 pub use self::adopt::{AdoptError, Agents, adopt};
 pub(crate) use self::adopt::{adopted, joins_by_consul};
 pub use self::comparison::MachineComparison;
-pub use self::fact::Fact;
+pub use self::fact::TerraformFact;
 #[doc(hidden)]
 pub use self::machines::GROUP_TAG;
 pub use self::machines::ansible::{playbook_near, runs_ansible};
-pub use self::machines::packer::Image;
-pub(crate) use self::machines::packer::Templates;
+pub use self::machines::packer::PackerImage;
+pub(crate) use self::machines::packer::PackerTemplates;
 pub use self::machines::processors::arch_of;
-pub use self::machines::setup::Setup;
-pub use self::machines::{Disk, Machine, Metadata, Rollout, UserData};
+pub use self::machines::setup::ProvisioningStep;
+pub use self::machines::{
+    InstanceMetadataOptions, MachineVolume, PlannedMachine, UserData, UserDataRollout,
+};
 pub use self::needed::affects_output;
 pub(crate) use self::network::acls::blocks_internet;
 #[doc(hidden)]
 pub use self::network::cloud::cloud_join_with_consul;
 pub use self::network::consul::consul_join_problems;
-pub use self::network::firewall::{Direction, Peer, Rule};
+pub use self::network::firewall::{RuleDirection, RulePeer, SecurityGroupRule};
 #[doc(hidden)]
 pub use self::network::hosts::PublicAddress;
 pub(crate) use self::network::joining::{
@@ -58,21 +63,21 @@ pub use self::network::subnets::PossibleSubnet;
 #[doc(hidden)]
 pub use self::roles::other_programs::sets_up_nomad;
 pub(crate) use self::secrets::packed::decoded_base64;
-pub use self::secrets::{Secrets, names_a_secret};
-pub use self::user_data::agent_files::{AgentFiles, Setting, Unreadable};
+pub use self::secrets::{TerraformSecrets, names_a_secret};
+pub use self::user_data::agent_files::{AgentConfigEntry, MergedAgentConfig, UnparsedAgentFile};
 pub use self::user_data::downloads::image_downloads;
 #[doc(hidden)]
 pub use self::user_data::jinja::render_templates;
 #[doc(hidden)]
-pub use self::user_data::made_up::{MadeUp, pem_body, source_of_invalid_key};
-pub use self::user_data::places::Places;
+pub use self::user_data::made_up::{PlaceholderMatcher, pem_body, source_of_invalid_key};
+pub use self::user_data::places::TextOrigins;
 pub use self::user_data::script::WrittenFile;
 pub(crate) use self::user_data::script::{edits, written_files};
 #[doc(hidden)]
 pub use self::user_data::services::{config_options, config_paths};
-pub use self::user_data::steps::{Step, steps};
+pub use self::user_data::steps::{CloudInitScript, steps};
 #[doc(hidden)]
-pub use self::user_data::unit::Unit;
+pub use self::user_data::unit::SystemdUnit;
 #[doc(hidden)]
 pub use self::user_data::words::words_of;
 pub use self::user_data::{cloud_config, parts};
@@ -83,16 +88,16 @@ pub use crate::compat::in_aws::*;
 #[derive(Clone, Debug, Serialize)]
 pub struct AwsCluster {
     /// The kind of input.
-    pub basis: Basis,
+    pub basis: ConfigurationInput,
     /// AWS region: that of all machines, or of the provider without an alias.
-    pub region: Fact<String>,
+    pub region: TerraformFact<String>,
     /// Terraform's workspace, if the input was a folder with a configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub workspace: Option<String>,
     /// Machines that run agents, servers first.
-    pub machines: Vec<Machine>,
+    pub machines: Vec<PlannedMachine>,
     /// Rules of security groups.
-    pub rules: Vec<Rule>,
+    pub rules: Vec<SecurityGroupRule>,
     /// Whether all rules are known: the number of each kind of group is known, and all modules were read.
     pub rules_are_whole: bool,
     /// Security groups: address → place.
@@ -100,14 +105,14 @@ pub struct AwsCluster {
     /// Names of the root module's outputs.
     pub outputs: Vec<String>,
     /// What could not be evaluated.
-    pub unevaluated: Vec<Unevaluated>,
+    pub unevaluated: Vec<UnevaluatedPart>,
     /// What Terraform would warn about or refuse.
-    pub remarks: Vec<Remark>,
+    pub remarks: Vec<TerraformDiagnostic>,
     /// Required versions of Terraform and of providers.
-    pub requirements: BTreeMap<String, Fact<String>>,
+    pub requirements: BTreeMap<String, TerraformFact<String>>,
     /// Values that must not be printed.
     #[serde(skip)]
-    pub secrets: Secrets,
+    pub secrets: TerraformSecrets,
     /// The address of each machine as its user data sees it: the one in the configuration, or a
     /// placeholder for the one that AWS chooses. The keys are addresses of resources.
     #[serde(skip)]
@@ -120,16 +125,16 @@ pub struct AwsCluster {
     pub assumed: Vec<(String, String)>,
     /// Modules and machines with errors that Terraform would also report. They are not contained here.
     #[serde(skip)]
-    pub refused: Vec<Unevaluated>,
+    pub refused: Vec<UnevaluatedPart>,
 }
 
 impl AwsCluster {
     /// Returns the cluster of a configuration. `dir` is its folder. The files there are used to find
     /// files that machines download.
     #[must_use]
-    pub fn of(configuration: &Configuration, dir: &Path) -> Self {
-        let places = Places::of(configuration, dir);
-        let secrets = Secrets::of(configuration);
+    pub fn of(configuration: &TerraformConfiguration, dir: &Path) -> Self {
+        let places = TextOrigins::of(configuration, dir);
+        let secrets = TerraformSecrets::of(configuration);
         let mut machines = machines::machines(configuration, dir, &places, &secrets);
         for machine in &mut machines {
             machine.setup = machines::setup::for_machine(configuration, dir, &machine.address);
@@ -179,7 +184,10 @@ impl AwsCluster {
     }
 
     #[doc(hidden)]
-    pub fn take_out_others_except(&mut self, stays: impl Fn(&Machine) -> bool) -> Vec<String> {
+    pub fn take_out_others_except(
+        &mut self,
+        stays: impl Fn(&PlannedMachine) -> bool,
+    ) -> Vec<String> {
         let others = Vec::from_iter(self.machines.extract_if(.., |machine| {
             machine.runs_another_program() && !stays(machine)
         }));
@@ -188,7 +196,7 @@ impl AwsCluster {
             .iter()
             .map(|machine| without_keys(&machine.address));
         let kept: HashSet<String> = kept.collect();
-        let groups = grouped(others.iter().map(|Machine { address, .. }| {
+        let groups = grouped(others.iter().map(|PlannedMachine { address, .. }| {
             let resource = Some(without_keys(address)).filter(|name| !kept.contains(name));
             (resource.unwrap_or_else(|| address.clone()), address)
         }));
@@ -206,12 +214,16 @@ impl AwsCluster {
 
     /// Replaces each group with its machines. Each gets a unique name that is valid for a container.
     pub fn count_out(&mut self) {
-        self.machines = self.machines.iter().flat_map(Machine::each).collect();
+        self.machines = self
+            .machines
+            .iter()
+            .flat_map(PlannedMachine::each)
+            .collect();
         let mut taken: Vec<String> = Vec::new();
         for machine in &mut self.machines {
             let name = machine.container_name(&taken);
             taken.push(name.clone());
-            machine.name = Fact::new(name, &machine.site);
+            machine.name = TerraformFact::new(name, &machine.site);
         }
     }
 
@@ -231,7 +243,7 @@ impl AwsCluster {
     }
 
     /// Returns the machines of a role.
-    pub fn of_role(&self, role: Role) -> impl Iterator<Item = &Machine> {
+    pub fn of_role(&self, role: Role) -> impl Iterator<Item = &PlannedMachine> {
         self.machines
             .iter()
             .filter(move |machine| machine.role == Some(role))
@@ -240,11 +252,13 @@ impl AwsCluster {
     /// Returns the number of servers. A group of unknown size counts as one.
     #[doc(hidden)]
     pub fn assumed_servers(&self) -> usize {
-        self.of_role(Role::Server).map(Machine::assumed_count).sum()
+        self.of_role(Role::Server)
+            .map(PlannedMachine::assumed_count)
+            .sum()
     }
 
     #[doc(hidden)]
-    pub fn machine(&self, address: &str) -> Option<&Machine> {
+    pub fn machine(&self, address: &str) -> Option<&PlannedMachine> {
         self.machines
             .iter()
             .find(|machine| machine.address == address)
@@ -266,7 +280,7 @@ impl AwsCluster {
 }
 
 /// Returns modules and machines with errors, of which nothing was read.
-fn rejected_blocks(configuration: &Configuration) -> Vec<Unevaluated> {
+fn rejected_blocks(configuration: &TerraformConfiguration) -> Vec<UnevaluatedPart> {
     let mut rejected = configuration.unevaluated.clone();
     rejected.retain(|part| {
         part.cause.why == Why::Error
@@ -277,13 +291,13 @@ fn rejected_blocks(configuration: &Configuration) -> Vec<Unevaluated> {
 }
 
 /// Returns whether an error is only about syntax that Terraform 0.11 accepts.
-pub(crate) fn is_outdated(configuration: &Configuration, error: &Cause) -> bool {
+pub(crate) fn is_outdated(configuration: &TerraformConfiguration, error: &Cause) -> bool {
     let mut outdated = configuration.outdated.iter();
     outdated.any(|outdated| outdated.message == error.what && outdated.site == error.site)
 }
 
 /// Whether this is the machine's name, its module, or its address with or without keys.
-fn is_called(machine: &Machine, wanted: &str) -> bool {
+fn is_called(machine: &PlannedMachine, wanted: &str) -> bool {
     // In a module with several instances, this is the module.
     let block = machine.address.split('[').next();
     let name = machine.name.known().map(String::as_str);
@@ -294,9 +308,14 @@ fn is_called(machine: &Machine, wanted: &str) -> bool {
         || wanted.starts_with("module.") && machine.address.starts_with(&format!("{wanted}."))
 }
 
-fn region(configuration: &Configuration, machines: &[Machine]) -> Fact<String> {
+fn region(
+    configuration: &TerraformConfiguration,
+    machines: &[PlannedMachine],
+) -> TerraformFact<String> {
     let mut regions = machines.iter().map(|machine| &machine.region);
-    if let Some(first) = regions.next().filter(|first| **first != Fact::Absent)
+    if let Some(first) = regions
+        .next()
+        .filter(|first| **first != TerraformFact::Absent)
         && regions.all(|region| region.to_string() == first.to_string())
     {
         return first.clone();
@@ -304,17 +323,19 @@ fn region(configuration: &Configuration, machines: &[Machine]) -> Fact<String> {
     machines::region_of_provider(configuration, "aws")
 }
 
-fn requirements(configuration: &Configuration) -> BTreeMap<String, Fact<String>> {
+fn requirements(configuration: &TerraformConfiguration) -> BTreeMap<String, TerraformFact<String>> {
     let requirements = &configuration.requirements;
     let terraform = requirements
         .terraform
         .clone()
-        .map_or(Fact::Absent, |(value, site)| Fact::Known { value, site });
+        .map_or(TerraformFact::Absent, |(value, site)| {
+            TerraformFact::Known { value, site }
+        });
     let mut all = BTreeMap::from([("terraform".to_owned(), terraform)]);
     for (name, (version, site)) in &requirements.providers {
-        let fact = version
-            .clone()
-            .map_or(Fact::Absent, |value| Fact::new(value, site));
+        let fact = version.clone().map_or(TerraformFact::Absent, |value| {
+            TerraformFact::new(value, site)
+        });
         all.insert(name.clone(), fact);
     }
     all

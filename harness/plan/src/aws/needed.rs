@@ -2,7 +2,7 @@
 //! needs no value.
 
 use rehearse_hcl::value::{Cause, Why};
-use rehearse_terraform::{Configuration, without_keys};
+use rehearse_terraform::{TerraformConfiguration, without_keys};
 
 use super::machines::setup;
 use crate::aws::causes;
@@ -26,7 +26,7 @@ const HIDDEN_ARGUMENTS: &[&str] = &["description", "key_name", "name", "name_pre
 /// Returns whether a variable without a value leaves any part of the output unknown. The configuration
 /// must have been read without a value for it.
 #[must_use]
-pub fn affects_output(configuration: &Configuration, variable: &str) -> bool {
+pub fn affects_output(configuration: &TerraformConfiguration, variable: &str) -> bool {
     let variable = format!("var.{variable}");
     let is_caused_by_it = |cause: &Cause| cause.why == Why::NoValue && cause.what == variable;
     let providers = configuration
@@ -47,7 +47,7 @@ pub fn affects_output(configuration: &Configuration, variable: &str) -> bool {
 
 /// Returns whether a variable is used in a block whose number of instances is unknown. Nothing in such
 /// blocks was evaluated, so this searches their text.
-fn is_used_in_uncounted_block(configuration: &Configuration, variable: &str) -> bool {
+fn is_used_in_uncounted_block(configuration: &TerraformConfiguration, variable: &str) -> bool {
     let parts = configuration.unevaluated.iter();
     let mut uncounted =
         parts.filter(|part| part.address.ends_with("[*]") && is_shown(&part.address));
@@ -89,7 +89,7 @@ fn is_shown(address: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -109,9 +109,9 @@ resource "aws_instance" "server" {
 "##;
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             missing_is_unknown: true,
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let configuration = read(dir.path(), &inputs).unwrap();
         assert!(affects_output(&configuration, "remote"));

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use rehearse_hcl::source::Source;
 use rehearse_nomad::spec::Role;
-use rehearse_terraform::{Basis, Configuration, PlanJsonError, read_text};
+use rehearse_terraform::{ConfigurationInput, PlanJsonError, TerraformConfiguration, read_text};
 use serde_json::json;
 
-use crate::aws::{AwsCluster, Peer};
+use crate::aws::{AwsCluster, RulePeer};
 
-fn read(text: impl Into<String>) -> Result<Configuration, PlanJsonError> {
+fn read(text: impl Into<String>) -> Result<TerraformConfiguration, PlanJsonError> {
     read_text(&Arc::new(Source::new("plan.json", text)))
 }
 
@@ -69,7 +69,7 @@ fn plan() -> serde_json::Value {
 #[test]
 fn machines_rules_and_digests_are_read_from_a_plan() {
     let cluster = cluster(&plan());
-    assert_eq!(cluster.basis, Basis::Plan);
+    assert_eq!(cluster.basis, ConfigurationInput::Plan);
     assert_eq!(cluster.region.known().unwrap(), "us-east-2");
     assert_eq!(cluster.of_role(Role::Server).count(), 3);
     let machine = &cluster.machines[0];
@@ -86,7 +86,7 @@ fn machines_rules_and_digests_are_read_from_a_plan() {
     );
     assert_eq!(
         cluster.rules[0].peer,
-        Peer::Group("aws_security_group.nomad".to_owned())
+        RulePeer::Group("aws_security_group.nomad".to_owned())
     );
     assert!(cluster.rules_are_whole);
     assert!(machine.site.column > 1, "{:?}", machine.site);
@@ -121,7 +121,7 @@ fn ids_in_a_state_are_replaced_with_addresses() {
         } },
     });
     let cluster = cluster(&state);
-    assert_eq!(cluster.basis, Basis::State);
+    assert_eq!(cluster.basis, ConfigurationInput::State);
     assert_eq!(cluster.region.known().unwrap(), "eu-west-1");
     assert_eq!(
         cluster.machines[0].groups,
@@ -150,7 +150,7 @@ fn the_output_of_a_test_contains_the_text_of_user_data() {
     );
     let configuration = read(text).unwrap();
     let cluster = AwsCluster::of(&configuration, std::path::Path::new("."));
-    assert_eq!(cluster.basis, Basis::Test);
+    assert_eq!(cluster.basis, ConfigurationInput::Test);
     assert_eq!(cluster.machines.len(), 1, "what is deleted will not stand");
     assert_eq!(cluster.machines[0].role, Some(Role::Server));
     assert_eq!(cluster.machines[0].user_data.text.as_deref(), Some(script));

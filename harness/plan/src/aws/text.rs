@@ -3,25 +3,28 @@
 use std::collections::BTreeSet;
 
 use rehearse_hcl::value::Why;
-use rehearse_nomad::escape::Lines;
+use rehearse_nomad::escape::EscapedLines;
 use rehearse_nomad::spec::Role;
-use rehearse_terraform::Unevaluated;
+use rehearse_terraform::UnevaluatedPart;
 use rehearse_terraform::workspace::DEFAULT;
 
 use super::machines::creates_machines;
-use super::{AwsCluster, Disk, Fact, Machine, Metadata, Peer, Rule, roles};
+use super::{
+    AwsCluster, InstanceMetadataOptions, MachineVolume, PlannedMachine, RulePeer,
+    SecurityGroupRule, TerraformFact, roles,
+};
 use crate::lists::{counted, joined};
 
 /// Returns the text. With `all`, it also lists each attribute that AWS chooses.
 pub(super) fn render(cluster: &AwsCluster, all: bool) -> String {
-    let mut text = Lines::default();
+    let mut text = EscapedLines::default();
     write_machines(cluster, &mut text).expect("writing to memory does not fail");
     write_firewall(cluster, &mut text).expect("writing to memory does not fail");
     write_unevaluated(cluster, all, &mut text).expect("writing to memory does not fail");
     text.into_text()
 }
 
-fn write_machines(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
+fn write_machines(cluster: &AwsCluster, text: &mut EscapedLines) -> std::fmt::Result {
     let without_role = cluster
         .machines
         .iter()
@@ -91,7 +94,7 @@ fn regions(cluster: &AwsCluster) -> String {
     let regions = region_names(cluster);
     match &cluster.region {
         _ if regions.len() > 1 => joined(regions, " and "),
-        Fact::Absent => "the region of `AWS_REGION`".to_owned(),
+        TerraformFact::Absent => "the region of `AWS_REGION`".to_owned(),
         region => format!("{region}{}", place_suffix(region)),
     }
 }
@@ -170,7 +173,7 @@ pub(super) fn uncounted(cluster: &AwsCluster) -> String {
 }
 
 /// Returns whether a part creates machines whose number is unknown.
-fn is_uncounted(part: &Unevaluated) -> bool {
+fn is_uncounted(part: &UnevaluatedPart) -> bool {
     match part.address.strip_suffix("[*]") {
         Some(several) => creates_machines(several),
         None => part.cause.why == Why::Kind,
@@ -178,7 +181,7 @@ fn is_uncounted(part: &Unevaluated) -> bool {
 }
 
 fn rows_of_machine(
-    machine: &Machine,
+    machine: &PlannedMachine,
     several_regions: bool,
 ) -> Vec<(&'static str, String, String)> {
     let arch = machine.arch.map_or_else(
@@ -225,12 +228,12 @@ fn rows_of_machine(
     rows
 }
 
-fn disk_text(disk: &Disk) -> String {
+fn disk_text(disk: &MachineVolume) -> String {
     let encrypted = match &disk.encrypted {
-        Fact::Known { value: true, .. } => "encrypted",
-        Fact::Known { value: false, .. } => "not encrypted",
-        Fact::Unknown { .. } => "encryption unknown",
-        Fact::Absent => "encryption by the account's default",
+        TerraformFact::Known { value: true, .. } => "encrypted",
+        TerraformFact::Known { value: false, .. } => "not encrypted",
+        TerraformFact::Unknown { .. } => "encryption unknown",
+        TerraformFact::Absent => "encryption by the account's default",
     };
     let volume = disk.volume.iter().map(|volume| format!(" ({volume})"));
     let device = format!("{}{}", disk.device, volume.collect::<String>());
@@ -238,19 +241,19 @@ fn disk_text(disk: &Disk) -> String {
 }
 
 /// Returns the configured options of the metadata service. The image and the account determine the others.
-fn metadata(options: &Metadata) -> String {
+fn metadata(options: &InstanceMetadataOptions) -> String {
     let tokens = match &options.tokens {
-        Fact::Absent => "tokens by default".to_owned(),
+        TerraformFact::Absent => "tokens by default".to_owned(),
         tokens => format!("tokens {tokens}"),
     };
     match &options.hops {
-        Fact::Absent => tokens,
-        Fact::Known { value: 1, .. } => format!("{tokens}, 1 hop"),
+        TerraformFact::Absent => tokens,
+        TerraformFact::Known { value: 1, .. } => format!("{tokens}, 1 hop"),
         hops => format!("{tokens}, {hops} hops"),
     }
 }
 
-fn user_data(machine: &Machine) -> String {
+fn user_data(machine: &PlannedMachine) -> String {
     let data = &machine.user_data;
     let size = data.text.as_ref().map_or(0, String::len);
     let state = match (&data.text, &data.sha1) {
@@ -276,21 +279,21 @@ fn user_data(machine: &Machine) -> String {
     format!("{size} bytes, {state}{more}")
 }
 
-fn place_suffix<T>(fact: &Fact<T>) -> String {
+fn place_suffix<T>(fact: &TerraformFact<T>) -> String {
     fact.site()
         .map_or_else(String::new, |site| format!("  {site}"))
 }
 
-fn write_firewall(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
+fn write_firewall(cluster: &AwsCluster, text: &mut EscapedLines) -> std::fmt::Result {
     writeln!(text)?;
     writeln!(text, "open ports")?;
     for rule in &cluster.rules {
         let peer = match &rule.peer {
-            Peer::Cidr(cidr) => cidr.clone(),
-            Peer::Group(group) => group.clone(),
-            Peer::Unknown(what) => format!("<{what}>"),
+            RulePeer::Cidr(cidr) => cidr.clone(),
+            RulePeer::Group(group) => group.clone(),
+            RulePeer::Unknown(what) => format!("<{what}>"),
         };
-        let arrow = if rule.direction == super::Direction::Ingress {
+        let arrow = if rule.direction == super::RuleDirection::Ingress {
             "from"
         } else {
             "to"
@@ -307,7 +310,7 @@ fn write_firewall(cluster: &AwsCluster, text: &mut Lines) -> std::fmt::Result {
 }
 
 /// Returns what a rule allows, e.g. `tcp 4646-4648`. For ICMP, the numbers are type and code.
-fn allowed_traffic(rule: &Rule) -> String {
+fn allowed_traffic(rule: &SecurityGroupRule) -> String {
     if rule.is_unclear {
         return "unknown ports".to_owned();
     }
@@ -331,7 +334,7 @@ fn allowed_traffic(rule: &Rule) -> String {
     format!("{protocol} {ports}")
 }
 
-fn write_unevaluated(cluster: &AwsCluster, all: bool, text: &mut Lines) -> std::fmt::Result {
+fn write_unevaluated(cluster: &AwsCluster, all: bool, text: &mut EscapedLines) -> std::fmt::Result {
     let (later, rest): (Vec<_>, Vec<_>) = cluster
         .unevaluated
         .iter()
@@ -360,7 +363,7 @@ fn write_unevaluated(cluster: &AwsCluster, all: bool, text: &mut Lines) -> std::
 mod tests {
     use std::path::Path;
 
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -387,9 +390,9 @@ resource "aws_instance" "client" {{
 "#
             );
             std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-            let inputs = Inputs {
+            let inputs = VariableInputs {
                 missing_is_unknown: true,
-                ..Inputs::default()
+                ..VariableInputs::default()
             };
             let configuration = read(scratch.path(), &inputs).unwrap();
             let text = render(&AwsCluster::of(&configuration, Path::new(".")), false);
@@ -400,7 +403,7 @@ resource "aws_instance" "client" {{
         let shown = |text: &str| {
             let scratch = tempfile::tempdir().unwrap();
             std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-            let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+            let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
             render(&AwsCluster::of(&configuration, Path::new(".")), false)
         };
         let text = shown(
@@ -435,14 +438,14 @@ resource "aws_instance" "client" {{
     #[test]
     fn rules_of_icmp_have_types_and_codes_and_no_ports() {
         let rule = |protocol: &str, from: Option<i64>, to: Option<i64>| {
-            allowed_traffic(&Rule {
+            allowed_traffic(&SecurityGroupRule {
                 group: "aws_security_group.a".to_owned(),
-                direction: crate::aws::Direction::Ingress,
+                direction: crate::aws::RuleDirection::Ingress,
                 protocol: protocol.to_owned(),
                 from_port: from,
                 to_port: to,
                 is_unclear: false,
-                peer: Peer::Cidr("10.0.0.0/8".to_owned()),
+                peer: RulePeer::Cidr("10.0.0.0/8".to_owned()),
                 site: rehearse_hcl::source::Site::start_of(Path::new("main.tf")),
             })
         };

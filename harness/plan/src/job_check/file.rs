@@ -14,7 +14,7 @@ pub const SIZE_MAX: u64 = 10 << 20;
 
 /// Why a job file was not read.
 #[derive(Debug, thiserror::Error)]
-pub enum FileError {
+pub enum JobFileReadError {
     /// The operating system returned an error.
     #[error("cannot read `{}`", path.display())]
     Read {
@@ -51,8 +51,8 @@ fn in_mib(bytes: u64) -> String {
 ///
 /// # Errors
 /// If it cannot be read, is UTF-16, or is larger than [`SIZE_MAX`].
-pub fn read(path: &Path) -> Result<String, FileError> {
-    decode(bytes_of(path)?).map_err(|why| FileError::Read {
+pub fn read(path: &Path) -> Result<String, JobFileReadError> {
+    decode(bytes_of(path)?).map_err(|why| JobFileReadError::Read {
         path: path.to_owned(),
         source: io::Error::new(io::ErrorKind::InvalidData, why),
     })
@@ -60,21 +60,21 @@ pub fn read(path: &Path) -> Result<String, FileError> {
 
 /// Like [`read`], for a file that must not stop the others of its folder. A text in UTF-16 keeps its zeros, for which
 /// the check refuses it.
-pub fn read_in_any_encoding(path: &Path) -> Result<String, FileError> {
+pub fn read_in_any_encoding(path: &Path) -> Result<String, JobFileReadError> {
     let bytes = bytes_of(path)?;
     let ([0xff, 0xfe, text @ ..] | [0xfe, 0xff, text @ ..] | text) = &bytes[..];
     Ok(String::from_utf8_lossy(text).into_owned())
 }
 
-fn bytes_of(path: &Path) -> Result<Vec<u8>, FileError> {
-    let failed = |source| FileError::Read {
+fn bytes_of(path: &Path) -> Result<Vec<u8>, JobFileReadError> {
+    let failed = |source| JobFileReadError::Read {
         path: path.to_owned(),
         source,
     };
     let file = File::open(path).map_err(failed)?;
     let meta = file.metadata().map_err(failed)?;
     let size = meta.is_file().then_some(meta.len());
-    let too_large = || FileError::TooLarge {
+    let too_large = || JobFileReadError::TooLarge {
         path: path.to_owned(),
         size,
     };

@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::listing::{self, Depth};
+use rehearse_nomad::listing::{self, ListingDepth};
 
-use super::{FileError, is_job_file, read_in_any_encoding};
+use super::{JobFileReadError, is_job_file, read_in_any_encoding};
 
 #[derive(Clone, Debug)]
-pub struct JobFile {
+pub struct JobFileToCheck {
     pub path: PathBuf,
     /// Its content.
     pub text: String,
@@ -26,10 +26,10 @@ pub enum JobFileError {
     },
     /// The file cannot be read.
     #[error(transparent)]
-    File(#[from] FileError),
+    File(#[from] JobFileReadError),
 }
 
-impl JobFile {
+impl JobFileToCheck {
     /// Reads a job file, or all in a folder and its subfolders (`*.nomad.hcl`, `*.nomad`, `*.nomad.json`, and
     /// other `*.json` and `*.hcl` that contain a job). Hidden files and backups are skipped.
     ///
@@ -39,7 +39,7 @@ impl JobFile {
     pub fn find(path: &Path) -> Result<Vec<Self>, JobFileError> {
         let mut paths = vec![path.to_owned()];
         if path.is_dir() {
-            paths = listing::files(path, Depth::All)
+            paths = listing::files(path, ListingDepth::All)
                 .map_err(|(path, source)| JobFileError::Folder { path, source })?;
             paths.retain(|path| is_job_file(path) == Ok(true));
         }

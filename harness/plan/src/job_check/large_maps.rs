@@ -5,7 +5,7 @@ use hcl_edit::expr::Object;
 use hcl_edit::structure::Body;
 use hcl_edit::visit::{Visit, visit_object};
 
-use super::{About, FindingLog};
+use super::{FindingLog, JobFindingSubject};
 
 const SLOW_ABOVE: usize = 5_000;
 
@@ -19,7 +19,7 @@ impl Visit for LargeMaps<'_, '_> {
             let message = format!(
                 "this map has {entries} entries, which `rehearse` reads slowly: `jsondecode(file(...))` is faster"
             );
-            self.0.warn(at, About::Rehearsal, message);
+            self.0.warn(at, JobFindingSubject::Rehearsal, message);
         }
         visit_object(self, map);
     }

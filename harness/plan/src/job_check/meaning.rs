@@ -10,7 +10,7 @@ use rehearse_nomad::agent_config::{DOCKER_MODES, MODES_RESTRICTED};
 use rehearse_nomad::spelling::suggest;
 use semver::Version;
 
-use super::{About, FindingLog, REHEARSED_DRIVERS, Severity};
+use super::{FindingLog, JobFindingSeverity, JobFindingSubject, REHEARSED_DRIVERS};
 
 /// Known drivers: Nomad's own, and plugins with similar names. They never count as misspelled.
 const DRIVERS: &[&str] = &[
@@ -97,7 +97,12 @@ fn check_job(block: &Block, job: &Job, log: &mut FindingLog<'_>) {
     {
         let message = "before Nomad 1.11.0, system jobs have no deployments: in `update`, only `max_parallel` and `stagger` have an effect";
         let at = update.ident.span().map_or(0, |span| span.start);
-        log.report(at, Severity::Note, About::Version, message);
+        log.report(
+            at,
+            JobFindingSeverity::Note,
+            JobFindingSubject::Version,
+            message,
+        );
     }
 }
 
@@ -106,7 +111,11 @@ fn check_group(group: &Block, log: &mut FindingLog<'_>) {
     for name in IGNORED_FROM_1_10 {
         if group.body.has_attribute(name) && log.version.is_some_and(|v| *v >= ignoring) {
             let message = format!("Nomad ignores `{name}` from 1.10.0 on: use `disconnect`");
-            log.warn(value_position(group, name), About::Version, message);
+            log.warn(
+                value_position(group, name),
+                JobFindingSubject::Version,
+                message,
+            );
         }
     }
     check_services(group, log);
@@ -185,14 +194,14 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
             let message = format!(
                 "from Nomad {MODES_RESTRICTED} on, a task with `{name}` starts only on clients with `allowed_modes` or `allow_privileged`"
             );
-            log.warn(at, About::Version, message);
+            log.warn(at, JobFindingSubject::Version, message);
         }
         if driver == "raw_exec" && !RAW_EXEC.contains(&name) {
             let hint = suggest(name, RAW_EXEC.iter().copied());
             let message = format!(
                 "`raw_exec` has no option `{name}`{hint}: Nomad accepts the job, but the task fails"
             );
-            log.warn(at, About::Driver, message);
+            log.warn(at, JobFindingSubject::Driver, message);
         }
     }
     let has_required =
@@ -207,7 +216,7 @@ fn check_driver_options(task: &Block, driver: &str, log: &mut FindingLog<'_>) {
     let message = format!(
         "`{driver}` needs {description} in `config`: Nomad accepts the job, but the task fails"
     );
-    log.warn(at, About::Driver, message);
+    log.warn(at, JobFindingSubject::Driver, message);
 }
 
 /// Checks whether any node supports the driver.
@@ -216,7 +225,7 @@ fn check_driver(driver: &str, at: usize, log: &mut FindingLog<'_>) {
         Some(offered) if !offered.iter().any(|name| name == driver) => {
             let known = offered.join("`, `");
             let message = format!("no node offers driver `{driver}` (offered: `{known}`)");
-            log.error(at, About::Driver, message);
+            log.error(at, JobFindingSubject::Driver, message);
         }
         None if !REHEARSED_DRIVERS.contains(&driver) => {
             let reason = match driver {
@@ -228,7 +237,7 @@ fn check_driver(driver: &str, at: usize, log: &mut FindingLog<'_>) {
                 let message = format!(
                     "Nomad has no driver `{driver}` (did you mean `{similar}`?): without a plugin with this name, the job stays pending"
                 );
-                return log.warn(at, About::Driver, message);
+                return log.warn(at, JobFindingSubject::Driver, message);
             }
             let here = match driver {
                 "exec" => "its program runs without isolation here (`raw_exec`)",
@@ -237,7 +246,12 @@ fn check_driver(driver: &str, at: usize, log: &mut FindingLog<'_>) {
             let message = format!(
                 "clusters of `rehearse` have the drivers `raw_exec` and `docker`: `{driver}` {reason}, so {here}"
             );
-            log.report(at, Severity::Note, About::Rehearsal, message);
+            log.report(
+                at,
+                JobFindingSeverity::Note,
+                JobFindingSubject::Rehearsal,
+                message,
+            );
         }
         _ => {}
     }

@@ -5,8 +5,8 @@
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::spec::{HTTP_PORT, Transport};
 
-use super::{About, FindingLog};
-use crate::aws::{AwsCluster, Machine};
+use super::{FindingLog, JobFindingSubject};
+use crate::aws::{AwsCluster, PlannedMachine};
 
 /// Reports each `migrate = true`, if a client certainly cannot reach another one.
 pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<'_>) {
@@ -34,12 +34,12 @@ pub(super) fn check(file: &JobFileBlock, aws: &AwsCluster, log: &mut FindingLog<
         let message = format!(
             "this disk loses its data if it moves between these clients: the security groups close {port}/tcp {between}"
         );
-        log.warn(place, About::OpenPort, message);
+        log.warn(place, JobFindingSubject::OpenPort, message);
     }
 }
 
 /// Returns a client, another one whose API it cannot reach, and the port of that API.
-fn closed_connection(aws: &AwsCluster) -> Option<(&Machine, &Machine, u16)> {
+fn closed_connection(aws: &AwsCluster) -> Option<(&PlannedMachine, &PlannedMachine, u16)> {
     let clients = Vec::from_iter(aws.machines.iter().filter(|machine| machine.runs_tasks()));
     for to in &clients {
         let Some(port) = to.port("ports.http", HTTP_PORT) else {
@@ -60,7 +60,7 @@ fn closed_connection(aws: &AwsCluster) -> Option<(&Machine, &Machine, u16)> {
 }
 
 /// Returns the region of Nomad in which a machine is. Allocations never leave their region.
-fn region(machine: &Machine) -> Option<String> {
+fn region(machine: &PlannedMachine) -> Option<String> {
     match machine.agent.get("region") {
         Some(setting) => setting.value.to_text(),
         None => Some("global".to_owned()),

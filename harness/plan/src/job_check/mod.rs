@@ -35,14 +35,14 @@ use crate::aws::AwsCluster;
 
 #[doc(hidden)]
 pub use self::file::read_in_any_encoding;
-pub use self::file::{FileError, SIZE_MAX, read};
+pub use self::file::{JobFileReadError, SIZE_MAX, read};
 #[doc(hidden)]
 pub use self::json::api_job_as_hcl;
 #[doc(hidden)]
 pub use self::recognise::is_job_file;
-pub use self::sources::{JobText, SourceError};
+pub use self::sources::{JobSourceText, SourceError};
 
-pub use self::job_files::{JobFile, JobFileError};
+pub use self::job_files::{JobFileError, JobFileToCheck};
 pub use crate::compat::in_job_check::*;
 
 /// The oldest version that is supported.
@@ -54,7 +54,7 @@ pub const REHEARSED_DRIVERS: &[&str] = &["raw_exec", "docker"];
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Severity {
+pub enum JobFindingSeverity {
     /// Nomad rejects the job, or no node can run it.
     Error,
     /// The job is accepted, but does not do what it seems to.
@@ -65,7 +65,7 @@ pub enum Severity {
 
 /// The subject of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum About {
+pub enum JobFindingSubject {
     /// Syntax errors, and names that no version of Nomad knows.
     Names,
     /// Values that the parser or Nomad's servers reject.
@@ -88,7 +88,7 @@ pub enum About {
 
 /// A place in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Position {
+pub struct FilePosition {
     /// Line, from 1.
     pub line: usize,
     /// Column, from 1.
@@ -97,34 +97,34 @@ pub struct Position {
 
 /// A finding about a job file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct Finding {
+pub struct JobFinding {
     /// The file's name, as given by the caller.
     pub file: String,
     /// The place in the file; `None` if it has none.
     #[serde(flatten)]
-    pub place: Option<Position>,
+    pub place: Option<FilePosition>,
     /// How serious it is.
-    pub severity: Severity,
+    pub severity: JobFindingSeverity,
     pub message: String,
     /// Its subject.
     #[serde(skip)]
-    pub about: About,
+    pub about: JobFindingSubject,
 }
 
-/// The end of a note about simulated agents. [`About`] is released, and cannot get a variant for them.
+/// The end of a note about simulated agents. [`JobFindingSubject`] is released, and cannot get a variant for them.
 const NOT_SIMULATED: &str = ": Nomad accepts it, but simulated agents do not";
 
-impl Finding {
+impl JobFinding {
     pub(crate) fn new(
         file: &str,
         place: Option<(usize, usize)>,
-        severity: Severity,
-        about: About,
+        severity: JobFindingSeverity,
+        about: JobFindingSubject,
         message: impl Into<String>,
     ) -> Self {
         Self {
             file: file.to_owned(),
-            place: place.map(|(line, column)| Position { line, column }),
+            place: place.map(|(line, column)| FilePosition { line, column }),
             severity,
             message: message.into(),
             about,
@@ -138,16 +138,16 @@ impl Finding {
     }
 }
 
-impl fmt::Display for Finding {
+impl fmt::Display for JobFinding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let severity = match self.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
-            Severity::Note => "note",
+            JobFindingSeverity::Error => "error",
+            JobFindingSeverity::Warning => "warning",
+            JobFindingSeverity::Note => "note",
         };
         let (file, message) = (&self.file, &self.message);
         let text = match self.place {
-            Some(Position { line, column }) => {
+            Some(FilePosition { line, column }) => {
                 format!("{severity}: {file}:{line}:{column}: {message}")
             }
             None => format!("{severity}: {file}: {message}"),
@@ -171,7 +171,7 @@ pub struct CheckOptions<'a> {
 
 /// The result for a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Checked {
+pub struct CheckedJobFile {
     /// The file's name, as given by the caller.
     pub file: String,
     /// The job's ID, if it could be parsed.
@@ -183,15 +183,15 @@ pub struct Checked {
     /// Drivers of its tasks.
     pub drivers: Vec<String>,
     /// The findings, in the order of the file.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<JobFinding>,
 }
 
-impl Checked {
+impl CheckedJobFile {
     /// Returns whether Nomad would reject it, or no node could run it.
     #[must_use]
     pub fn is_refused(&self) -> bool {
         let mut findings = self.findings.iter();
-        findings.any(|finding| finding.severity == Severity::Error)
+        findings.any(|finding| finding.severity == JobFindingSeverity::Error)
     }
 }
 
@@ -204,7 +204,7 @@ struct FindingLog<'a> {
     version: Option<&'a Version>,
     from: Version,
     until: Option<Version>,
-    findings: Vec<Finding>,
+    findings: Vec<JobFinding>,
 }
 
 impl<'a> FindingLog<'a> {
@@ -227,28 +227,43 @@ impl<'a> FindingLog<'a> {
             return;
         };
         for finding in &mut self.findings {
-            let depends = matches!(finding.about, About::Names | About::Values | About::Version);
-            if depends && finding.severity == Severity::Error {
+            let depends = matches!(
+                finding.about,
+                JobFindingSubject::Names | JobFindingSubject::Values | JobFindingSubject::Version
+            );
+            if depends && finding.severity == JobFindingSeverity::Error {
                 finding.message += &format!(" (checked for Nomad {NEWEST})");
             }
         }
         let message = format!("{newer}: the job was checked for {NEWEST}");
-        let note = Finding::new(self.file, None, Severity::Note, About::Version, message);
+        let note = JobFinding::new(
+            self.file,
+            None,
+            JobFindingSeverity::Note,
+            JobFindingSubject::Version,
+            message,
+        );
         self.findings.push(note);
     }
 
-    fn report(&mut self, at: usize, severity: Severity, about: About, message: impl Into<String>) {
+    fn report(
+        &mut self,
+        at: usize,
+        severity: JobFindingSeverity,
+        about: JobFindingSubject,
+        message: impl Into<String>,
+    ) {
         let place = Some(self.lines.position(at));
-        let finding = Finding::new(self.file, place, severity, about, message);
+        let finding = JobFinding::new(self.file, place, severity, about, message);
         self.findings.push(finding);
     }
 
-    fn warn(&mut self, offset: usize, about: About, message: impl Into<String>) {
-        self.report(offset, Severity::Warning, about, message);
+    fn warn(&mut self, offset: usize, about: JobFindingSubject, message: impl Into<String>) {
+        self.report(offset, JobFindingSeverity::Warning, about, message);
     }
 
-    fn error(&mut self, offset: usize, about: About, message: impl Into<String>) {
-        self.report(offset, Severity::Error, about, message);
+    fn error(&mut self, offset: usize, about: JobFindingSubject, message: impl Into<String>) {
+        self.report(offset, JobFindingSeverity::Error, about, message);
     }
 
     /// Records that something needs at least this version of Nomad.
@@ -259,7 +274,7 @@ impl<'a> FindingLog<'a> {
         if let Some(version) = self.version.filter(|version| **version < *first) {
             let version = without_edition(version);
             let message = format!("{what} needs Nomad {first} or later, but this is {version}");
-            self.error(offset, About::Version, message);
+            self.error(offset, JobFindingSubject::Version, message);
         }
     }
 
@@ -274,7 +289,7 @@ impl<'a> FindingLog<'a> {
             let version = without_edition(version);
             let message =
                 format!("{what} is not supported after Nomad {last}, but this is {version}");
-            self.error(offset, About::Version, message);
+            self.error(offset, JobFindingSubject::Version, message);
         }
     }
 }
@@ -289,34 +304,39 @@ fn without_edition(version: &Version) -> Version {
 
 /// Checks a file in HCL, or in JSON as for `nomad job run -json`.
 #[must_use]
-pub fn check(file: &str, text: &str, options: &CheckOptions<'_>) -> Checked {
+pub fn check(file: &str, text: &str, options: &CheckOptions<'_>) -> CheckedJobFile {
     check_with(file, text, options, &Values::default())
 }
 
 /// Checks a file. Values of its variables may also come from the environment and from files. Those in
 /// `options` are arguments and take precedence.
 #[must_use]
-pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &Values) -> Checked {
+pub fn check_with(
+    file: &str,
+    text: &str,
+    options: &CheckOptions<'_>,
+    values: &Values,
+) -> CheckedJobFile {
     let mut values = values.clone();
     values.arguments.extend(options.variables.clone());
     let mut log = FindingLog::new(file, rehearse_hcl::without_mark(text), options);
     if let Some(version) = log.version.filter(|version| **version < OLDEST) {
         let message = format!("cannot check for Nomad {version}: use {OLDEST} or later");
-        log.error(0, About::Version, message);
+        log.error(0, JobFindingSubject::Version, message);
     }
     if let Some(at) = log.text.find(char::REPLACEMENT_CHARACTER) {
         let message = "this is not UTF-8 (perhaps Latin-1), and Nomad would read it as `\u{fffd}`: save the file as UTF-8";
-        log.warn(at, About::Names, message);
+        log.warn(at, JobFindingSubject::Names, message);
     }
     let job = if let Err(why) = jobspec::decode(text.into()) {
         log.findings.clear();
-        log.error(0, About::Names, why);
+        log.error(0, JobFindingSubject::Names, why);
         None
     } else if text::is_json(log.text) {
         if text.starts_with('\u{feff}') {
             let message =
                 "Nomad rejects JSON with a byte order mark: save the file as UTF-8 without one";
-            log.error(0, About::Names, message);
+            log.error(0, JobFindingSubject::Names, message);
         }
         json::check(&values, &mut log)
     } else {
@@ -328,10 +348,10 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
     };
     if let Some((at, message)) = unrendered::find(file, log.text) {
         match job {
-            Some(_) => log.warn(at, About::Values, message),
+            Some(_) => log.warn(at, JobFindingSubject::Values, message),
             None => {
                 log.findings.clear();
-                log.error(at, About::Rehearsal, message);
+                log.error(at, JobFindingSubject::Rehearsal, message);
             }
         }
     }
@@ -348,13 +368,13 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
             values.arguments.extend(made_up);
             let others = check_with(file, text, options, &values).findings;
             findings.retain(|finding| {
-                finding.about != About::Values
+                finding.about != JobFindingSubject::Values
                     || others.iter().any(|other| other.place == finding.place)
             });
         }
     }
     unrendered::explain_error(&mut findings, log.text);
-    Checked {
+    CheckedJobFile {
         file: file.to_owned(),
         drivers: job.as_ref().map(meaning::drivers).unwrap_or_default(),
         job: job.map(|job| job.id),
@@ -365,9 +385,9 @@ pub fn check_with(file: &str, text: &str, options: &CheckOptions<'_>, values: &V
 }
 
 /// Returns whether a variable has no value.
-pub(crate) fn lacks_value(findings: &[Finding]) -> bool {
+pub(crate) fn lacks_value(findings: &[JobFinding]) -> bool {
     let mut findings = findings.iter();
-    findings.any(|finding| finding.about == About::Variable)
+    findings.any(|finding| finding.about == JobFindingSubject::Variable)
 }
 
 /// Parses the log's text, or reports its first syntax error.
@@ -376,7 +396,13 @@ fn parse(log: &mut FindingLog<'_>) -> Option<Body> {
         Ok(body) => Some(body),
         Err(error) => {
             let (place, message) = (Some((error.line, error.column)), error.message);
-            let error = Finding::new(log.file, place, Severity::Error, About::Names, message);
+            let error = JobFinding::new(
+                log.file,
+                place,
+                JobFindingSeverity::Error,
+                JobFindingSubject::Names,
+                message,
+            );
             log.findings.push(error);
             None
         }
@@ -397,7 +423,13 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
             let place = Some((gone.line, gone.column));
             let message =
                 "a file was found only beside the job, so run `nomad` in the job's directory";
-            let warning = Finding::new(log.file, place, Severity::Warning, About::Values, message);
+            let warning = JobFinding::new(
+                log.file,
+                place,
+                JobFindingSeverity::Warning,
+                JobFindingSubject::Values,
+                message,
+            );
             log.findings.push(warning);
         }
     }
@@ -406,7 +438,10 @@ fn check_body(body: &Body, values: &Values, log: &mut FindingLog<'_>) -> Option<
     let unevaluated = problems
         .iter()
         .any(|problem| problem.kind == Problem::Unevaluated);
-    let misread = log.findings.iter().any(|f| f.severity == Severity::Error);
+    let misread = log
+        .findings
+        .iter()
+        .any(|f| f.severity == JobFindingSeverity::Error);
     let understood = job.as_ref().filter(|_| !misread && !unevaluated);
     let written = jobspec::read_blocks(log.text, body, values);
     refused::validate(&written, understood, log);
@@ -428,10 +463,10 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
     for problem in problems {
         let mut place = Some((problem.line, problem.column));
         let mut message = problem.message.clone();
-        let (mut severity, mut about) = (Severity::Error, About::Values);
+        let (mut severity, mut about) = (JobFindingSeverity::Error, JobFindingSubject::Values);
         match &problem.kind {
-            Problem::UnknownName { .. } => about = About::Names,
-            Problem::NoValue => about = About::Variable,
+            Problem::UnknownName { .. } => about = JobFindingSubject::Names,
+            Problem::NoValue => about = JobFindingSubject::Variable,
             Problem::Undeclared { name, file } => {
                 place = None;
                 message = match file {
@@ -442,13 +477,13 @@ fn add_parser_problems(problems: &[JobspecError], body: &Body, log: &mut Finding
                 };
             }
             Problem::NotSimulated | Problem::Unevaluated => {
-                (severity, about) = (Severity::Note, About::Rehearsal);
+                (severity, about) = (JobFindingSeverity::Note, JobFindingSubject::Rehearsal);
                 message += NOT_SIMULATED;
             }
             Problem::Other => {}
         }
         log.findings
-            .push(Finding::new(log.file, place, severity, about, message));
+            .push(JobFinding::new(log.file, place, severity, about, message));
     }
 }
 

@@ -8,7 +8,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::spelling::suggest;
 
 use super::refused::below;
-use super::{About, FindingLog};
+use super::{FindingLog, JobFindingSubject};
 
 /// Checks a file in which all blocks are known.
 pub(super) fn check(file: &JobFileBlock, log: &mut FindingLog<'_>) {
@@ -76,7 +76,7 @@ fn check_published(
             "nothing is published for it"
         };
         let message = format!("{}: {effect}", no_such_port(&label, known));
-        log.warn(config.place("ports"), About::Port, message);
+        log.warn(config.place("ports"), JobFindingSubject::Port, message);
     }
 }
 
@@ -115,7 +115,7 @@ fn check_variables(task: &JobFileBlock, known: &BTreeSet<&str>, log: &mut Findin
                     "{}: Nomad does not set `{name}`",
                     no_such_port(label, known)
                 );
-                log.warn(at, About::Port, message);
+                log.warn(at, JobFindingSubject::Port, message);
             }
         }
     }

@@ -11,8 +11,8 @@ use rehearse_jobspec::wildcard::Wildcards;
 use rehearse_nomad::spec::Role;
 
 use super::meaning::value_position;
-use super::{About, FindingLog, Severity};
-use crate::aws::{AgentFiles, AwsCluster, Machine, Peer, words_of};
+use super::{FindingLog, JobFindingSeverity, JobFindingSubject};
+use crate::aws::{AwsCluster, MergedAgentConfig, PlannedMachine, RulePeer, words_of};
 
 /// Checks a job's ports and drivers against the machines that run clients.
 pub(super) fn check_against_clients(
@@ -27,7 +27,12 @@ pub(super) fn check_against_clients(
         } else {
             "the configuration has no clients"
         };
-        log.report(0, Severity::Note, About::Port, message);
+        log.report(
+            0,
+            JobFindingSeverity::Note,
+            JobFindingSubject::Port,
+            message,
+        );
         return;
     };
     check_datacenters(body, job, aws, log);
@@ -37,7 +42,12 @@ pub(super) fn check_against_clients(
         check_drivers(block, client, log);
         if !aws.knows_rules_of(client) {
             let message = "some rules of the clients' security groups are unknown, so it was not checked whether ports can be reached";
-            log.report(0, Severity::Note, About::Port, message);
+            log.report(
+                0,
+                JobFindingSeverity::Note,
+                JobFindingSubject::Port,
+                message,
+            );
             continue;
         }
         for network in group.networks.iter().flatten() {
@@ -78,11 +88,11 @@ fn check_datacenters(body: &Body, job: &Job, aws: &AwsCluster, log: &mut Finding
         Vec::from_iter(available).join("`, `")
     );
     let at = block.map_or(0, |block| value_position(block, "datacenters"));
-    log.error(at, About::Datacenter, message);
+    log.error(at, JobFindingSubject::Datacenter, message);
 }
 
 /// Returns the datacenter of a machine's agent; `None` if it is unknown.
-fn datacenter(machine: &Machine) -> Option<String> {
+fn datacenter(machine: &PlannedMachine) -> Option<String> {
     let agent = &machine.agent;
     match agent.get("datacenter") {
         _ if !agent.is_known() => None,
@@ -103,25 +113,25 @@ const PROGRAMS: [(&str, &[&str]); 4] = [
 ];
 
 /// Reports tasks with drivers that the clients do not seem to have, according to their configuration and user data.
-fn check_drivers(group: &Block, client: &Machine, log: &mut FindingLog<'_>) {
+fn check_drivers(group: &Block, client: &PlannedMachine, log: &mut FindingLog<'_>) {
     for task in group.body.get_blocks("task") {
         if let Some(driver) = super::meaning::text(task, "driver")
             && let Some((severity, message)) = missing_driver(driver, client)
         {
             let at = value_position(task, "driver");
-            log.report(at, severity, About::Driver, message);
+            log.report(at, severity, JobFindingSubject::Driver, message);
         }
     }
 }
 
 /// Returns why a driver is missing; `None` if it is available, or this is unknown.
-fn missing_driver(driver: &str, client: &Machine) -> Option<(Severity, String)> {
+fn missing_driver(driver: &str, client: &PlannedMachine) -> Option<(JobFindingSeverity, String)> {
     if driver == "raw_exec" {
         let agent = &client.agent;
         let plugin = agent.flag("plugin.raw_exec.config.enabled");
         let offered = agent.is_empty() || plugin.unwrap_or_else(|| is_enabled_by_old_option(agent));
         let message = "the clients' configuration does not enable `raw_exec`";
-        return (!offered).then(|| (Severity::Error, message.to_owned()));
+        return (!offered).then(|| (JobFindingSeverity::Error, message.to_owned()));
     }
     let (_, words) = PROGRAMS.iter().find(|(name, _)| *name == driver)?;
     let script = words_of(client.user_data.text.as_ref()?)
@@ -135,7 +145,7 @@ fn missing_driver(driver: &str, client: &Machine) -> Option<(Severity, String)> 
     let message = format!(
         "the clients' user data does not install what `{driver}` needs: unless their image contains it, the job stays pending"
     );
-    Some((Severity::Warning, message))
+    Some((JobFindingSeverity::Warning, message))
 }
 
 /// Whether a text looks like the base64 of a key or a certificate, which can contain any short word.
@@ -147,16 +157,16 @@ fn is_encoded(text: &str) -> bool {
 }
 
 /// Returns whether `raw_exec` is enabled with the old option, which Nomad still supports.
-fn is_enabled_by_old_option(agent: &AgentFiles) -> bool {
+fn is_enabled_by_old_option(agent: &MergedAgentConfig) -> bool {
     let text = agent.text("client.options.driver.raw_exec.enable");
     text.is_some_and(|text| ["1", "t", "T", "true", "True", "TRUE"].contains(&text.as_str()))
 }
 
 /// Returns who can reach a port of the clients.
-fn allowed_peers(aws: &AwsCluster, client: &Machine, port: i64) -> Vec<String> {
+fn allowed_peers(aws: &AwsCluster, client: &PlannedMachine, port: i64) -> Vec<String> {
     let mut peers = BTreeSet::new();
     for rule in aws.rules_to(client, port) {
-        let (Peer::Cidr(peer) | Peer::Group(peer) | Peer::Unknown(peer)) = &rule.peer;
+        let (RulePeer::Cidr(peer) | RulePeer::Group(peer) | RulePeer::Unknown(peer)) = &rule.peer;
         peers.insert(peer.clone());
     }
     Vec::from_iter(peers)
@@ -178,9 +188,14 @@ fn report_port(
     if allowed.is_empty() {
         let message =
             format!("no rule of the clients' security groups allows `{label}` ({what}/tcp)");
-        log.warn(at, About::Port, message);
+        log.warn(at, JobFindingSubject::Port, message);
     } else {
         let message = format!("`{label}` ({what}/tcp) is open to {}", allowed.join(", "));
-        log.report(at, Severity::Note, About::OpenPort, message);
+        log.report(
+            at,
+            JobFindingSeverity::Note,
+            JobFindingSubject::OpenPort,
+            message,
+        );
     }
 }

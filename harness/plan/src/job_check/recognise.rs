@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use regex::regex;
-use rehearse_nomad::listing::Reason;
+use rehearse_nomad::listing::UnreadFileReason;
 use serde::de::IgnoredAny;
 
 use super::file::read_in_any_encoding;
@@ -13,23 +13,23 @@ use super::json;
 ///
 /// # Errors
 /// Why it is none, if its name would allow one.
-pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
+pub fn is_job_file(path: &Path) -> Result<bool, UnreadFileReason> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
     if ends_with(&[".nomad.j2", ".nomad.hcl.j2"]) {
-        return Err(Reason::Jinja);
+        return Err(UnreadFileReason::Jinja);
     }
     if ends_with(&[".nomad.hcl", ".nomad", ".nomad.json"]) {
         // `nomad node pool init` writes `pool.nomad.hcl`.
         if text_of(path).is_some_and(|text| is_node_pool(&text)) {
-            return Err(Reason::NoJob);
+            return Err(UnreadFileReason::NoJob);
         }
         return Ok(!path.is_dir());
     }
     if !ends_with(&[".hcl", ".json", ".job"]) {
         return Ok(false);
     }
-    let text = text_of(path).ok_or(Reason::Unreadable)?;
+    let text = text_of(path).ok_or(UnreadFileReason::Unreadable)?;
     let text = rehearse_hcl::without_mark(&text);
     let is_broken = ends_with(&[".json"])
         && text.contains("\"TaskGroups\"")
@@ -42,7 +42,7 @@ pub fn is_job_file(path: &Path) -> Result<bool, Reason> {
     } else if name == "rehearse.hcl" || ends_with(&[".scenario.hcl", ".tf.json"]) {
         Ok(false)
     } else {
-        Err(Reason::NoJob)
+        Err(UnreadFileReason::NoJob)
     }
 }
 

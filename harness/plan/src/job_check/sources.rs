@@ -9,16 +9,16 @@ use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value};
 use rehearse_jobspec::jobspec::Values;
-use rehearse_nomad::listing::{self, Depth, Reason};
-use rehearse_terraform::{Configuration, Inputs, ReadError, Resource};
+use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
+use rehearse_terraform::{ReadError, Resource, TerraformConfiguration, VariableInputs};
 
 use super::file::read_in_any_encoding;
-use super::{FileError, Finding, Position, is_job_file, read};
-use crate::job_check::{JobFile, JobFileError};
+use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read};
+use crate::job_check::{JobFileError, JobFileToCheck};
 
 /// The text of a job.
 #[derive(Clone, Debug)]
-pub struct JobText {
+pub struct JobSourceText {
     /// Its file, or where else it comes from.
     pub name: String,
     pub text: String,
@@ -38,7 +38,7 @@ pub struct JobText {
 #[non_exhaustive]
 pub enum SourceError {
     #[error(transparent)]
-    File(#[from] FileError),
+    File(#[from] JobFileReadError),
     #[error(transparent)]
     Rendered(#[from] JobFileError),
     #[error(transparent)]
@@ -53,7 +53,7 @@ pub enum SourceError {
     Pack { folder: String, why: String },
 }
 
-impl JobText {
+impl JobSourceText {
     /// Reads the jobs at a path. `values` are those of the command line, and `environment` has Terraform's variables.
     ///
     /// # Errors
@@ -86,7 +86,7 @@ impl JobText {
         }
     }
 
-    /// Returns lines that name what [`JobText::read_all`] leaves out of a folder. `jobs` are all that were read.
+    /// Returns lines that name what [`JobSourceText::read_all`] leaves out of a folder. `jobs` are all that were read.
     #[doc(hidden)]
     pub fn left_out<'a>(
         folder: &Path,
@@ -105,7 +105,7 @@ impl JobText {
                 let is_read = jobs
                     .clone()
                     .any(|job| Path::new(&job.name) == path || job.comes_from(path));
-                (!is_read).then_some(Reason::NoResource)
+                (!is_read).then_some(UnreadFileReason::NoResource)
             }
             other => other.err(),
         })
@@ -123,7 +123,9 @@ impl JobText {
     }
 
     /// Returns the job of each `nomad_job` resource, or the place of the resource and why its job is not known.
-    pub(crate) fn of_resources(configuration: &Configuration) -> Vec<Result<Self, (Site, String)>> {
+    pub(crate) fn of_resources(
+        configuration: &TerraformConfiguration,
+    ) -> Vec<Result<Self, (Site, String)>> {
         configuration
             .resources_of_type("nomad_job")
             .map(|resource| Self::of_resource(configuration, resource))
@@ -131,7 +133,7 @@ impl JobText {
     }
 
     fn of_resource(
-        configuration: &Configuration,
+        configuration: &TerraformConfiguration,
         resource: &Resource,
     ) -> Result<Self, (Site, String)> {
         let (site, jobspec) = (resource.site_of("jobspec"), resource.field("jobspec"));
@@ -186,11 +188,11 @@ impl JobText {
     }
 
     /// Moves a finding about the text to the place where its line was written.
-    pub fn relocate(&self, finding: &mut Finding) {
+    pub fn relocate(&self, finding: &mut JobFinding) {
         if self.written.is_some() {
             let site = self.site(finding.place.map_or(0, |place| place.line));
             finding.file = site.file.display().to_string();
-            finding.place = Some(Position {
+            finding.place = Some(FilePosition {
                 line: site.line,
                 column: site.column,
             });
@@ -199,8 +201,8 @@ impl JobText {
     }
 }
 
-fn of_folder(folder: &Path) -> Result<Vec<JobText>, JobFileError> {
-    let files = listing::files(folder, Depth::All)
+fn of_folder(folder: &Path) -> Result<Vec<JobSourceText>, JobFileError> {
+    let files = listing::files(folder, ListingDepth::All)
         .map_err(|(path, source)| JobFileError::Folder { path, source })?;
     let mut paths = Vec::new();
     let lines = listing::left_out_of(files, |path| {
@@ -212,9 +214,9 @@ fn of_folder(folder: &Path) -> Result<Vec<JobText>, JobFileError> {
     });
     let (mut jobs, mut listed) = (Vec::new(), Some((folder.to_owned(), lines)));
     for path in paths {
-        jobs.push(JobText {
+        jobs.push(JobSourceText {
             listed: listed.take(),
-            ..JobText::of_file(&path.display().to_string(), read_in_any_encoding(&path)?)
+            ..JobSourceText::of_file(&path.display().to_string(), read_in_any_encoding(&path)?)
         });
     }
     Ok(jobs)
@@ -228,8 +230,8 @@ fn of_terraform_folder(
     folder: &Path,
     values: &Values,
     environment: &BTreeMap<String, String>,
-) -> Result<Vec<JobText>, SourceError> {
-    let files = listing::files(folder, Depth::Top).unwrap_or_default();
+) -> Result<Vec<JobSourceText>, SourceError> {
+    let files = listing::files(folder, ListingDepth::Top).unwrap_or_default();
     let mut names = files.iter().map(|path| path.to_string_lossy());
     if !names.any(|name| {
         [".tf", ".tf.json", ".tofu"]
@@ -238,7 +240,7 @@ fn of_terraform_folder(
     }) {
         return Ok(Vec::new());
     }
-    let mut inputs = Inputs {
+    let mut inputs = VariableInputs {
         var_files: values
             .files
             .iter()
@@ -246,7 +248,7 @@ fn of_terraform_folder(
             .collect(),
         environment: environment.clone(),
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let mut configuration = rehearse_terraform::read(folder, &inputs)?;
     // The other values may be meant for other jobs.
@@ -260,8 +262,8 @@ fn of_terraform_folder(
     let sources = configuration.sources.iter();
     let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
     let mut jobs = Vec::new();
-    for job in JobText::of_resources(&configuration) {
-        jobs.push(JobText {
+    for job in JobSourceText::of_resources(&configuration) {
+        jobs.push(JobSourceText {
             rendered_from: Arc::clone(&files),
             ..job.map_err(|(site, why)| SourceError::Unknown { site, why })?
         });
@@ -269,7 +271,7 @@ fn of_terraform_folder(
     Ok(jobs)
 }
 
-fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> {
+fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobSourceText>, SourceError> {
     let failed = |why: String| SourceError::Pack {
         folder: folder.display().to_string(),
         why,
@@ -301,14 +303,14 @@ fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobText>, SourceError> 
         ));
     }
     let mut jobs = Vec::new();
-    for JobFile { path, text } in JobFile::find(rendered.path())? {
+    for JobFileToCheck { path, text } in JobFileToCheck::find(rendered.path())? {
         // A template whose condition is false gives an empty file.
         if !text.trim().is_empty() {
             let name = path.strip_prefix(rendered.path()).unwrap_or(&path);
-            jobs.push(JobText {
+            jobs.push(JobSourceText {
                 values: Some(Values::default()),
                 rendered_from: [folder.to_owned()].into(),
-                ..JobText::of_file(&format!("rendered {}", name.display()), text)
+                ..JobSourceText::of_file(&format!("rendered {}", name.display()), text)
             });
         }
     }

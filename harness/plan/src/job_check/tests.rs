@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn checked(text: &str, options: &CheckOptions<'_>) -> Checked {
+fn checked(text: &str, options: &CheckOptions<'_>) -> CheckedJobFile {
     check("a.nomad.hcl", text, options)
 }
 

@@ -2,7 +2,7 @@
 
 use regex::regex;
 
-use super::{About, Finding, Severity};
+use super::{JobFinding, JobFindingSeverity, JobFindingSubject};
 
 /// If a file is a template, returns the offset of its first action, and a message that says how to render it.
 #[must_use]
@@ -31,9 +31,13 @@ pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
 }
 
 /// Names the language in which the line of the first error is written. Valid jobs have the same marks in their texts.
-pub(super) fn explain_error(findings: &mut Vec<Finding>, text: &str) {
-    let is_invalid = |finding: &&mut Finding| {
-        finding.severity == Severity::Error && matches!(finding.about, About::Names | About::Values)
+pub(super) fn explain_error(findings: &mut Vec<JobFinding>, text: &str) {
+    let is_invalid = |finding: &&mut JobFinding| {
+        finding.severity == JobFindingSeverity::Error
+            && matches!(
+                finding.about,
+                JobFindingSubject::Names | JobFindingSubject::Values
+            )
     };
     let Some(error) = findings.iter_mut().find(is_invalid) else {
         return;

@@ -6,22 +6,22 @@ use rehearse_nomad::spec::Role;
 use super::joining::Fault;
 use super::key_files::readable;
 use super::subject::{Subject, per_machine, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{Fact, Machine, reads_all_parameters};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{PlannedMachine, TerraformFact, reads_all_parameters};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "metadata-v1",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "with version 1 of the metadata service, anyone who can make a program on the machine fetch a URL gets the machine's credentials",
         mend: "set `metadata_options { http_tokens = \"required\" }`",
         check: metadata,
     },
     Rule {
         id: "metadata-hops",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "with more than one hop, tasks in bridge mode can reach the metadata service and use the machine's role",
         mend: "set `metadata_options { http_put_response_hop_limit = 1 }`",
         check: |subject| {
@@ -34,32 +34,32 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "disk-not-encrypted",
-        severity: Severity::Error,
-        effect: Effect::Stored,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Stored,
         why: "the servers' disks contain the Raft log, tokens and keys, and so do their snapshots",
         mend: "set `encrypted = true` on every disk",
         check: disks,
     },
     Rule {
         id: "clients-read-all-parameters",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "tasks can use their client's role, so they can read the servers' secrets. `AmazonSSMManagedInstanceCore` is enough for that, whatever narrower policy the role also has",
         mend: "add a `Deny` of `ssm:GetParameter*`, with the clients' own parameters as `not_resources`. Then replace the secrets",
         check: all_parameters,
     },
     Rule {
         id: "key-readable-by-others",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "every user of the machine can read the private key, and so can every task",
         mend: "write it with mode 0600 (`umask 077` first, or `install -m 0600`), owned by the user that runs the agent",
         check: |subject| subject.in_user_data(|machine| readable(&machine.user_data)),
     },
     Rule {
         id: "ssh-key-in-configuration",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "people keep a shared SSH key after they leave, and SSH needs an open port 22",
         mend: "use Session Manager: attach `AmazonSSMManagedInstanceCore` to the role, and deny it the parameters of others. It needs no key and no open port",
         check: |subject| {
@@ -71,7 +71,7 @@ pub(super) const RULES: &[Rule] = &[
 ];
 
 /// Returns whether a machine's own block sets this attribute to an unknown value.
-fn is_unknown(subject: &Subject<'_>, machine: &Machine, name: &str) -> bool {
+fn is_unknown(subject: &Subject<'_>, machine: &PlannedMachine, name: &str) -> bool {
     let own = subject.configuration.resource(&machine.address);
     own.and_then(|own| own.field(name)?.unknown("")).is_some()
 }
@@ -94,13 +94,13 @@ fn metadata(subject: &Subject<'_>) -> Vec<Hit> {
             continue;
         }
         match &metadata.tokens {
-            Fact::Known { value, site } if value != "required" => {
+            TerraformFact::Known { value, site } if value != "required" => {
                 let message = format!(
                     "version 1 of the metadata service is enabled (`http_tokens` is `{value}`)"
                 );
                 certain.push((machine, site.clone(), message));
             }
-            Fact::Absent => {
+            TerraformFact::Absent => {
                 let why = if metadata.without_effect {
                     "a spot request ignores `metadata_options` (use an `aws_instance` with `instance_market_options`)"
                 } else {
@@ -111,7 +111,7 @@ fn metadata(subject: &Subject<'_>) -> Vec<Hit> {
                 );
                 by_default.push((machine, metadata.site.clone(), message));
             }
-            Fact::Known { .. } | Fact::Unknown { .. } => {}
+            TerraformFact::Known { .. } | TerraformFact::Unknown { .. } => {}
         }
     }
     with_defaults(by_default, certain)
@@ -148,9 +148,11 @@ fn disks(subject: &Subject<'_>) -> Vec<Hit> {
         }
         for disk in &machine.disks {
             let (hits, site, state) = match &disk.encrypted {
-                Fact::Known { value: true, .. } | Fact::Unknown { .. } => continue,
-                Fact::Known { site, .. } => (&mut certain, site, "not encrypted"),
-                Fact::Absent => (
+                TerraformFact::Known { value: true, .. } | TerraformFact::Unknown { .. } => {
+                    continue;
+                }
+                TerraformFact::Known { site, .. } => (&mut certain, site, "not encrypted"),
+                TerraformFact::Absent => (
                     &mut by_default,
                     &disk.site,
                     "only encrypted if that is the account's default",

@@ -2,35 +2,35 @@
 
 use regex::regex;
 use rehearse_nomad::spec::{Arch, Role};
-use rehearse_shell::{Command, Pipeline, Script};
+use rehearse_shell::{Pipeline, ShellCommand, ShellScript};
 use semver::Version;
 
 use super::subject::{Subject, agent_site, is_filled_in, per_machine};
-use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::services::{self, Service, config_paths};
-use crate::aws::{Machine, Setup, arch_of, edits};
+use super::{Hit, LintImpact, LintSeverity, Rule, commands};
+use crate::aws::services::{self, SystemdService, config_paths};
+use crate::aws::{PlannedMachine, ProvisioningStep, arch_of, edits};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "package-configuration-left",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "the package `nomad` installs `/etc/nomad.d/nomad.hcl`, which makes each machine a separate server and client. The agent reads it together with your files",
         mend: "write your configuration to `/etc/nomad.d/nomad.hcl`, or remove that file before the agent starts",
         check: |subject| subject.in_settings(&[], package_file),
     },
     Rule {
         id: "client-not-root",
-        severity: Severity::Error,
-        effect: Effect::Jobs,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Jobs,
         why: "a client creates directories, networks and cgroups for its tasks, and uses Docker. Without root, most drivers do not work, and no job is placed",
         mend: "in the clients' systemd unit, remove `User=`, or set `User=root`",
         check: not_root,
     },
     Rule {
         id: "client-cpu-not-detected",
-        severity: Severity::Warning,
-        effect: Effect::Jobs,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Jobs,
         why: "on arm64 machines of AWS, Nomad 1.7 and later get the speed of the CPU from `dmidecode`, which Amazon Linux 2023 lacks. Without it, a client is ready, but no job is placed on it",
         mend: "install `dmidecode` before the agent starts, or set `cpu_total_compute` in the block `client`",
         check: cpu_not_detected,
@@ -47,11 +47,11 @@ const PACKAGE_FOLDER: &str = "/etc/nomad.d";
 /// The configuration file of the package.
 pub(super) const PACKAGE_FILE: &str = "/etc/nomad.d/nomad.hcl";
 
-pub(super) fn installs_package(machine: &Machine) -> bool {
+pub(super) fn installs_package(machine: &PlannedMachine) -> bool {
     package_install(machine).is_some()
 }
 
-fn package_install(machine: &Machine) -> Option<String> {
+fn package_install(machine: &PlannedMachine) -> Option<String> {
     commands::installing(machine, &commands::PACKAGE_MANAGERS)
         .into_iter()
         .find(|line| is_install(line))
@@ -59,7 +59,7 @@ fn package_install(machine: &Machine) -> Option<String> {
 
 /// Returns whether a machine installs Nomad's package and leaves its configuration file as it is. With it, the agent is
 /// server and client, and `bootstrap_expect` is 1.
-pub(super) fn keeps_package_file(machine: &Machine) -> bool {
+pub(super) fn keeps_package_file(machine: &PlannedMachine) -> bool {
     let Some(install) = package_install(machine) else {
         return false;
     };
@@ -80,7 +80,7 @@ fn may_avoid_package_file(pipeline: &Pipeline) -> bool {
         })
 }
 
-fn may_change_package_file(pipeline: &Pipeline, command: &Command) -> bool {
+fn may_change_package_file(pipeline: &Pipeline, command: &ShellCommand) -> bool {
     let readers = [
         "cat", "chgrp", "chmod", "chown", "cp", "grep", "head", "ls", "nomad", "stat", "tail",
         "test", "touch", "wc", "[", "[[",
@@ -103,7 +103,7 @@ fn may_change_package_file(pipeline: &Pipeline, command: &Command) -> bool {
 }
 
 /// Returns whether a command starts the agent without the package's file, or may write such a command into its unit.
-fn may_name_other_files(command: &Command) -> bool {
+fn may_name_other_files(command: &ShellCommand) -> bool {
     if let Some(paths) = config_paths(&command.words) {
         return !paths
             .iter()
@@ -115,7 +115,7 @@ fn may_name_other_files(command: &Command) -> bool {
         .any(|word| word.contains("-config") && word.contains("/nomad"))
 }
 
-fn package_file(machine: &Machine) -> Option<String> {
+fn package_file(machine: &PlannedMachine) -> Option<String> {
     let paths = machine.agent.paths();
     let own = paths.first()?;
     let uses_other_files = paths
@@ -143,10 +143,10 @@ fn not_root(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns the user in the unit that starts the agent, if it sets one.
-fn user(machine: &Machine) -> Option<String> {
+fn user(machine: &PlannedMachine) -> Option<String> {
     let service = services::written(&machine.user_data.files)
         .into_iter()
-        .find(Service::is_agent)?;
+        .find(SystemdService::is_agent)?;
     if service.is_edited || machine.agent.executed {
         return None;
     }
@@ -178,7 +178,7 @@ fn cpu_not_detected(subject: &Subject<'_>) -> Vec<Hit> {
     })
 }
 
-fn may_be_arm64(machine: &Machine) -> bool {
+fn may_be_arm64(machine: &PlannedMachine) -> bool {
     let mut types = machine
         .other_types
         .iter()
@@ -187,7 +187,7 @@ fn may_be_arm64(machine: &Machine) -> bool {
 }
 
 /// Returns whether the speed of the processors may be configured. With 0, Nomad detects it.
-fn sets_cpu(machine: &Machine) -> bool {
+fn sets_cpu(machine: &PlannedMachine) -> bool {
     if let Some(setting) = machine.agent.get("client.cpu_total_compute") {
         return setting.value.to_text().as_deref() != Some("0");
     }
@@ -196,11 +196,11 @@ fn sets_cpu(machine: &Machine) -> bool {
 }
 
 /// Returns whether the user data or a provisioner installs `dmidecode`.
-fn installs_dmidecode(machine: &Machine) -> bool {
+fn installs_dmidecode(machine: &PlannedMachine) -> bool {
     let dmidecode = regex!(r"\binstall\b.*\bdmidecode\b");
     let mut scripts = vec![commands::all_commands(machine)];
-    let provisioned = machine.setup.iter().filter_map(Setup::text);
-    scripts.extend(provisioned.map(|text| Script::read(text).expanded()));
+    let provisioned = machine.setup.iter().filter_map(ProvisioningStep::text);
+    scripts.extend(provisioned.map(|text| ShellScript::read(text).expanded()));
     for line in scripts.iter().flat_map(|script| script.lines()) {
         // HashiCorp's package for apt recommends it.
         let is_recommended =

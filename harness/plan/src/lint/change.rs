@@ -2,54 +2,56 @@
 
 use rehearse_hcl::source::Site;
 use rehearse_nomad::spec::Role;
-use rehearse_terraform::{Basis, Configuration};
+use rehearse_terraform::{ConfigurationInput, TerraformConfiguration};
 
 use super::subject::{Subject, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::Rollout;
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::UserDataRollout;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "change-stops-all-servers",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "if the user data changes, Terraform stops and starts all servers at the same time: the quorum is lost, all public addresses change, and the new user data is not even run",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one server at a time (`terraform apply -replace=...`)",
-        check: |subject| rollout(subject, Role::Server, Rollout::InPlace),
+        check: |subject| rollout(subject, Role::Server, UserDataRollout::InPlace),
     },
     Rule {
         id: "change-replaces-all-servers",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "with `user_data_replace_on_change`, one `apply` replaces all servers, and the cluster's data is lost",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one server at a time (`terraform apply -replace=...`)",
-        check: |subject| rollout(subject, Role::Server, Rollout::ReplacedAtOnce),
+        check: |subject| rollout(subject, Role::Server, UserDataRollout::ReplacedAtOnce),
     },
     Rule {
         id: "change-stops-all-clients",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "if the user data changes, Terraform stops all clients and their tasks at the same time, and the new user data is not even run",
         mend: "set `lifecycle { ignore_changes = [ami, user_data] }`, and replace one client at a time after draining it",
-        check: |subject| rollout(subject, Role::Client, Rollout::InPlace),
+        check: |subject| rollout(subject, Role::Client, UserDataRollout::InPlace),
     },
     Rule {
         id: "provider-not-pinned",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "the next `terraform init` may install another major version, which may handle user data differently",
         mend: "set `required_providers { aws = { source = \"hashicorp/aws\", version = \">= 5.100, < 7.0\" } }`, and commit the lock file",
         check: not_pinned,
     },
     Rule {
         id: "group-tags-refused",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "version 5.0 of the AWS provider removed `tags` of autoscaling groups and the data source `aws_subnet_ids`, so Terraform rejects the configuration",
         mend: "write a block `tag { key, value, propagate_at_launch }` for each tag, use `aws_subnets`, or require `version = \"~> 4.67\"`",
         check: |subject| {
             let configuration = subject.configuration;
-            if configuration.basis != Basis::Files || !allows_version(configuration, (5, 0)) {
+            if configuration.basis != ConfigurationInput::Files
+                || !allows_version(configuration, (5, 0))
+            {
                 return Vec::new();
             }
             let mut hits = Vec::new();
@@ -70,8 +72,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "image-fixed-region-free",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "an image ID is only valid in one region. In other regions, the configuration fails or starts another image",
         mend: "find the image with `data \"aws_ami\"`, or with the public SSM parameters of the distribution",
         check: fixed_image,
@@ -81,7 +83,7 @@ pub(super) const RULES: &[Rule] = &[
 fn fixed_image(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
     // The output of Terraform contains the ID of an image, but not whether a data source returned it.
-    if configuration.basis != Basis::Files || !region_is_variable(subject) {
+    if configuration.basis != ConfigurationInput::Files || !region_is_variable(subject) {
         return Vec::new();
     }
     per_place(subject.machines().iter().filter_map(|machine| {
@@ -119,7 +121,7 @@ fn region_is_variable(subject: &Subject<'_>) -> bool {
 }
 
 /// Whether the line at this site assigns a text without interpolation.
-fn assigns_constant(configuration: &Configuration, site: &Site) -> bool {
+fn assigns_constant(configuration: &TerraformConfiguration, site: &Site) -> bool {
     configuration
         .sources
         .iter()
@@ -135,7 +137,7 @@ fn major_and_minor(version: &str) -> Option<(u64, u64)> {
 }
 
 /// Returns whether `terraform init` may install this version of the AWS provider or a later one.
-fn allows_version(configuration: &Configuration, (major, minor): (u64, u64)) -> bool {
+fn allows_version(configuration: &TerraformConfiguration, (major, minor): (u64, u64)) -> bool {
     let requirements = &configuration.requirements;
     if let Some(locked) = requirements.locked.get("aws") {
         return major_and_minor(locked).is_some_and(|locked| locked >= (major, minor));
@@ -169,7 +171,7 @@ fn allows_version(configuration: &Configuration, (major, minor): (u64, u64)) -> 
 fn not_pinned(subject: &Subject<'_>) -> Vec<Hit> {
     let configuration = subject.configuration;
     // The output of Terraform does not contain the version constraint.
-    if configuration.basis != Basis::Files || subject.machines().is_empty() {
+    if configuration.basis != ConfigurationInput::Files || subject.machines().is_empty() {
         return Vec::new();
     }
     let requirements = &configuration.requirements;
@@ -188,10 +190,10 @@ fn not_pinned(subject: &Subject<'_>) -> Vec<Hit> {
     Vec::from_iter(site.map(|site| Hit::new(site, "no version of the AWS provider is required")))
 }
 
-fn rollout(subject: &Subject<'_>, role: Role, rollout: Rollout) -> Vec<Hit> {
+fn rollout(subject: &Subject<'_>, role: Role, rollout: UserDataRollout) -> Vec<Hit> {
     let several = subject.number_of(role).is_none_or(|number| number > 1);
     let verb = match rollout {
-        Rollout::InPlace => "stops",
+        UserDataRollout::InPlace => "stops",
         _ => "replaces",
     };
     subject.in_user_data(|machine| {

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use rehearse_nomad::spec::{HTTP_PORT, RPC_PORT, Role, SERF_PORT};
 
 use super::subject::Subject;
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{Direction, Machine, Peer, Rule as FirewallRule};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{PlannedMachine, RuleDirection, RulePeer, SecurityGroupRule};
 
 /// A port of an agent: its key in the configuration, and its default number.
 type Listener = (&'static str, u16);
@@ -17,13 +17,13 @@ const SERF: Listener = ("ports.serf", SERF_PORT);
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "agent-port-open-to-world",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "anyone who can reach the agents' ports can attack the cluster, and scanners find an \
               open port 4646 within hours",
         mend: "allow port 4646 only from the operator's network and between clients, and ports 4647 and 4648 only from the cluster's security groups",
         check: |subject| {
-            let opens_agent_port = |rule: &FirewallRule| {
+            let opens_agent_port = |rule: &SecurityGroupRule| {
                 let machines = subject.machines().iter();
                 let members = machines.filter(|machine| machine.groups.contains(&rule.group));
                 let mut ports = members
@@ -36,48 +36,48 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "ssh-open-to-world",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "bots constantly attack open SSH ports",
         mend: "use Session Manager, or allow port 22 only from the operator's network",
         check: |subject| open_to_world(subject, |rule| rule.covers("tcp", 22), "SSH"),
     },
     Rule {
         id: "servers-cannot-talk",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "without ports 4647 (RPC, Raft) and 4648 (gossip, TCP and UDP) between them, the servers cannot elect a leader",
         mend: "allow these ports from the servers' security group to itself",
         check: |subject| closed_to_servers(subject, Role::Server),
     },
     Rule {
         id: "gossip-udp-closed",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "gossip uses UDP first. Without it, servers are reported as failed and alive again and again",
         mend: "allow port 4648 between servers for UDP as well as for TCP",
         check: |subject| missing_rules(subject, Role::Server, &[("udp", SERF)]),
     },
     Rule {
         id: "clients-cannot-reach-servers",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "clients register and send heartbeats to port 4647 of the servers. Without it, no node becomes ready",
         mend: "allow port 4647 from the clients' security group to that of the servers",
         check: |subject| closed_to_servers(subject, Role::Client),
     },
     Rule {
         id: "api-unreachable",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "the command `nomad` and `rehearse --target aws` cannot reach the cluster from outside",
         mend: "allow port 4646 of the servers from the operator's network",
         check: |subject| Vec::from_iter(api_unreachable(subject)),
     },
     Rule {
         id: "gossip-open-to-clients",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "clients do not use gossip. A task that reaches port 4648 could attack the servers",
         mend: "allow port 4648 only from the servers' security group",
         check: gossip_to_clients,
@@ -85,13 +85,13 @@ pub(super) const RULES: &[Rule] = &[
 ];
 
 /// Returns a port of a machine; `None` if its configuration sets it to an unknown value.
-fn port_number(machine: &Machine, (key, default): Listener) -> Option<u16> {
+fn port_number(machine: &PlannedMachine, (key, default): Listener) -> Option<u16> {
     machine.port(key, default)
 }
 
 fn open_to_world(
     subject: &Subject<'_>,
-    covers: impl Fn(&FirewallRule) -> bool,
+    covers: impl Fn(&SecurityGroupRule) -> bool,
     what: &str,
 ) -> Vec<Hit> {
     let machines = subject.machines().iter();
@@ -106,9 +106,9 @@ fn open_to_world(
     hits
 }
 
-fn certain_ingress<'a>(subject: &Subject<'a>) -> impl Iterator<Item = &'a FirewallRule> {
+fn certain_ingress<'a>(subject: &Subject<'a>) -> impl Iterator<Item = &'a SecurityGroupRule> {
     let rules = subject.cluster.rules.iter();
-    rules.filter(|rule| rule.direction == Direction::Ingress && !rule.is_unclear)
+    rules.filter(|rule| rule.direction == RuleDirection::Ingress && !rule.is_unclear)
 }
 
 /// Returns the ports of the servers that an agent needs.
@@ -145,8 +145,8 @@ pub(super) fn cut_off(subject: &Subject<'_>, from: Role) -> Vec<Hit> {
 
 fn closed_on_all(
     subject: &Subject<'_>,
-    sender: &Machine,
-    servers: &[&Machine],
+    sender: &PlannedMachine,
+    servers: &[&PlannedMachine],
     port: (&str, Listener),
 ) -> Option<Hit> {
     let is_group = sender.count.known().is_some_and(|count| *count > 1);
@@ -173,8 +173,8 @@ fn missing_rules(subject: &Subject<'_>, from: Role, ports: &[(&str, Listener)]) 
 
 fn missing_rule(
     subject: &Subject<'_>,
-    sender: &Machine,
-    server: &Machine,
+    sender: &PlannedMachine,
+    server: &PlannedMachine,
     (protocol, listener): (&str, Listener),
 ) -> Option<Hit> {
     let cluster = subject.cluster;
@@ -206,7 +206,7 @@ fn api_unreachable(subject: &Subject<'_>) -> Option<Hit> {
     let agent_groups = BTreeSet::from_iter(agents.flat_map(|machine| &machine.groups));
     let is_closed = cluster
         .rules_to(server, port.into())
-        .all(|rule| matches!(&rule.peer, Peer::Group(group) if agent_groups.contains(group)));
+        .all(|rule| matches!(&rule.peer, RulePeer::Group(group) if agent_groups.contains(group)));
     let site = cluster.groups.get(server.groups.first()?)?;
     let message = format!("no rule allows the servers' API ({port}) from outside the cluster");
     is_closed.then(|| Hit::new(site, message))
@@ -222,8 +222,8 @@ fn gossip_to_clients(subject: &Subject<'_>) -> Vec<Hit> {
             && clients.iter().any(|client| allows_client(rule, client))
         {
             let explanation = match &rule.peer {
-                Peer::Cidr(cidr) => format!(": their subnets are in `{cidr}`"),
-                Peer::Group(_) | Peer::Unknown(_) => String::new(),
+                RulePeer::Cidr(cidr) => format!(": their subnets are in `{cidr}`"),
+                RulePeer::Group(_) | RulePeer::Unknown(_) => String::new(),
             };
             let message = format!(
                 "`{}` allows gossip ({port}) from clients{explanation}",
@@ -236,7 +236,7 @@ fn gossip_to_clients(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns the gossip port that a rule opens on servers.
-fn opened_gossip_port(rule: &FirewallRule, servers: &[&Machine]) -> Option<u16> {
+fn opened_gossip_port(rule: &SecurityGroupRule, servers: &[&PlannedMachine]) -> Option<u16> {
     servers
         .iter()
         .filter(|server| server.groups.contains(&rule.group))
@@ -244,11 +244,11 @@ fn opened_gossip_port(rule: &FirewallRule, servers: &[&Machine]) -> Option<u16> 
         .find(|port| rule.covers("tcp", (*port).into()))
 }
 
-fn allows_client(rule: &FirewallRule, client: &Machine) -> bool {
+fn allows_client(rule: &SecurityGroupRule, client: &PlannedMachine) -> bool {
     match &rule.peer {
-        Peer::Group(group) => client.groups.contains(group),
+        RulePeer::Group(group) => client.groups.contains(group),
         // `agent-port-open-to-world` reports rules for the whole internet.
-        Peer::Cidr(_) => !rule.is_world() && rule.is_network_of(client),
-        Peer::Unknown(_) => false,
+        RulePeer::Cidr(_) => !rule.is_world() && rule.is_network_of(client),
+        RulePeer::Unknown(_) => false,
     }
 }

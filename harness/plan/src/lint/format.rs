@@ -4,22 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 use rehearse_hcl::source::Site;
-use rehearse_nomad::escape::Lines;
+use rehearse_nomad::escape::EscapedLines;
 use serde_json::json;
 
-use super::{Finding, Severity, rules};
+use super::{LintFinding, LintSeverity, rules};
 use crate::lists::counted;
 
 /// Returns the findings as readable text: place and message. The reason and the solution are added to
 /// the first finding of each rule.
 #[must_use]
-pub fn text(findings: &[Finding]) -> String {
-    let mut text = Lines::default();
+pub fn text(findings: &[LintFinding]) -> String {
+    let mut text = EscapedLines::default();
     write(findings, &mut text).expect("writing to memory does not fail");
     text.into_text()
 }
 
-fn write(findings: &[Finding], text: &mut Lines) -> std::fmt::Result {
+fn write(findings: &[LintFinding], text: &mut EscapedLines) -> std::fmt::Result {
     let findings = &fold(findings, |finding| {
         (finding.rule == super::OUTDATED).then_some(&finding.message)
     });
@@ -37,14 +37,14 @@ fn write(findings: &[Finding], text: &mut Lines) -> std::fmt::Result {
     let has_missing_module = findings
         .iter()
         .any(|finding| finding.rule == super::unknown::NOT_DOWNLOADED);
-    let count = |severity: Severity| {
+    let count = |severity: LintSeverity| {
         let name = severity_name(severity);
         match findings
             .iter()
             .filter(|finding| finding.severity == severity)
             .count()
         {
-            0 if has_missing_module && severity == Severity::Error => {
+            0 if has_missing_module && severity == LintSeverity::Error => {
                 "no errors in the parts that could be checked".to_owned()
             }
             number => counted(number, name),
@@ -53,16 +53,16 @@ fn write(findings: &[Finding], text: &mut Lines) -> std::fmt::Result {
     writeln!(
         text,
         "{}, {}, {}; {} rules",
-        count(Severity::Error),
-        count(Severity::Warning),
-        count(Severity::Note),
+        count(LintSeverity::Error),
+        count(LintSeverity::Warning),
+        count(LintSeverity::Note),
         rules().count()
     )
 }
 
 /// Returns what would not work, and then one finding for each rule with advice.
 #[must_use]
-pub fn folded(findings: &[Finding]) -> Vec<Finding> {
+pub fn folded(findings: &[LintFinding]) -> Vec<LintFinding> {
     let mut shown = fold(findings, |finding| {
         (!finding.is_broken()).then_some(finding.rule)
     });
@@ -71,7 +71,7 @@ pub fn folded(findings: &[Finding]) -> Vec<Finding> {
 }
 
 /// Keeps the first of the findings that have the same key, with the number of places.
-fn fold(findings: &[Finding], key: fn(&Finding) -> Option<&str>) -> Vec<Finding> {
+fn fold(findings: &[LintFinding], key: fn(&LintFinding) -> Option<&str>) -> Vec<LintFinding> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for key in findings.iter().filter_map(key) {
         *counts.entry(key).or_default() += 1;
@@ -83,7 +83,7 @@ fn fold(findings: &[Finding], key: fn(&Finding) -> Option<&str>) -> Vec<Finding>
             Some(1) => finding.message.clone(),
             Some(places) => format!("{} ({places} places)", finding.message),
         };
-        shown.push(Finding {
+        shown.push(LintFinding {
             message,
             ..finding.clone()
         });
@@ -92,17 +92,17 @@ fn fold(findings: &[Finding], key: fn(&Finding) -> Option<&str>) -> Vec<Finding>
 }
 
 /// Returns the name of a severity. SARIF uses the same names.
-fn severity_name(severity: Severity) -> &'static str {
+fn severity_name(severity: LintSeverity) -> &'static str {
     match severity {
-        Severity::Error => "error",
-        Severity::Warning => "warning",
-        Severity::Note => "note",
+        LintSeverity::Error => "error",
+        LintSeverity::Warning => "warning",
+        LintSeverity::Note => "note",
     }
 }
 
 /// Returns the findings as SARIF 2.1.0.
 #[must_use]
-pub fn sarif(findings: &[Finding]) -> serde_json::Value {
+pub fn sarif(findings: &[LintFinding]) -> serde_json::Value {
     let rule_list: Vec<_> = rules()
         .map(|rule| {
             json!({
@@ -182,11 +182,11 @@ mod tests {
         assert_eq!(sarif_text("a[0] { b }"), "a[0] { b }");
     }
 
-    fn finding(rule: &'static str, message: &str) -> Finding {
-        Finding {
+    fn finding(rule: &'static str, message: &str) -> LintFinding {
+        LintFinding {
             rule,
-            severity: Severity::Warning,
-            effect: super::super::Effect::Later,
+            severity: LintSeverity::Warning,
+            effect: super::super::LintImpact::Later,
             in_file: Some(Site::start_of(Path::new("main.tf"))),
             site: Site::start_of(Path::new("main.tf")),
             message: message.to_owned(),

@@ -1,33 +1,33 @@
 //! Rules about the Packer templates of the machines' images.
 
 use rehearse_hcl::source::Site;
-use rehearse_shell::Syntax;
+use rehearse_shell::BashSyntaxCheck;
 
 use super::subject::{Subject, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{AgentFiles, Machine, written_files};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{MergedAgentConfig, PlannedMachine, written_files};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "image-not-built",
-        severity: Severity::Warning,
-        effect: Effect::Start,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Start,
         why: "unless something else builds an image with this name, Terraform finds none, or an old one",
         mend: "use the same name in `data \"aws_ami\"` and in Packer's `ami_name`",
         check: not_built,
     },
     Rule {
         id: "image-invalid",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "Packer builds no image, or a script in the image stops",
         mend: "correct it. `packer validate` or `bash -n FILE` shows the same problem",
         check: invalid,
     },
     Rule {
         id: "image-unreadable",
-        severity: Severity::Warning,
-        effect: Effect::Start,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Start,
         why: "Packer probably builds no image from it, and its scripts are not checked here",
         mend: "correct it. `packer validate` shows whether Packer rejects it, too",
         check: unreadable,
@@ -72,7 +72,8 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
         }
         for (path, text) in image.used_files(machine) {
             if rehearse_shell::is_shell_script(text)
-                && let Syntax::Refused(line, why) = Syntax::of(&text.replace('\r', ""))
+                && let BashSyntaxCheck::Refused(line, why) =
+                    BashSyntaxCheck::of(&text.replace('\r', ""))
             {
                 let site = Site::line_of(path, line);
                 hits.push(Hit::new(&site, format!("bash rejects the script: {why}")));
@@ -83,7 +84,9 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns the files of agents in the images, each alone. Only a boot shows how they are combined and changed.
-pub(super) fn agent_files<'a>(subject: &Subject<'a>) -> Vec<(&'a Machine, AgentFiles)> {
+pub(super) fn agent_files<'a>(
+    subject: &Subject<'a>,
+) -> Vec<(&'a PlannedMachine, MergedAgentConfig)> {
     let mut found = Vec::new();
     for (machine, image) in subject
         .images()
@@ -94,7 +97,7 @@ pub(super) fn agent_files<'a>(subject: &Subject<'a>) -> Vec<(&'a Machine, AgentF
             let written = written_files(text).into_iter();
             let texts = written.map(|file| "\n".repeat(file.first_line - 1) + &file.content);
             for text in texts.chain([text.clone()]) {
-                let file = AgentFiles::of(&[(path.display().to_string(), text)]);
+                let file = MergedAgentConfig::of(&[(path.display().to_string(), text)]);
                 if file.role().is_some()
                     && machine.role.is_none_or(|role| Some(role) == file.role())
                 {

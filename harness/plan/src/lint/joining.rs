@@ -5,42 +5,45 @@ use std::collections::{BTreeMap, BTreeSet};
 use regex::regex;
 use rehearse_hcl::source::Site;
 use rehearse_nomad::spec::Role;
-use rehearse_shell::{Command, Words};
+use rehearse_shell::{ScriptWords, ShellCommand};
 
 use super::obstacles::{self, may_join_otherwise};
 use super::subject::{Subject, is_filled_in, per_place};
-use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::{Fact, Machine, Unit, distrusts_ec2, joins_by_consul, may_not_describe, services};
+use super::{Hit, LintImpact, LintSeverity, Rule, commands};
+use crate::aws::{
+    PlannedMachine, SystemdUnit, TerraformFact, distrusts_ec2, joins_by_consul, may_not_describe,
+    services,
+};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "join-tag-on-clients",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "agents then find clients instead of servers: joining fails or takes minutes",
         mend: "give the join tag only to servers",
         check: clients_with_tag,
     },
     Rule {
         id: "join-tag-missing",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "other agents cannot find a server without the tag",
         mend: "give every server the tag of `retry_join`",
         check: servers_without_tag,
     },
     Rule {
         id: "join-incomplete",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "if `tag_key` or `tag_value` is missing, AWS rejects the search",
         mend: "write both: `provider=aws tag_key=KEY tag_value=VALUE`",
         check: check_arguments,
     },
     Rule {
         id: "join-variable-unset",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "the shell replaces an unset variable with nothing, so the agent searches for servers \
               with an incomplete text and finds none",
         mend: "set the variable in the script. If Terraform should fill it in, read the script with `templatefile(FILE, { NAME = VALUE })`, not with `file`",
@@ -48,8 +51,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "join-without-region",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "without `region=`, Nomad asks the metadata service for the region, and containers cannot reach it with a hop limit of 1",
         mend: "add `region=...` to the `provider=aws` text",
         check: |subject| {
@@ -61,8 +64,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "join-region-differs",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "the agents search in a region without any of these machines, and find no server",
         mend: "set `region=...` to the provider's region, with the same variable",
         check: |subject| {
@@ -71,8 +74,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "discovery-gives-up",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "up to 1.9.3, Nomad stops searching after the first error. If the role is attached a second too late, the agent stays alone until it is restarted",
         mend: "use Nomad 1.9.4 or later, or start the agent only after a search has succeeded",
         check: |subject| {
@@ -86,32 +89,32 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "discovery-without-role",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "to find the servers, agents need `ec2:DescribeInstances`. Without a role, EC2 rejects every search",
         mend: "attach an instance profile whose role may call `ec2:DescribeInstances`",
         check: |subject| per_place(cloud_joins(subject).filter_map(|join| refusal(subject, &join))),
     },
     Rule {
         id: "join-address-wrong",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "if none of its addresses leads to a server, a server stays alone, and a client never registers",
         mend: "pass the servers' `private_ip` to the template, or use `provider=aws tag_key=KEY tag_value=VALUE`",
         check: obstacles::wrong_addresses,
     },
     Rule {
         id: "region-without-servers",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "a client only registers with the servers of its own Nomad region",
         mend: "set the same `region` on servers and clients. The default is `global`",
         check: obstacles::region_without_servers,
     },
     Rule {
         id: "join-absent",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "without the addresses of servers, servers stay alone, and clients never register",
         mend: "set `server_join { retry_join = [...] }` on servers and clients",
         check: |subject| {
@@ -125,7 +128,7 @@ pub(super) const RULES: &[Rule] = &[
     },
 ];
 
-fn mentions_join(machine: &Machine) -> bool {
+fn mentions_join(machine: &PlannedMachine) -> bool {
     let empty_join = regex!(r#"\b(?:retry_join|start_join)"?\s*[=:]\s*\[\s*\]"#);
     // A command, Consul, or a key that is set at boot may add the servers. An empty list is not filled later.
     let words = machine.user_data.words();
@@ -142,15 +145,15 @@ fn mentions_join(machine: &Machine) -> bool {
 }
 
 /// Returns whether a command, an option or Consul may tell an agent where the servers are.
-pub(super) fn joins_by_command(words: &Words) -> bool {
+pub(super) fn joins_by_command(words: &ScriptWords) -> bool {
     words.mention(&["server join", "server-join", "agent/join", "consul"])
         || words.have_option(&["join", "retry-join", "servers", "update-servers"])
 }
 
-type Join<'a> = (&'a Machine, BTreeMap<String, String>, Site);
+type Join<'a> = (&'a PlannedMachine, BTreeMap<String, String>, Site);
 
 /// A machine, a place, and what is wrong there.
-pub(super) type Fault<'a> = (&'a Machine, Site, String);
+pub(super) type Fault<'a> = (&'a PlannedMachine, Site, String);
 
 /// Returns each `provider=aws` text, with its machine, arguments and place.
 fn cloud_joins<'a>(subject: &Subject<'a>) -> impl Iterator<Item = Join<'a>> {
@@ -163,7 +166,7 @@ fn in_searches(subject: &Subject<'_>, problem: impl Fn(&Join<'_>) -> Option<Stri
     per_place(joins.filter_map(|join| Some((join.0, join.2.clone(), problem(&join)?))))
 }
 
-fn searches_of(machine: &Machine) -> Vec<Join<'_>> {
+fn searches_of(machine: &PlannedMachine) -> Vec<Join<'_>> {
     let mut joins = Vec::new();
     for (text, site) in machine.agent.joins() {
         // An unknown part may contain spaces, which Nomad would refuse.
@@ -203,7 +206,7 @@ pub(super) fn hopeless_searches(subject: &Subject<'_>) -> Vec<Hit> {
 
 fn why_all_searches_fail<'a>(
     subject: &Subject<'a>,
-    machine: &'a Machine,
+    machine: &'a PlannedMachine,
 ) -> Option<Vec<Fault<'a>>> {
     let searches = searches_of(machine);
     if may_join_otherwise(machine)
@@ -235,7 +238,7 @@ fn refusal<'a>(subject: &Subject<'_>, (machine, arguments, _): &Join<'a>) -> Opt
             "its role does not trust `ec2.amazonaws.com`, so it cannot search for servers";
         return Some((machine, site, message.to_owned()));
     }
-    let message = if machine.profile == Fact::Absent {
+    let message = if machine.profile == TerraformFact::Absent {
         "has no `iam_instance_profile`, so it cannot find the servers through EC2".to_owned()
     } else {
         let role = may_not_describe(subject.configuration, machine)?;
@@ -297,7 +300,7 @@ fn check_variables(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns whether a boot script may set a shell variable.
-fn may_be_set(name: &str, machine: &Machine) -> bool {
+fn may_be_set(name: &str, machine: &PlannedMachine) -> bool {
     const ALWAYS_SET: &[&str] = &["HOME", "HOSTNAME", "PWD", "USER"];
     let data = &machine.user_data;
     let scripts = commands::all_scripts(data);
@@ -312,13 +315,13 @@ fn may_be_set(name: &str, machine: &Machine) -> bool {
             .any(|service| !service.is_agent() && has_environment(&service.unit))
 }
 
-fn has_environment(unit: &Unit) -> bool {
+fn has_environment(unit: &SystemdUnit) -> bool {
     unit.last("Environment")
         .or(unit.last("EnvironmentFile"))
         .is_some()
 }
 
-fn may_set_any_variable(command: &Command) -> bool {
+fn may_set_any_variable(command: &ShellCommand) -> bool {
     match command.program() {
         "source" | "." | "eval" | "envsubst" => true,
         "export" => command.operands().any(|word| word.starts_with(['$', '`'])),
@@ -334,7 +337,7 @@ struct Tag<'a> {
 
 impl Tag<'_> {
     /// Returns whether a machine has it; `None` if that is unknown.
-    fn is_on(self, machine: &Machine) -> Option<bool> {
+    fn is_on(self, machine: &PlannedMachine) -> Option<bool> {
         match machine.tags.get(self.key) {
             // An unknown value may be the right one.
             Some(value) => Some(value == self.value || machine.known_tag(self.key).is_none()),
@@ -345,7 +348,7 @@ impl Tag<'_> {
         }
     }
 
-    fn fault<'a>(self, machine: &'a Machine, what: &str) -> Fault<'a> {
+    fn fault<'a>(self, machine: &'a PlannedMachine, what: &str) -> Fault<'a> {
         let mut message = format!(
             "{what} the tag that finds the servers (`{}` = `{}`)",
             self.key, self.value
@@ -356,7 +359,7 @@ impl Tag<'_> {
         (machine, machine.tags_site.clone(), message)
     }
 
-    fn missing_on(self, server: &Machine) -> Option<Fault<'_>> {
+    fn missing_on(self, server: &PlannedMachine) -> Option<Fault<'_>> {
         (!self.is_on(server)?).then(|| self.fault(server, "does not have"))
     }
 }

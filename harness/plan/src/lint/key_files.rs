@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use regex::regex;
-use rehearse_shell::{Command, Pipeline};
+use rehearse_shell::{Pipeline, ShellCommand};
 
 use super::commands;
 use crate::aws::UserData;
@@ -106,7 +106,7 @@ impl ScriptReader {
         }
     }
 
-    fn command(&mut self, command: &Command) {
+    fn command(&mut self, command: &ShellCommand) {
         let words: Vec<&str> = command.words.iter().map(String::as_str).collect();
         if let Some(at) = words.iter().position(|word| *word == "chmod") {
             self.chmod(&words[at + 1..]);
@@ -160,7 +160,7 @@ impl ScriptReader {
         }
     }
 
-    fn install(&mut self, command: &Command) {
+    fn install(&mut self, command: &ShellCommand) {
         let mode = command.option('m', "--mode");
         if command.has(&["-d", "--directory"]) {
             return self.folders(command);
@@ -198,7 +198,7 @@ impl ScriptReader {
     }
 
     /// Records folders that others cannot enter. They also protect their content.
-    fn folders(&mut self, command: &Command) {
+    fn folders(&mut self, command: &ShellCommand) {
         let mode = command.option('m', "--mode").and_then(octal);
         if mode.is_some_and(|mode| mode & ENTER_BIT == 0) {
             for folder in command.operands().filter(|word| word.contains('/')) {

@@ -7,8 +7,8 @@ use rehearse_nomad::agent_config::{KeyFaultKind, doubt, fault};
 use semver::Version;
 
 use super::subject::{Subject, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{Machine, Setting};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{AgentConfigEntry, PlannedMachine};
 
 /// The rule that reports keys with which the installed version does not start.
 pub(super) const OF_ANOTHER_VERSION: &str = "key-of-another-version";
@@ -16,32 +16,32 @@ pub(super) const OF_ANOTHER_VERSION: &str = "key-of-another-version";
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "key-unknown",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "at its start, Nomad exits with `unexpected keys` because of an unknown key",
         mend: "correct the spelling or the block, or remove the key",
         check: |subject| faults(subject, Some(KeyFaultKind::Unknown)),
     },
     Rule {
         id: OF_ANOTHER_VERSION,
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "at its start, Nomad exits with `unexpected keys` because this version does not support the key",
         mend: "remove the key, or use a version that supports it",
         check: |subject| faults(subject, Some(KeyFaultKind::OtherVersion)),
     },
     Rule {
         id: "key-without-effect",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "Nomad silently ignores this",
         mend: "correct it as in Nomad's documentation of this version, or remove it",
         check: |subject| faults(subject, None),
     },
     Rule {
         id: "key-not-judged",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "this version may have added the key. If not, Nomad ignores it, or exits with `unexpected keys`",
         mend: "run `nomad config validate` of that version",
         check: |subject| keys(subject, |key, version| doubt(key, version?)),
@@ -61,7 +61,7 @@ fn keys(
     subject: &Subject<'_>,
     message_for: impl Fn(&str, Option<&Version>) -> Option<String>,
 ) -> Vec<Hit> {
-    let mut hits: Vec<(&Machine, Site, String)> = Vec::new();
+    let mut hits: Vec<(&PlannedMachine, Site, String)> = Vec::new();
     // Check each file separately. A later file does not correct the mistakes of an earlier one.
     let in_images = super::image::agent_files(subject);
     let own = subject
@@ -98,7 +98,7 @@ fn keys(
 }
 
 /// Returns whether an agent certainly reads a file. Job files and policies may have similar names.
-pub(super) fn is_agents_own(path: &str, settings: &[Setting]) -> bool {
+pub(super) fn is_agents_own(path: &str, settings: &[AgentConfigEntry]) -> bool {
     let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
     folder.ends_with("/nomad.d")
         || ["data_dir", "server.", "client."].iter().any(|prefix| {

@@ -31,7 +31,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
 use rehearse_hcl::source::Site;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use serde::Serialize;
 
 use self::subject::Subject;
@@ -42,14 +42,14 @@ use crate::lists::joined;
 pub use self::format::folded;
 pub use self::format::{sarif, text};
 #[doc(hidden)]
-pub use self::obstacles::{Obstacle, ObstacleKind, obstacles};
+pub use self::obstacles::{JoinObstacle, JoinObstacleKind, obstacles};
 pub use self::unknown::OUTDATED;
 pub use crate::compat::in_lint::*;
 
 /// How serious a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Severity {
+pub enum LintSeverity {
     /// The cluster is insecure, or will not work.
     Error,
     /// It works until something happens.
@@ -61,7 +61,7 @@ pub enum Severity {
 /// How a finding affects the cluster, the worst first. Findings are reported in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Effect {
+pub enum LintImpact {
     /// Machines are not created, or agents do not start or do not find each other.
     Start,
     /// The cluster runs, but jobs do not.
@@ -80,9 +80,9 @@ pub struct Rule {
     /// Its name, which findings and `rehearse:ignore` use.
     pub id: &'static str,
     /// How serious it is.
-    pub severity: Severity,
+    pub severity: LintSeverity,
     /// How it affects the cluster.
-    pub effect: Effect,
+    pub effect: LintImpact,
     /// Why it matters.
     pub why: &'static str,
     /// How to fix it.
@@ -122,13 +122,13 @@ impl Hit {
 
 /// A finding with its place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Finding {
+pub struct LintFinding {
     /// The rule's name.
     pub rule: &'static str,
     /// How serious it is.
-    pub severity: Severity,
+    pub severity: LintSeverity,
     /// How it affects the cluster.
-    pub effect: Effect,
+    pub effect: LintImpact,
     /// The place.
     pub site: Site,
     /// The place in a file. For a value from an option or the environment, this is the declaration of the variable.
@@ -141,11 +141,11 @@ pub struct Finding {
     pub mend: &'static str,
 }
 
-impl Finding {
+impl LintFinding {
     /// Returns whether it is certain that the cluster or a job would not work. The other findings are advice.
     #[must_use]
     pub fn is_broken(&self) -> bool {
-        self.severity == Severity::Error && self.effect <= Effect::Jobs
+        self.severity == LintSeverity::Error && self.effect <= LintImpact::Jobs
     }
 }
 
@@ -176,7 +176,7 @@ pub fn rules() -> impl Iterator<Item = &'static Rule> {
 /// Returns Nomad's version according to the configuration, and where it is set.
 #[must_use]
 pub fn nomad_version(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
 ) -> Option<(semver::Version, Site)> {
     let found = Subject::new(configuration, cluster, &[]).version?;
@@ -187,10 +187,10 @@ pub fn nomad_version(
 /// effect, then by file and line.
 #[must_use]
 pub fn check(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
-    jobs: &[crate::job_check::JobFile],
-) -> Vec<Finding> {
+    jobs: &[crate::job_check::JobFileToCheck],
+) -> Vec<LintFinding> {
     let whole = Subject::new(configuration, cluster, jobs);
     let separate = cluster.separate_clusters();
     // The rules themselves tell regions apart.
@@ -209,15 +209,18 @@ pub fn check(
 
 /// Checks only whether the version of Nomad that a configuration installs is known, and has the agents' keys.
 #[must_use]
-pub fn check_version(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Finding> {
+pub fn check_version(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+) -> Vec<LintFinding> {
     let wanted = [versions::NEWER_THAN_KNOWN, keys::OF_ANOTHER_VERSION];
     let rules = rules().filter(|rule| wanted.contains(&rule.id));
     apply(rules, &[Subject::new(configuration, cluster, &[])])
 }
 
-fn apply(rules: impl Iterator<Item = &'static Rule>, subjects: &[Subject<'_>]) -> Vec<Finding> {
+fn apply(rules: impl Iterator<Item = &'static Rule>, subjects: &[Subject<'_>]) -> Vec<LintFinding> {
     let mut files = BTreeMap::new();
-    let mut findings: Vec<Finding> = Vec::new();
+    let mut findings: Vec<LintFinding> = Vec::new();
     let mut seen = HashSet::new();
     for rule in rules {
         let mut hits = Vec::from_iter(subjects.iter().flat_map(rule.check));
@@ -230,10 +233,10 @@ fn apply(rules: impl Iterator<Item = &'static Rule>, subjects: &[Subject<'_>]) -
         let (by_default, certain): (Vec<_>, Vec<_>) =
             hits.into_iter().partition(|hit| hit.is_by_default);
         for hit in certain.into_iter().chain(as_one(by_default)) {
-            findings.push(Finding {
+            findings.push(LintFinding {
                 rule: rule.id,
                 severity: if hit.is_by_default {
-                    Severity::Warning
+                    LintSeverity::Warning
                 } else {
                     rule.severity
                 },
@@ -274,7 +277,7 @@ fn as_one(hits: Vec<Hit>) -> Option<Hit> {
 }
 
 /// Returns the place of a finding in a file. For an option, this is the declaration of the variable that it sets.
-fn in_file(configuration: &Configuration, site: &Site) -> Option<Site> {
+fn in_file(configuration: &TerraformConfiguration, site: &Site) -> Option<Site> {
     if site.line > 0 {
         return Some(site.clone());
     }

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use regex::regex;
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 
 use super::subject::{Subject, per_machine};
-use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::{Machine, addresses, blocks_internet, reference};
+use super::{Hit, LintImpact, LintSeverity, Rule, commands};
+use crate::aws::{PlannedMachine, addresses, blocks_internet, reference};
 
 pub(super) const RULES: &[Rule] = &[Rule {
     id: "no-way-out",
-    severity: Severity::Error,
-    effect: Effect::Start,
+    severity: LintSeverity::Error,
+    effect: LintImpact::Start,
     why: "the boot script downloads from the internet. Without access, it fails or hangs, and no agent starts",
     mend: "route `0.0.0.0/0` of the subnet to a NAT gateway, or to an internet gateway with a public address for the machine. A network ACL must also let the replies in. Or use an image that contains everything",
     check: machines_without_internet,
@@ -39,7 +39,7 @@ fn machines_without_internet(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns the first command of a machine that needs the internet.
-fn command_that_needs_internet(machine: &Machine) -> Option<String> {
+fn command_that_needs_internet(machine: &PlannedMachine) -> Option<String> {
     // Commands that need the internet: package managers, and downloads from other machines.
     let needs_internet = regex!(
         r"\b(?:apt|apt-get|yum|dnf|snap|pip3?)\b.*\b(?:install|update)\b|\b(?:curl|wget|git clone)\b.*\bhttps?://(?<host>[\w.-]+)"
@@ -79,7 +79,11 @@ enum Route {
 }
 
 /// Returns why a subnet has no access to the internet; `None` if it has, or may have.
-fn closed(configuration: &Configuration, machine: &Machine, subnet: &str) -> Option<String> {
+fn closed(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+    subnet: &str,
+) -> Option<String> {
     match route_of(configuration, subnet)? {
         Route::Missing => Some(format!("`{subnet}` has no route to the internet")),
         Route::InternetGateway
@@ -106,7 +110,7 @@ fn closed(configuration: &Configuration, machine: &Machine, subnet: &str) -> Opt
 }
 
 /// Returns `None` if the route is unknown, or of another kind.
-fn route_of(configuration: &Configuration, subnet: &str) -> Option<Route> {
+fn route_of(configuration: &TerraformConfiguration, subnet: &str) -> Option<Route> {
     let managed = |kind| configuration.resources_of_type(kind);
     let own = managed("aws_subnet").find(|resource| resource.address == subnet)?;
     let vpc = reference(own, "vpc_id")?;
@@ -189,7 +193,11 @@ fn is_unknown(resource: &Resource, field: &str) -> bool {
 }
 
 /// Returns whether a machine has, or may have, a public address.
-fn has_address(configuration: &Configuration, machine: &Machine, subnet: &Resource) -> bool {
+fn has_address(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+    subnet: &Resource,
+) -> bool {
     let mut resources = configuration.resources.iter();
     if resources.any(|resource| !resource.id.data && resource.id.kind.starts_with("aws_eip")) {
         return true;

@@ -2,25 +2,25 @@
 //! that the scripts have written, with the same functions.
 
 use rehearse_hcl::source::Site;
-use rehearse_nomad::finding::{self, Finding, Kind};
+use rehearse_nomad::finding::{self, RunFinding, RunFindingKind};
 use rehearse_nomad::spec::{Adopted, Adoption, AgentName, Role};
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use super::subject::{Subject, is_filled_in, per_machine};
 use super::{Hit, firewall, joining};
 use crate::aws::{
-    AwsCluster, JoinProblem, Machine, adopted, is_join, isolated_agents, wrong_server_count,
+    AwsCluster, JoinProblem, PlannedMachine, adopted, is_join, isolated_agents, wrong_server_count,
 };
 
 /// Why agents with these settings cannot form a cluster.
 #[derive(Clone, Debug)]
-pub struct Obstacle {
-    pub kind: ObstacleKind,
-    pub finding: Finding,
+pub struct JoinObstacle {
+    pub kind: JoinObstacleKind,
+    pub finding: RunFinding,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ObstacleKind {
+pub enum JoinObstacleKind {
     /// A client is in a Nomad region without servers.
     Region,
     /// `bootstrap_expect` does not fit the number of servers.
@@ -33,17 +33,17 @@ pub enum ObstacleKind {
     ClosedPort,
 }
 
-impl ObstacleKind {
+impl JoinObstacleKind {
     #[must_use]
-    pub fn with(self, message: String, site: Option<Site>, machines: Vec<String>) -> Obstacle {
-        let mut finding = Kind::Problem.with(message);
+    pub fn with(self, message: String, site: Option<Site>, machines: Vec<String>) -> JoinObstacle {
+        let mut finding = RunFindingKind::Problem.with(message);
         for address in machines {
-            finding = finding.about(finding::Subject::Machine(address));
+            finding = finding.about(finding::RunFindingSubject::Machine(address));
         }
         if let Some(site) = site {
             finding = finding.followed_by(format!("  {site}")).at(site);
         }
-        Obstacle {
+        JoinObstacle {
             kind: self,
             finding,
         }
@@ -53,7 +53,10 @@ impl ObstacleKind {
 /// Returns the obstacles of a cluster. Unlike `lint`, it leaves out mistakes that the agents can overcome, such as a
 /// tag that only one of the servers lacks.
 #[must_use]
-pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obstacle> {
+pub fn obstacles(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+) -> Vec<JoinObstacle> {
     let subject = &Subject::new(configuration, cluster, &[]);
     let mut all = Vec::new();
     if let Some(agents) = agents(subject) {
@@ -61,18 +64,21 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
         if servers.all(|server| server.agent.is_known())
             && let Some(problem) = wrong_server_count(&agents)
         {
-            all.push(obstacle(subject, ObstacleKind::ServerCount, problem));
+            all.push(obstacle(subject, JoinObstacleKind::ServerCount, problem));
         }
         for problem in isolated_agents(&agents) {
-            all.push(obstacle(subject, ObstacleKind::Address, problem));
+            all.push(obstacle(subject, JoinObstacleKind::Address, problem));
         }
     }
     let mut closed = firewall::cut_off(subject, Role::Server);
     closed.extend(firewall::cut_off(subject, Role::Client));
     for (kind, hits) in [
-        (ObstacleKind::Region, region_without_servers(subject)),
-        (ObstacleKind::Search, joining::hopeless_searches(subject)),
-        (ObstacleKind::ClosedPort, closed),
+        (JoinObstacleKind::Region, region_without_servers(subject)),
+        (
+            JoinObstacleKind::Search,
+            joining::hopeless_searches(subject),
+        ),
+        (JoinObstacleKind::ClosedPort, closed),
     ] {
         for hit in hits {
             all.push(kind.with(hit.message, Some(hit.site), hit.machines));
@@ -81,7 +87,7 @@ pub fn obstacles(configuration: &Configuration, cluster: &AwsCluster) -> Vec<Obs
     all
 }
 
-fn obstacle(subject: &Subject<'_>, kind: ObstacleKind, problem: JoinProblem) -> Obstacle {
+fn obstacle(subject: &Subject<'_>, kind: JoinObstacleKind, problem: JoinProblem) -> JoinObstacle {
     let site = site_of(subject, &problem);
     let machines = subject
         .machines()
@@ -129,7 +135,7 @@ pub(super) fn region_without_servers(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns an agent's Nomad region, if it is known.
-fn region(machine: &Machine) -> Option<String> {
+fn region(machine: &PlannedMachine) -> Option<String> {
     if !machine.agent.is_known()
         || (!machine.agent.executed && machine.user_data.words().mention(&[" -region", "=-region"]))
     {
@@ -145,7 +151,7 @@ fn region(machine: &Machine) -> Option<String> {
 }
 
 /// Returns whether an agent may get the servers from something else than the settings that are known.
-pub(super) fn may_join_otherwise(machine: &Machine) -> bool {
+pub(super) fn may_join_otherwise(machine: &PlannedMachine) -> bool {
     !machine.agent.is_known()
         || !machine.agent.executed
             && (!machine.setup.is_empty() || joining::joins_by_command(&machine.user_data.words()))
@@ -155,7 +161,7 @@ pub(super) fn may_join_otherwise(machine: &Machine) -> bool {
 fn agents(subject: &Subject<'_>) -> Option<Adoption> {
     const SERVERS_MAX: usize = 100;
     let may_be_server =
-        |machine: &Machine| machine.role.is_none() && !machine.runs_another_program();
+        |machine: &PlannedMachine| machine.role.is_none() && !machine.runs_another_program();
     if subject.clusters().len() != 1
         || subject.number_of(Role::Server)? > SERVERS_MAX
         || subject.machines().iter().any(may_be_server)
@@ -164,7 +170,7 @@ fn agents(subject: &Subject<'_>) -> Option<Adoption> {
     }
     let mut agents = Vec::new();
     let servers = subject.cluster.of_role(Role::Server);
-    for server in servers.flat_map(Machine::each) {
+    for server in servers.flat_map(PlannedMachine::each) {
         agents.push(agent(subject, &server, Role::Server));
     }
     for client in subject.of_role(Role::Client) {
@@ -176,7 +182,7 @@ fn agents(subject: &Subject<'_>) -> Option<Adoption> {
     })
 }
 
-fn agent(subject: &Subject<'_>, machine: &Machine, role: Role) -> Adopted {
+fn agent(subject: &Subject<'_>, machine: &PlannedMachine, role: Role) -> Adopted {
     let mut agent = adopted(subject.cluster, machine, role);
     agent.name = AgentName(machine.label().clone());
     let mut joins = agent.settings.iter().filter(|own| is_join(&own.key));
@@ -190,7 +196,7 @@ fn agent(subject: &Subject<'_>, machine: &Machine, role: Role) -> Adopted {
 }
 
 /// Before a boot, addresses that only `terraform apply` assigns are not yet matched with those that agents name.
-fn may_lead_anywhere(subject: &Subject<'_>, machine: &Machine, join: &str) -> bool {
+fn may_lead_anywhere(subject: &Subject<'_>, machine: &PlannedMachine, join: &str) -> bool {
     if machine.agent.executed {
         return false;
     }

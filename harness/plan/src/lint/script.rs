@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use regex::regex;
-use rehearse_shell::{Command, OnFailure, Pipeline, SHELLS, Script, Syntax};
+use rehearse_shell::{BashSyntaxCheck, OnFailure, Pipeline, SHELLS, ShellCommand, ShellScript};
 
 use super::subject::{Subject, per_machine, per_place};
-use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::{Machine, Places, jinja, parts};
+use super::{Hit, LintImpact, LintSeverity, Rule, commands};
+use crate::aws::{PlannedMachine, TextOrigins, jinja, parts};
 
 /// AWS's limit in bytes, before base64 (EC2 User Guide, "Instance user data").
 const USER_DATA_BYTES_MAX: usize = 16 * 1024;
@@ -16,16 +16,16 @@ const USER_DATA_BYTES_MAX: usize = 16 * 1024;
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "user-data-ignored",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "cloud-init recognises user data by its first line, and a `#cloud-config` must be valid YAML. Otherwise the machine starts, but the user data is not run",
         mend: "begin a script with `#!/bin/bash`. In a `#cloud-config`, indent every line of a text (`- |`, `content: |`) deeper than its key, and check it with `cloud-init schema --config-file FILE`",
         check: ignored,
     },
     Rule {
         id: "user-data-file-missing",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "Terraform reads the file during the plan. Without it, Terraform creates nothing",
         mend: "create the file, or correct its path",
         check: |subject| {
@@ -41,8 +41,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "user-data-not-base64",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "the user data of a launch template must be in base64. Otherwise AWS rejects it with `InvalidUserData.Malformed`",
         mend: "write `user_data = base64encode(...)`. Only launch templates need this",
         check: |subject| {
@@ -52,8 +52,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "metadata-without-token",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "if tokens are required, the metadata service rejects requests without one (401). The script then continues without the value, or fails",
         mend: "get a token first: `TOKEN=$(curl -sX PUT -H 'X-aws-ec2-metadata-token-ttl-seconds: 300' http://169.254.169.254/latest/api/token)`, and send it: `-H \"X-aws-ec2-metadata-token: $TOKEN\"`",
         check: |subject| {
@@ -66,8 +66,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "user-data-too-large",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "AWS rejects user data of more than 16 KiB, in the plan or at the first start",
         mend: "download certificates and large files at boot instead of embedding them",
         check: |subject| {
@@ -81,64 +81,64 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "script-ignores-errors",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "if the script continues after a failed command, it reports success although nothing works",
         mend: "begin with `set -euo pipefail`",
         check: |subject| check_whole_scripts(subject, ignores_errors),
     },
     Rule {
         id: "script-swallows-errors",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "`set +e` without a later `set -e`, and `|| true`, hide all errors. The first sign is a cluster that does not start",
         mend: "handle the one command that may fail (`if ! command; then ...`), and leave `set -e` on",
         check: |subject| check_whole_scripts(subject, swallows_errors),
     },
     Rule {
         id: "acl-bootstrap-at-boot",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "all servers try to bootstrap the ACLs when they boot. Only one succeeds, and only that one has the token. Real errors look the same as losing this race",
         mend: "bootstrap once from the operator's machine, with a token that is saved first (`scripts/bootstrap-acl.sh`)",
         check: |subject| check_all_scripts(subject, bootstraps_acls),
     },
     Rule {
         id: "download-piped-to-shell",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "everything that the server sends runs as root. If the connection breaks, only a part of the script runs",
         mend: "download it to a file, check its SHA-256, then run it",
         check: |subject| check_all_scripts(subject, piped_download),
     },
     Rule {
         id: "download-not-verified",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "without a check, the program may have been changed on its way",
         mend: "compare the SHA-256 sum (`sha256sum --check`), or install a signed package",
         check: |subject| check_all_scripts(subject, unverified_download),
     },
     Rule {
         id: "script-not-repeatable",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "if the script runs again, e.g. after a repair, this command fails because its file exists. The commands after it do not run, or use old files",
         mend: "make it repeatable: `gpg --yes`, `mkdir -p`, `ln -sfn`, `useradd` only if `id` fails",
         check: |subject| check_all_scripts(subject, not_repeatable),
     },
     Rule {
         id: "script-invalid",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "the shell stops there, and the commands after it never run",
         mend: "correct it. `rehearse plan DIR --user-data MACHINE | bash -n` shows the same problem",
         check: invalid,
     },
     Rule {
         id: "script-unreadable",
-        severity: Severity::Warning,
-        effect: Effect::Start,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Start,
         why: "the commands after it were not checked, and the shell may stop there, too",
         mend: "check the script with `bash -n FILE`, or run it with `rehearse up --from DIR`",
         check: |subject| subject.in_user_data(unreadable),
@@ -159,7 +159,7 @@ fn ignored(subject: &Subject<'_>) -> Vec<Hit> {
     let unknown_line = regex!(r"(?m)^<[^<>\n]+>");
     // An unknown part of a text: `<expression>`.
     let unknown_part = regex!(r"<[^<>\n]+>");
-    let places = Places::of(subject.configuration, Path::new(""));
+    let places = TextOrigins::of(subject.configuration, Path::new(""));
     let mut hits = Vec::new();
     for machine in subject.machines() {
         let data = &machine.user_data;
@@ -195,7 +195,10 @@ fn check_whole_scripts(subject: &Subject<'_>, problem: fn(&str) -> Option<String
     })
 }
 
-fn check_all_scripts(subject: &Subject<'_>, problem: fn(&Script) -> Option<String>) -> Vec<Hit> {
+fn check_all_scripts(
+    subject: &Subject<'_>,
+    problem: fn(&ShellScript) -> Option<String>,
+) -> Vec<Hit> {
     subject.in_user_data(|machine| {
         let scripts = commands::all_scripts(&machine.user_data);
         scripts.iter().find_map(|script| problem(script))
@@ -203,7 +206,7 @@ fn check_all_scripts(subject: &Subject<'_>, problem: fn(&Script) -> Option<Strin
 }
 
 fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
-    let places = Places::of(subject.configuration, Path::new(""));
+    let places = TextOrigins::of(subject.configuration, Path::new(""));
     let mut asked = BTreeMap::new();
     per_place(subject.machines().iter().filter_map(|machine| {
         let data = &machine.user_data;
@@ -223,7 +226,7 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
 }
 
 /// Returns the first line of the user data that bash refuses, and why.
-fn syntax_error(machine: &Machine) -> Option<(usize, String)> {
+fn syntax_error(machine: &PlannedMachine) -> Option<(usize, String)> {
     let data = &machine.user_data;
     let mut text = data
         .text
@@ -237,7 +240,7 @@ fn syntax_error(machine: &Machine) -> Option<(usize, String)> {
     for step in crate::aws::steps(&text) {
         if let Some((shell, _)) = rehearse_shell::interpreter(&step.text)
             && ["sh", "bash"].contains(&rehearse_shell::file_name(shell))
-            && let Syntax::Refused(line, why) = Syntax::of(&step.text)
+            && let BashSyntaxCheck::Refused(line, why) = BashSyntaxCheck::of(&step.text)
             && !data.may_be_unknown(
                 step.text
                     .lines()
@@ -251,7 +254,7 @@ fn syntax_error(machine: &Machine) -> Option<(usize, String)> {
     None
 }
 
-fn unreadable(machine: &Machine) -> Option<String> {
+fn unreadable(machine: &PlannedMachine) -> Option<String> {
     if machine.user_data.unread.contains(&jinja::too_long()) {
         return Some(format!("cannot read {}", jinja::too_long()));
     }
@@ -278,7 +281,7 @@ fn errexit<'a>(options: impl Iterator<Item = &'a str>) -> Option<bool> {
     is_on
 }
 
-fn errexit_switches(script: &Script) -> impl Iterator<Item = bool> {
+fn errexit_switches(script: &ShellScript) -> impl Iterator<Item = bool> {
     let sets = script
         .commands()
         .filter(|command| command.program() == "set");
@@ -287,7 +290,7 @@ fn errexit_switches(script: &Script) -> impl Iterator<Item = bool> {
 
 fn ignores_errors(text: &str) -> Option<String> {
     if errexit(text.lines().next()?.split_whitespace()) == Some(true)
-        || errexit_switches(&Script::shared(text)).any(|is_on| is_on)
+        || errexit_switches(&ShellScript::shared(text)).any(|is_on| is_on)
     {
         return None;
     }
@@ -295,7 +298,7 @@ fn ignores_errors(text: &str) -> Option<String> {
 }
 
 fn swallows_errors(text: &str) -> Option<String> {
-    let script = Script::shared(text);
+    let script = ShellScript::shared(text);
     if errexit_switches(&script).last() == Some(false) {
         return Some("the boot script turns error handling off (`set +e`)".to_owned());
     }
@@ -313,7 +316,7 @@ fn swallows_errors(text: &str) -> Option<String> {
 
 /// Returns whether a command installs, downloads, unpacks, checks or starts something. Commands that only query or
 /// remove something may fail.
-fn must_succeed(command: &Command) -> bool {
+fn must_succeed(command: &ShellCommand) -> bool {
     let here = ["127.0.0.1", "localhost", "169.254."];
     match command.program() {
         "unzip" | "tar" | "sha256sum" | "install" => true,
@@ -327,7 +330,7 @@ fn must_succeed(command: &Command) -> bool {
     }
 }
 
-fn bootstraps_acls(script: &Script) -> Option<String> {
+fn bootstraps_acls(script: &ShellScript) -> Option<String> {
     script.commands().find(|command| {
         command.runs(&["nomad"])
             && command
@@ -340,7 +343,7 @@ fn bootstraps_acls(script: &Script) -> Option<String> {
 
 const DOWNLOADERS: &[&str] = &["curl", "wget"];
 
-fn piped_download(script: &Script) -> Option<String> {
+fn piped_download(script: &ShellScript) -> Option<String> {
     let piped = script.pipelines.iter().find(|pipeline| {
         pipeline
             .commands
@@ -351,7 +354,7 @@ fn piped_download(script: &Script) -> Option<String> {
 }
 
 /// Returns the first request to the metadata service in a machine's scripts, if none of them uses a token.
-fn asks_without_token(machine: &Machine) -> Option<String> {
+fn asks_without_token(machine: &PlannedMachine) -> Option<String> {
     let all = commands::all_commands(machine);
     if all.to_lowercase().contains("x-aws-ec2-metadata-token") {
         return None;
@@ -361,7 +364,7 @@ fn asks_without_token(machine: &Machine) -> Option<String> {
     requests.find(|line| hosts.iter().any(|host| line.contains(host)))
 }
 
-fn unverified_download(script: &Script) -> Option<String> {
+fn unverified_download(script: &ShellScript) -> Option<String> {
     if script.commands().any(verifies) {
         return None;
     }
@@ -380,19 +383,19 @@ fn unverified_download(script: &Script) -> Option<String> {
     ))
 }
 
-fn verifies(command: &Command) -> bool {
+fn verifies(command: &ShellCommand) -> bool {
     command.runs(&["sha256sum", "shasum", "sha512sum"])
         || (command.runs(&["gpg"]) && command.has(&["--verify"]))
 }
 
-fn downloads_release(command: &Command) -> bool {
+fn downloads_release(command: &ShellCommand) -> bool {
     command.runs(DOWNLOADERS)
         && command
             .operands()
             .any(|word| word.contains("releases.hashicorp.com") && word.contains(".zip"))
 }
 
-fn started_file(command: &Command) -> Option<&str> {
+fn started_file(command: &ShellCommand) -> Option<&str> {
     if SHELLS.contains(&command.program()) || ["source", "."].contains(&command.program()) {
         command.operands().next()
     } else {
@@ -400,7 +403,7 @@ fn started_file(command: &Command) -> Option<&str> {
     }
 }
 
-fn not_repeatable(script: &Script) -> Option<String> {
+fn not_repeatable(script: &ShellScript) -> Option<String> {
     let mut removed = Vec::new();
     for Pipeline {
         text,
@@ -428,7 +431,7 @@ fn not_repeatable(script: &Script) -> Option<String> {
     None
 }
 
-fn refuses_existing_file(command: &Command) -> bool {
+fn refuses_existing_file(command: &ShellCommand) -> bool {
     let is_absolute = command
         .operands()
         .next()

@@ -8,58 +8,58 @@ use regex::{Regex, regex};
 use rehearse_hcl::Type;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value};
-use rehearse_terraform::Variable;
+use rehearse_terraform::TerraformVariable;
 use rehearse_terraform::resource::Resource;
 
 use super::subject::{Subject, list_names};
-use super::{Effect, Hit, Rule, Severity};
+use super::{Hit, LintImpact, LintSeverity, Rule};
 use crate::aws::{decoded_base64, names_a_secret};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "secret-in-user-data",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "every process on the machine and everyone who may describe instances can read the user data, and it stays in Terraform's state",
         mend: "store it in Parameter Store or Secrets Manager, and let the machine read it with its role at boot",
         check: user_data,
     },
     Rule {
         id: "secret-in-state",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "Terraform's state contains all arguments and attributes as plain text",
         mend: "create the secret outside Terraform (`rehearse pki create`), and use a write-only argument (`value_wo`, `secret_string_wo`)",
         check: state,
     },
     Rule {
         id: "secret-as-default",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "the default is in the repository. If you forget to set the variable, the cluster uses a secret that others know",
         mend: "remove the default: Terraform then asks for the value",
         check: default,
     },
     Rule {
         id: "secret-not-sensitive",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "plans and outputs print the values of variables that are not marked",
         mend: "add `sensitive = true` (or `ephemeral = true`) to the variable",
         check: not_sensitive,
     },
     Rule {
         id: "parameter-not-encrypted",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "a parameter of type String is stored as plain text, and can be read without the permission to decrypt",
         mend: "use `type = \"SecureString\"`",
         check: |subject| subject.of_type("aws_ssm_parameter", "type", plain_parameter),
     },
     Rule {
         id: "credentials-in-provider",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "everyone who can read the configuration or its history can use the AWS account",
         mend: "remove the keys, and revoke them. Use `AWS_PROFILE`, `aws sso login`, or the role of the machine that runs Terraform",
         check: provider_keys,
@@ -122,7 +122,7 @@ const FOUND_CHARS_MIN: usize = 8;
 const WORD_CHARS_MAX: usize = 16;
 
 /// Returns the value of a variable, if it is a secret.
-fn secret_value(name: &str, variable: &Variable) -> Option<String> {
+fn secret_value(name: &str, variable: &TerraformVariable) -> Option<String> {
     let value = &variable.value;
     let harmless = value.as_bool().is_some() || is_reference_value(value);
     let text = value
@@ -164,7 +164,7 @@ fn means_no_secret(text: &str) -> bool {
 
 /// Returns whether a variable only contains the location of a secret, or how to handle it, based on its
 /// type or value.
-fn is_only_reference(variable: &Variable) -> bool {
+fn is_only_reference(variable: &TerraformVariable) -> bool {
     is_reference_type(&variable.kind) || is_reference_value(&variable.value)
 }
 

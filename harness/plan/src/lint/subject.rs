@@ -7,27 +7,27 @@ use std::sync::Arc;
 use regex::regex;
 use rehearse_hcl::source::Site;
 use rehearse_nomad::spec::Role;
-use rehearse_shell::{Words, file_name};
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_shell::{ScriptWords, file_name};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 use semver::Version;
 
 use super::{Hit, commands, jobs};
-use crate::aws::{AwsCluster, Image, Machine, Templates, parts};
-use crate::job_check::{self, JobFile};
+use crate::aws::{AwsCluster, PackerImage, PackerTemplates, PlannedMachine, parts};
+use crate::job_check::{self, JobFileToCheck};
 use crate::lists::quoted;
 
 /// A configuration, and the cluster that it describes.
 pub(super) struct Subject<'a> {
-    pub configuration: &'a Configuration,
+    pub configuration: &'a TerraformConfiguration,
     pub cluster: &'a AwsCluster,
     /// Nomad's version according to the configuration: from a variable, or from any machine's user data.
     pub version: Option<FoundVersion>,
     /// The version from a variable, which applies to all machines.
     common_version: Option<FoundVersion>,
     /// The findings about the job files.
-    pub jobs: Vec<job_check::Finding>,
-    images: OnceCell<Vec<(&'a Machine, Arc<Image>)>>,
-    templates: OnceCell<Templates>,
+    pub jobs: Vec<job_check::JobFinding>,
+    images: OnceCell<Vec<(&'a PlannedMachine, Arc<PackerImage>)>>,
+    templates: OnceCell<PackerTemplates>,
 }
 
 /// A version, and where it is set.
@@ -51,9 +51,9 @@ impl FoundVersion {
 
 impl<'a> Subject<'a> {
     pub(super) fn new(
-        configuration: &'a Configuration,
+        configuration: &'a TerraformConfiguration,
         cluster: &'a AwsCluster,
-        jobs: &[JobFile],
+        jobs: &[JobFileToCheck],
     ) -> Self {
         let common_version = variable_version(configuration);
         let version = common_version
@@ -72,28 +72,29 @@ impl<'a> Subject<'a> {
     }
 
     /// Returns the machines that run an agent, and may have an image of the user's own.
-    fn with_own_image(&self) -> impl Iterator<Item = &'a Machine> {
+    fn with_own_image(&self) -> impl Iterator<Item = &'a PlannedMachine> {
         let machines = self.machines().iter();
         machines.filter(|machine| machine.role.is_some() && !machine.is_stock)
     }
 
     /// Returns the Packer templates near the configuration, if a machine may use one.
-    pub(super) fn templates(&self) -> &Templates {
+    pub(super) fn templates(&self) -> &PackerTemplates {
         self.templates.get_or_init(|| {
             let machine = self.with_own_image().next();
-            let near = machine.map(|machine| Templates::near(&machine.agent.of_machine.folder));
+            let near =
+                machine.map(|machine| PackerTemplates::near(&machine.agent.of_machine.folder));
             near.unwrap_or_default()
         })
     }
 
     /// Returns one machine of each block whose agents have an image from a Packer template.
-    pub(super) fn images(&self) -> &[(&'a Machine, Arc<Image>)] {
+    pub(super) fn images(&self) -> &[(&'a PlannedMachine, Arc<PackerImage>)] {
         self.images.get_or_init(|| {
             let near = Vec::from_iter(self.templates().images.iter().cloned().map(Arc::new));
             let (mut blocks, mut found) = (BTreeSet::new(), Vec::new());
             for machine in self.with_own_image() {
                 if blocks.insert((&machine.site, machine.image.to_string())) {
-                    found.extend(Image::of(&near, machine).map(|image| (machine, image)));
+                    found.extend(PackerImage::of(&near, machine).map(|image| (machine, image)));
                 }
             }
             found
@@ -101,22 +102,22 @@ impl<'a> Subject<'a> {
     }
 
     /// Returns the machines whose known settings are final. A file that cannot be read may have more.
-    pub(super) fn partly_configured(&self) -> impl Iterator<Item = &'a Machine> {
+    pub(super) fn partly_configured(&self) -> impl Iterator<Item = &'a PlannedMachine> {
         self.machines()
             .iter()
             .filter(|machine| machine.agent.edited.is_empty())
     }
 
-    pub(super) fn machines(&self) -> &'a [Machine] {
+    pub(super) fn machines(&self) -> &'a [PlannedMachine] {
         &self.cluster.machines
     }
 
-    pub(super) fn of_role(&self, role: Role) -> Vec<&'a Machine> {
+    pub(super) fn of_role(&self, role: Role) -> Vec<&'a PlannedMachine> {
         self.cluster.of_role(role).collect()
     }
 
     /// Returns the machines whose agent configuration is completely known.
-    pub(super) fn configured(&self) -> impl Iterator<Item = &'a Machine> {
+    pub(super) fn configured(&self) -> impl Iterator<Item = &'a PlannedMachine> {
         self.machines()
             .iter()
             .filter(|machine| machine.agent.is_known())
@@ -125,7 +126,7 @@ impl<'a> Subject<'a> {
     /// Reports the problems of each machine at its user data.
     pub(super) fn in_user_data<I: IntoIterator<Item: Into<String>>>(
         &self,
-        problems: impl Fn(&'a Machine) -> I,
+        problems: impl Fn(&'a PlannedMachine) -> I,
     ) -> Vec<Hit> {
         per_machine(self.machines(), |machine| {
             let problems = problems(machine).into_iter();
@@ -137,7 +138,7 @@ impl<'a> Subject<'a> {
     pub(super) fn in_settings<T: Into<String>>(
         &self,
         keys: &[&str],
-        problem: impl Fn(&'a Machine) -> Option<T>,
+        problem: impl Fn(&'a PlannedMachine) -> Option<T>,
     ) -> Vec<Hit> {
         per_machine(self.configured(), |machine| {
             let setting = keys.iter().find_map(|key| machine.agent.get(key));
@@ -165,8 +166,8 @@ impl<'a> Subject<'a> {
     }
 
     /// Returns the servers of each region, and their number if it is known. Each region is a separate cluster.
-    pub(super) fn clusters(&self) -> Vec<(Vec<&'a Machine>, Option<usize>)> {
-        let mut regions: BTreeMap<[String; 2], Vec<&Machine>> = BTreeMap::new();
+    pub(super) fn clusters(&self) -> Vec<(Vec<&'a PlannedMachine>, Option<usize>)> {
+        let mut regions: BTreeMap<[String; 2], Vec<&PlannedMachine>> = BTreeMap::new();
         for server in self.of_role(Role::Server) {
             let own = server.agent.text("region");
             let region = [own.unwrap_or_default(), server.region.to_string()];
@@ -180,18 +181,22 @@ impl<'a> Subject<'a> {
 
     /// Returns the version of a machine's agent: from its own user data, or the one for all machines.
     /// The user data of other machines does not matter.
-    pub(super) fn version_of(&self, machine: &Machine) -> Option<FoundVersion> {
+    pub(super) fn version_of(&self, machine: &PlannedMachine) -> Option<FoundVersion> {
         script_version(machine).or_else(|| self.common_version.clone())
     }
 
     /// Returns the version of a machine's agent if it is known and older than this one.
-    pub(super) fn version_before(&self, machine: &Machine, limit: Version) -> Option<Version> {
+    pub(super) fn version_before(
+        &self,
+        machine: &PlannedMachine,
+        limit: Version,
+    ) -> Option<Version> {
         let version = self.version_of(machine)?.version;
         (version < limit).then_some(version)
     }
 }
 
-fn number(machines: &[&Machine]) -> Option<usize> {
+fn number(machines: &[&PlannedMachine]) -> Option<usize> {
     let counts = machines
         .iter()
         .map(|machine| machine.count.known().copied());
@@ -222,7 +227,7 @@ fn names_nomads_version(name: &str) -> bool {
     })
 }
 
-fn variable_version(configuration: &Configuration) -> Option<FoundVersion> {
+fn variable_version(configuration: &TerraformConfiguration) -> Option<FoundVersion> {
     let mut named: Vec<_> = configuration
         .variables
         .iter()
@@ -241,7 +246,7 @@ fn variable_version(configuration: &Configuration) -> Option<FoundVersion> {
     })
 }
 
-fn script_version(machine: &Machine) -> Option<FoundVersion> {
+fn script_version(machine: &PlannedMachine) -> Option<FoundVersion> {
     // `nomad=1.8.3-1`, `nomad_1.8.3`, `NOMAD_VERSION=1.8.3`, `nomad/1.8.3+ent`.
     let version_pattern = regex!(
         r#"(?i)\bnomad(?:[_-]?version|-enterprise)?["']?[=_/ :]+["']?v?(?<version>\d+\.\d+\.\d+)(?<ent>\+ent)?"#
@@ -258,9 +263,9 @@ fn script_version(machine: &Machine) -> Option<FoundVersion> {
 
 /// Returns one hit for each place. Machines that share a block share its finding.
 pub(super) fn per_place<'m>(
-    hits: impl IntoIterator<Item = (&'m Machine, Site, String)>,
+    hits: impl IntoIterator<Item = (&'m PlannedMachine, Site, String)>,
 ) -> Vec<Hit> {
-    let mut places: BTreeMap<(Site, String), Vec<&Machine>> = BTreeMap::new();
+    let mut places: BTreeMap<(Site, String), Vec<&PlannedMachine>> = BTreeMap::new();
     let mut seen = BTreeSet::new();
     for (machine, site, message) in hits {
         if seen.insert((std::ptr::from_ref(machine), site.clone(), message.clone())) {
@@ -280,8 +285,8 @@ pub(super) fn per_place<'m>(
 
 /// Like [`per_place`], with the places and messages that `problems` returns for each machine.
 pub(super) fn per_machine<'m, T: Into<String>, I: IntoIterator<Item = (Site, T)>>(
-    machines: impl IntoIterator<Item = &'m Machine>,
-    mut problems: impl FnMut(&'m Machine) -> I,
+    machines: impl IntoIterator<Item = &'m PlannedMachine>,
+    mut problems: impl FnMut(&'m PlannedMachine) -> I,
 ) -> Vec<Hit> {
     per_place(machines.into_iter().flat_map(|machine| {
         let problems = problems(machine).into_iter();
@@ -298,15 +303,15 @@ pub(super) fn list_names(names: &[String]) -> String {
 }
 
 /// Returns whether a text from a machine's user data may contain a variable of the shell, or an unknown value.
-pub(super) fn is_filled_in(machine: &Machine, text: &str) -> bool {
+pub(super) fn is_filled_in(machine: &PlannedMachine, text: &str) -> bool {
     if machine.agent.executed {
-        return crate::aws::MadeUp::of(machine).is_in(text);
+        return crate::aws::PlaceholderMatcher::of(machine).is_in(text);
     }
     text.contains('$') || machine.user_data.may_be_unknown(text)
 }
 
 /// Returns whether a machine downloads files into the folder of its agent's configuration.
-pub(super) fn downloads_settings(machine: &Machine) -> bool {
+pub(super) fn downloads_settings(machine: &PlannedMachine) -> bool {
     let download = regex!(
         r"(?m)\b(?:s3 (?:sync|cp)|curl|wget)\b.*/nomad\.d(?:/?(?:\s|$)|/[\w-]+\.(?:hcl|json)\b)"
     );
@@ -315,7 +320,7 @@ pub(super) fn downloads_settings(machine: &Machine) -> bool {
 
 /// Returns whether a machine's user data certainly does not write a file that the agent reads. Parts that
 /// only the shell knows may write it: a variable in a path, a whole folder, or a program from the image.
-pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
+pub(super) fn is_never_written(machine: &PlannedMachine, path: &str) -> bool {
     let data = &machine.user_data;
     if data.run.is_none() || machine.agent.executed {
         return false;
@@ -329,11 +334,11 @@ pub(super) fn is_never_written(machine: &Machine, path: &str) -> bool {
     }
     // The agent's own configuration contains the path, but does not write the file.
     let paths = machine.agent.paths();
-    let own: Words = data
+    let own: ScriptWords = data
         .files
         .iter()
         .filter(|file| paths.contains(&file.path.as_str()))
-        .map(|file| Words::of_file(&file.content))
+        .map(|file| ScriptWords::of_file(&file.content))
         .collect();
     let (own, words) = (BTreeSet::from_iter(own.lines()), data.words());
     let mut commands = words.lines().filter(|line| !own.contains(line));
@@ -409,7 +414,7 @@ fn is_in_folder(path: &str, folder: &str) -> bool {
 }
 
 /// Returns the place for findings about a machine's agent: its configuration file, or else its user data.
-pub(super) fn agent_site(machine: &Machine) -> Site {
+pub(super) fn agent_site(machine: &PlannedMachine) -> Site {
     machine
         .agent
         .site()

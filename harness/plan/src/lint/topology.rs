@@ -7,15 +7,15 @@ use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::Role;
 
 use super::subject::{Subject, agent_site, per_machine, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{Fact, Machine};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{PlannedMachine, TerraformFact};
 use crate::lists::{counted, joined};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "even-servers",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "an even number of servers tolerates no more failures than one server fewer, and if the network splits it in halves, neither half works",
         mend: "use 3 or 5 servers",
         check: |subject| {
@@ -28,44 +28,44 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "single-server",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "if the only server stops, nothing is scheduled. If its disk is lost, so is the state of the cluster",
         mend: "use 3 or 5 servers",
         check: |subject| check_server_numbers(subject, |number| number == 1),
     },
     Rule {
         id: "expect-mismatch",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "before the first election, the servers wait for `bootstrap_expect` servers. If it is too high, they wait forever. If it is too low, there may be two clusters",
         mend: "set `server.bootstrap_expect` to the number of servers",
         check: expect,
     },
     Rule {
         id: "servers-in-one-zone",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "if the zone fails, the majority of the servers is lost, and the cluster stops",
         mend: "distribute the servers over three availability zones",
         check: |subject| Vec::from_iter(one_zone(subject)),
     },
     Rule {
         id: "servers-places-unknown",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "the zones of the servers are unknown, so it was not checked whether the cluster survives the loss of a zone",
         mend: "set what AWS would return (`--assume ADDRESS=VALUE`), or set a subnet for each server",
         check: unknown_places,
     },
     Rule {
         id: "server-also-client",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "tasks on a server compete with Raft for disk and memory, and a task that breaks out of its isolation controls a server",
         mend: "run servers and clients on separate machines",
         check: |subject| {
-            subject.in_settings(&["client.enabled"], |Machine { agent, .. }| {
+            subject.in_settings(&["client.enabled"], |PlannedMachine { agent, .. }| {
                 (agent.is_on("server.enabled") && agent.is_on("client.enabled"))
                     .then_some("is both a server and a client")
             })
@@ -73,8 +73,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "mixed-architectures",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "images and artifacts for one architecture fail on nodes with the other",
         mend: "use one architecture, or constrain jobs by `${attr.cpu.arch}`",
         check: |subject| {
@@ -174,7 +174,7 @@ fn spread(subject: &Subject<'_>) -> (BTreeSet<String>, Vec<Hit>) {
 }
 
 /// Returns the possible locations of a machine, or of the machines in a group. The error says why one is unknown.
-fn possible_places(subject: &Subject<'_>, server: &Machine) -> Vec<Result<String, String>> {
+fn possible_places(subject: &Subject<'_>, server: &PlannedMachine) -> Vec<Result<String, String>> {
     let own = subject.configuration.resource(&server.address);
     let zones = ["vpc_zone_identifier", "availability_zones"];
     let listed = own.and_then(|group| zones.iter().find_map(|name| group.field(name)?.elements()));
@@ -190,10 +190,10 @@ fn possible_places(subject: &Subject<'_>, server: &Machine) -> Vec<Result<String
             .collect();
     }
     vec![match &server.place {
-        Fact::Known { value, .. } => Ok(value.clone()),
-        Fact::Unknown { expression, .. } => place_of_expression(subject, expression),
+        TerraformFact::Known { value, .. } => Ok(value.clone()),
+        TerraformFact::Unknown { expression, .. } => place_of_expression(subject, expression),
         // AWS chooses a location for each machine.
-        Fact::Absent => Err("no subnet is named".to_owned()),
+        TerraformFact::Absent => Err("no subnet is named".to_owned()),
     }]
 }
 

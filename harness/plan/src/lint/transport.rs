@@ -6,30 +6,30 @@ use rehearse_nomad::spec::Role;
 use semver::Version;
 
 use super::subject::{Subject, is_filled_in, is_never_written, per_machine, per_place};
-use super::{Effect, Hit, Rule, Severity};
-use crate::aws::{Machine, Setting};
+use super::{Hit, LintImpact, LintSeverity, Rule};
+use crate::aws::{AgentConfigEntry, PlannedMachine};
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "tls-off",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "without TLS, everyone in the network can read tokens and job files, and can pretend to be an agent",
         mend: "set `tls { http = true, rpc = true, ca_file, cert_file, key_file, verify_server_hostname = true, verify_https_client = true }` on every agent",
         check: tls_off,
     },
     Rule {
         id: "tls-half-on",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "with only one of the two, the other port is not encrypted",
         mend: "set both `tls.http` and `tls.rpc`",
         check: partly_enabled_tls,
     },
     Rule {
         id: "tls-hostname-unverified",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "every certificate of the CA, even that of a client, is accepted as that of a \
               server, and its owner can take part in Raft",
         mend: "set `tls.verify_server_hostname = true`",
@@ -43,8 +43,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "tls-clients-unverified",
-        severity: Severity::Warning,
-        effect: Effect::Open,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Open,
         why: "the API then also responds without a certificate, and only a token protects the cluster",
         mend: "set `tls.verify_https_client = true`, and give the operator the `cli` certificate",
         check: |subject| {
@@ -57,16 +57,16 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "tls-files-missing",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "with TLS, an agent without its files, or with empty ones, exits at once, and the boot script does not notice. From Nomad 2.0.0 on, any setting of `tls` needs the files, even if TLS is off",
         mend: "set `ca_file`, `cert_file` and `key_file`, write these files before the agent starts, and make the script fail if they are empty. If the image contains them, write `# rehearse:ignore tls-files-missing ...`",
         check: tls_files,
     },
     Rule {
         id: "gossip-off",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "without a key, everyone who reaches port 4648 can join the servers' gossip, and read or disturb it",
         mend: "set `server.encrypt` on every server (`rehearse pki create` creates a key)",
         check: |subject| {
@@ -78,40 +78,40 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "gossip-key-invalid",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "Nomad only starts with a key of 16, 24 or 32 bytes in standard base64",
         mend: "create a key with `rehearse pki create` or `nomad operator gossip keyring generate`",
         check: gossip_key,
     },
     Rule {
         id: "acl-off",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "without ACLs, everyone who reaches the API can run any program on the clients",
         mend: "set `acl { enabled = true }` on servers and clients, and bootstrap once",
         check: |subject| acl(subject, Role::Server),
     },
     Rule {
         id: "acl-off-on-clients",
-        severity: Severity::Error,
-        effect: Effect::Open,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Open,
         why: "everyone can read the logs and files of tasks on a client without ACLs",
         mend: "set `acl { enabled = true }` on clients, too",
         check: |subject| acl(subject, Role::Client),
     },
     Rule {
         id: "agent-configuration-invalid",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "an agent exits at once if it cannot parse a file. For agents, all versions of Nomad read HCL 1, without expressions",
         mend: "correct the file, and check it before you put it into the user data (`nomad config validate`, from Nomad 1.3 on)",
         check: invalid,
     },
     Rule {
         id: "agent-configuration-unseen",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "only configurations in the user data can be checked. TLS, gossip, ACLs and joining of these machines were not checked",
         mend: "if you linted a saved plan, lint its directory instead. Otherwise, `rehearse up --from DIR` checks the files that the boot leaves",
         check: missing_configuration,
@@ -156,7 +156,7 @@ fn invalid(subject: &Subject<'_>) -> Vec<Hit> {
     })
 }
 
-fn has_tls(machine: &Machine) -> bool {
+fn has_tls(machine: &PlannedMachine) -> bool {
     machine.agent.is_on("tls.http") || machine.agent.is_on("tls.rpc")
 }
 
@@ -168,7 +168,7 @@ fn tls_off(subject: &Subject<'_>) -> Vec<Hit> {
 
 fn partly_enabled_tls(subject: &Subject<'_>) -> Vec<Hit> {
     let only = |on, off| {
-        subject.in_settings(&[off, on], |Machine { agent, .. }| {
+        subject.in_settings(&[off, on], |PlannedMachine { agent, .. }| {
             (agent.is_on(on) && !agent.is_on(off))
                 .then(|| format!("`{off}` is off, but the other is on"))
         })
@@ -191,7 +191,7 @@ const TLS_FILES: [&str; 3] = ["tls.ca_file", "tls.cert_file", "tls.key_file"];
 /// Returns the setting because of which an agent reads its TLS files when it starts. Since 2.0.0, this
 /// also happens with TLS disabled, if the agent verifies certificates or has paths to them (Nomad's
 /// `command/agent/tls_metrics.go`).
-fn needs_tls_files(subject: &Subject<'_>, machine: &Machine) -> Option<Setting> {
+fn needs_tls_files(subject: &Subject<'_>, machine: &PlannedMachine) -> Option<AgentConfigEntry> {
     const FIRST: Version = Version::new(2, 0, 0);
     let agent = &machine.agent;
     let if_on = |key| agent.get(key).filter(|_| agent.is_on(key));
@@ -215,8 +215,9 @@ fn tls_files(subject: &Subject<'_>) -> Vec<Hit> {
             continue;
         };
         for key in TLS_FILES {
-            let is_named =
-                |named: &Setting| named.value.to_text().is_none_or(|path| !path.is_empty());
+            let is_named = |named: &AgentConfigEntry| {
+                named.value.to_text().is_none_or(|path| !path.is_empty())
+            };
             let Some(setting) = machine.agent.get(key).filter(is_named) else {
                 let site = reason.site.clone();
                 hits.push((machine, site, format!("`{key}` is not set")));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rehearse_hcl::value::{Cause, Value, Why};
 
 use super::subject::{Subject, list_names};
-use super::{Effect, Hit, Rule, Severity};
+use super::{Hit, LintImpact, LintSeverity, Rule};
 
 /// The rule that reports missing modules.
 pub(super) const NOT_DOWNLOADED: &str = "module-not-downloaded";
@@ -15,8 +15,8 @@ pub const OUTDATED: &str = "outdated-syntax";
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: NOT_DOWNLOADED,
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "machines, rules and subnets in it were not checked. It may contain the whole cluster",
         mend: "run `terraform get` or `terraform init`, which need no account, and lint again",
         check: |subject| {
@@ -30,32 +30,32 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "variable-without-value",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "what depends on the value was not checked",
         mend: "set it with `-var NAME=VALUE` or `-var-file FILE`",
         check: variables,
     },
     Rule {
         id: "not-evaluated",
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "unknown values were not checked",
         mend: "set what AWS or a data source would return (`--assume ADDRESS=VALUE`), or lint the output of `terraform show -json PLAN`",
         check: unevaluated,
     },
     Rule {
         id: "configuration-refused",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "Terraform rejects this and creates nothing. What depends on it was not checked",
         mend: "correct it, or set the missing value. `terraform plan` reports the same problem",
         check: refused,
     },
     Rule {
         id: OUTDATED,
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "this is written for Terraform 0.11. Later versions reject it and create nothing",
         mend: "run Terraform 0.11, or let Terraform 0.12 rewrite it (`terraform 0.12upgrade`)",
         check: |subject| {

@@ -11,29 +11,29 @@ use rehearse_nomad::agent_config::fault;
 use super::agent::{PACKAGE_FILE, installs_package};
 use super::keys::is_agents_own;
 use super::subject::{Subject, is_filled_in, is_never_written, per_machine};
-use super::{Effect, Rule, Severity};
-use crate::aws::Machine;
+use super::{LintImpact, LintSeverity, Rule};
+use crate::aws::PlannedMachine;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "value-refused",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "Nomad rejects the configuration, so the agent does not start",
         mend: "correct the value. `nomad config validate FILE` finds most such values",
         check: |subject| per_machine(subject.machines(), |machine| refused(subject, machine)),
     },
     Rule {
         id: "value-missing",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "an agent needs a directory for its data and a role, or it does not start",
         mend: "set `data_dir = \"/opt/nomad/data\"`, and `enabled = true` in `server` or `client`",
         check: |subject| subject.in_settings(&[], missing),
     },
 ];
 
-fn refused(subject: &Subject<'_>, machine: &Machine) -> Vec<(Site, String)> {
+fn refused(subject: &Subject<'_>, machine: &PlannedMachine) -> Vec<(Site, String)> {
     let (mut settings, mut sites) = (Settings::new(), BTreeMap::new());
     for (path, own) in machine
         .agent
@@ -61,7 +61,7 @@ fn refused(subject: &Subject<'_>, machine: &Machine) -> Vec<(Site, String)> {
 }
 
 /// Returns a value if the agent gets it as it is written.
-fn known(machine: &Machine, value: &Value) -> Option<hcl::Value> {
+fn known(machine: &PlannedMachine, value: &Value) -> Option<hcl::Value> {
     let is_open =
         |text: &str| is_filled_in(machine, text) || text.contains('`') || text.contains("{{");
     let is_unknown =
@@ -80,7 +80,7 @@ fn known(machine: &Machine, value: &Value) -> Option<hcl::Value> {
     })
 }
 
-fn missing(machine: &Machine) -> Option<&'static str> {
+fn missing(machine: &PlannedMachine) -> Option<&'static str> {
     let agent = &machine.agent;
     let is_off = |key: &str| agent.get(key).is_none() || agent.flag(key) == Some(false);
     let problem = if agent.get("data_dir").is_none() {
@@ -94,7 +94,7 @@ fn missing(machine: &Machine) -> Option<&'static str> {
 }
 
 /// Returns whether neither a machine's image, nor another file, nor an option can add to its agent's configuration.
-fn has_no_other_settings(machine: &Machine) -> bool {
+fn has_no_other_settings(machine: &PlannedMachine) -> bool {
     let (data, paths) = (&machine.user_data, machine.agent.paths());
     let words = data.words();
     let mut words = words

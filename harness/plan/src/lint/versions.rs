@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex::Regex;
-use rehearse_nomad::advisories::{self, Advisory, Kind};
-use rehearse_shell::Command;
+use rehearse_nomad::advisories::{self, Advisory, AdvisoryKind};
+use rehearse_shell::ShellCommand;
 
 use super::subject::{FoundVersion, Subject, is_never_written, per_machine};
-use super::{Effect, Hit, Rule, Severity, commands};
-use crate::aws::Machine;
+use super::{Hit, LintImpact, LintSeverity, Rule, commands};
+use crate::aws::PlannedMachine;
 
 pub(super) const RULES: &[Rule] = &[
     Rule {
         id: "raft-protocol-unset",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "before Nomad 1.3, the default is 2: autopilot cannot determine the cluster's health, and a killed leader is removed from Raft",
         mend: "set `server.raft_protocol = 3`",
         check: |subject| {
@@ -31,8 +31,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "licence-without-enterprise",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "the Community Edition silently ignores the licence, so the paid features are missing",
         mend: "install the `+ent` build, or remove the licence",
         check: |subject| {
@@ -44,8 +44,8 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "enterprise-without-licence",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "an Enterprise server without a licence does not start",
         mend: "set `server.license_path`, or `NOMAD_LICENSE` from a secret store",
         check: |subject| {
@@ -57,16 +57,16 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "licence-not-written",
-        severity: Severity::Error,
-        effect: Effect::Start,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Start,
         why: "no command creates the licence file that the agent needs",
         mend: "copy the file from a secret store before the agent starts",
         check: licence_file,
     },
     Rule {
         id: "version-not-fixed",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "a machine that is replaced later gets a newer version than the others",
         mend: "set the version: `nomad=2.1.1-1`, or the zip file of a release",
         check: |subject| {
@@ -84,32 +84,32 @@ pub(super) const RULES: &[Rule] = &[
     },
     Rule {
         id: "versions-differ",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "servers must not be older than clients, and a mix of versions was never tested",
         mend: "install one version on all machines",
         check: different_versions,
     },
     Rule {
         id: "version-withdrawn",
-        severity: Severity::Error,
-        effect: Effect::Later,
+        severity: LintSeverity::Error,
+        effect: LintImpact::Later,
         why: "servers with such a version lose state, crash or stop working",
         mend: "install the named version, or a later one",
         check: |subject| hits_for_advisories(subject, is_unusable),
     },
     Rule {
         id: "version-outdated",
-        severity: Severity::Warning,
-        effect: Effect::Later,
+        severity: LintSeverity::Warning,
+        effect: LintImpact::Later,
         why: "this version has publicly known bugs or vulnerabilities",
         mend: "install the named version, or a later one",
         check: |subject| hits_for_advisories(subject, |kind| !is_unusable(kind)),
     },
     Rule {
         id: NEWER_THAN_KNOWN,
-        severity: Severity::Note,
-        effect: Effect::Unjudged,
+        severity: LintSeverity::Note,
+        effect: LintImpact::Unjudged,
         why: "its changes and its bugs are unknown. Keys that no known version has were not reported, and jobs were checked for the newest known version",
         mend: "update rehearse, or read the release notes and run `nomad config validate` and `nomad job validate` of that version",
         check: |subject| {
@@ -138,12 +138,12 @@ fn installed<'s>(subject: &'s Subject<'_>) -> impl Iterator<Item = FoundVersion>
         .filter(move |found| seen.insert(found.with_edition()))
 }
 
-fn is_unusable(kind: Kind) -> bool {
-    matches!(kind, Kind::Withdrawn | Kind::Broken)
+fn is_unusable(kind: AdvisoryKind) -> bool {
+    matches!(kind, AdvisoryKind::Withdrawn | AdvisoryKind::Broken)
 }
 
 /// Reports known problems of the versions that are installed.
-fn hits_for_advisories(subject: &Subject<'_>, of: fn(Kind) -> bool) -> Vec<Hit> {
+fn hits_for_advisories(subject: &Subject<'_>, of: fn(AdvisoryKind) -> bool) -> Vec<Hit> {
     let hits = installed(subject).filter_map(|found| {
         let version = found.with_edition();
         let what = advisories::of(&version, of).into_iter();
@@ -155,7 +155,7 @@ fn hits_for_advisories(subject: &Subject<'_>, of: fn(Kind) -> bool) -> Vec<Hit> 
     hits.collect()
 }
 
-fn is_unpinned(command: &Command) -> bool {
+fn is_unpinned(command: &ShellCommand) -> bool {
     command.runs(&commands::PACKAGE_MANAGERS)
         && !command.only_names()
         && command.has(&["install"])
@@ -167,14 +167,14 @@ static PINNED_INSTALL: LazyLock<Regex> = LazyLock::new(|| {
         .expect("a valid pattern")
 });
 
-fn has_licence(machine: &Machine) -> bool {
+fn has_licence(machine: &PlannedMachine) -> bool {
     let words = machine.user_data.words();
     let may_set = |line: &str| line.contains("NOMAD_LICENSE") && !line.starts_with("unset ");
     machine.agent.get("server.license_path").is_some() || words.lines().any(may_set)
 }
 
 /// Returns whether a machine installs Nomad Enterprise; `None` if its user data does not show this.
-fn enterprise(subject: &Subject<'_>, machine: &Machine) -> Option<bool> {
+fn enterprise(subject: &Subject<'_>, machine: &PlannedMachine) -> Option<bool> {
     let words = machine.user_data.words();
     if words.mention(&["+ent", "nomad-enterprise"]) {
         let installers = [

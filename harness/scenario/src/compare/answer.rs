@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 
-use super::outcome::{Area, Kind, Outcome, Row};
+use super::outcome::{Area, ComparisonOutcome, Kind, Row};
 use super::runs::ScenarioRow;
 use super::table::is_conclusive;
 use super::verdict::Decision;
@@ -39,7 +39,7 @@ fn agreement(row: &ScenarioRow) -> Agreement {
     }
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Returns the answer in one line, e.g. `all 15 verdicts agree; 3 differences`.
     pub(crate) fn answer(&self) -> String {
         let verdicts = self.about_verdicts();

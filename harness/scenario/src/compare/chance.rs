@@ -1,7 +1,7 @@
 //! Decides whether a difference beyond its tolerance can be chance. Nomad's timers are random, and a machine is
 //! sometimes busy, so two runs on the same cluster often differ by more than a factor of 2.
 
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::outcome::Note;
 use super::side::{Run, is_live, median};
@@ -122,8 +122,12 @@ impl Samples<'_> {
             .filter(|run| is_live(&run.report))
         {
             let events = run.timeline.iter().flat_map(|timeline| &timeline.events);
-            for fault in events.filter(|event| matches!(event.kind, Kind::Injected | Kind::Healed))
-            {
+            for fault in events.filter(|event| {
+                matches!(
+                    event.kind,
+                    TimelineEventKind::Injected | TimelineEventKind::Healed
+                )
+            }) {
                 let step =
                     run.report.steps.iter().find(|step| {
                         (0.0..=step.took_ms).contains(&(fault.at_ms - step.started_ms))

@@ -11,20 +11,20 @@ use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
 pub use crate::compat::in_compare_config::*;
-use rehearse_nomad::setting::Path;
+use rehearse_nomad::setting::SettingPath;
 use rehearse_nomad::spec::Role;
 
 /// An agent's configuration.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Agent {
+pub struct ComparedAgentConfig {
     pub name: String,
     pub role: Role,
     /// Its settings. If a key is set twice, the last value counts.
-    pub settings: Vec<Setting>,
+    pub settings: Vec<ComparedSetting>,
 }
 
-impl Agent {
-    fn setting(&self, key: &str) -> Option<&Setting> {
+impl ComparedAgentConfig {
+    fn setting(&self, key: &str) -> Option<&ComparedSetting> {
         self.settings.iter().rfind(|setting| setting.key == key)
     }
 
@@ -39,7 +39,7 @@ impl Agent {
 
 /// A key with its value.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Setting {
+pub struct ComparedSetting {
     /// Its path, separated by dots.
     pub key: String,
     pub value: Json,
@@ -49,7 +49,7 @@ pub struct Setting {
 
 /// A key with different values on both sides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Difference {
+pub struct ConfigDifference {
     /// Its path, separated by dots.
     pub key: String,
     /// The affected agents, with their names on the first side.
@@ -73,11 +73,11 @@ pub struct SourcedValue {
 
 /// The result of a comparison.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct Configurations {
+pub struct ConfigFileComparison {
     /// The number of keys with the same value, for all agents together.
     pub alike: usize,
     /// The keys with different values.
-    pub differences: Vec<Difference>,
+    pub differences: Vec<ConfigDifference>,
     /// The times that follow from the timers of both sides.
     pub windows: Vec<Window>,
     /// What was not compared, with the reasons.
@@ -87,9 +87,9 @@ pub struct Configurations {
     pub not_executed: Vec<String>,
 }
 
-impl Configurations {
+impl ConfigFileComparison {
     /// Returns the differences that are drift.
-    pub fn drifts(&self) -> impl Iterator<Item = &Difference> {
+    pub fn drifts(&self) -> impl Iterator<Item = &ConfigDifference> {
         self.differences
             .iter()
             .filter(|difference| difference.declared.is_none())
@@ -123,17 +123,17 @@ fn why_always_different(key: &str) -> Option<&'static str> {
 /// the same.
 #[must_use]
 pub fn compare(
-    here: &[Agent],
-    there: &[Agent],
-    declared: &dyn Fn(&Agent, &str) -> Option<String>,
-) -> Configurations {
+    here: &[ComparedAgentConfig],
+    there: &[ComparedAgentConfig],
+    declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
+) -> ConfigFileComparison {
     let mut outcome = compare_settings(here, there, declared);
     outcome.windows = windows::predict(here, there);
     for role in [Role::Server, Role::Client] {
         let [count_here, count_there] =
             [here, there].map(|side| side.iter().filter(|agent| agent.role == role).count());
         if count_here != count_there {
-            outcome.differences.push(Difference {
+            outcome.differences.push(ConfigDifference {
                 key: format!("{role}s"),
                 agents: Vec::new(),
                 here: count_value(count_here),
@@ -150,11 +150,11 @@ pub fn compare(
 
 /// Compares only the settings of corresponding agents.
 fn compare_settings(
-    here: &[Agent],
-    there: &[Agent],
-    declared: &dyn Fn(&Agent, &str) -> Option<String>,
-) -> Configurations {
-    let mut outcome = Configurations::default();
+    here: &[ComparedAgentConfig],
+    there: &[ComparedAgentConfig],
+    declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
+) -> ConfigFileComparison {
+    let mut outcome = ConfigFileComparison::default();
     for agent in here {
         match counterpart(agent, here, there) {
             Some(counterpart) => compare_agent(agent, counterpart, declared, &mut outcome),
@@ -186,7 +186,11 @@ fn count_value(count: usize) -> SourcedValue {
 }
 
 /// Returns the agent with the same name. Those without one are paired in order, so that none is used twice.
-fn counterpart<'a>(agent: &Agent, here: &[Agent], there: &'a [Agent]) -> Option<&'a Agent> {
+fn counterpart<'a>(
+    agent: &ComparedAgentConfig,
+    here: &[ComparedAgentConfig],
+    there: &'a [ComparedAgentConfig],
+) -> Option<&'a ComparedAgentConfig> {
     if let Some(same_name) = namesake(agent, there) {
         return Some(same_name);
     }
@@ -200,17 +204,20 @@ fn counterpart<'a>(agent: &Agent, here: &[Agent], there: &'a [Agent]) -> Option<
         .nth(position)
 }
 
-fn namesake<'a>(agent: &Agent, others: &'a [Agent]) -> Option<&'a Agent> {
+fn namesake<'a>(
+    agent: &ComparedAgentConfig,
+    others: &'a [ComparedAgentConfig],
+) -> Option<&'a ComparedAgentConfig> {
     others
         .iter()
         .find(|other| other.role == agent.role && other.name == agent.name)
 }
 
 fn compare_agent(
-    agent: &Agent,
-    counterpart: &Agent,
-    declared: &dyn Fn(&Agent, &str) -> Option<String>,
-    outcome: &mut Configurations,
+    agent: &ComparedAgentConfig,
+    counterpart: &ComparedAgentConfig,
+    declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
+    outcome: &mut ConfigFileComparison,
 ) {
     let settings = agent.settings.iter().chain(&counterpart.settings);
     let keys: BTreeSet<&str> = settings.map(|setting| setting.key.as_str()).collect();
@@ -230,10 +237,12 @@ fn compare_agent(
             continue;
         }
         let reason = match values {
-            [Some(_), Some(_)] if Path::parse(key).is_secret() => Some("secrets are not compared"),
+            [Some(_), Some(_)] if SettingPath::parse(key).is_secret() => {
+                Some("secrets are not compared")
+            }
             _ => why_always_different(key),
         };
-        let difference = Difference {
+        let difference = ConfigDifference {
             key: key.to_owned(),
             agents: vec![agent.name.clone()],
             here: sourced_value(agent, key),
@@ -245,11 +254,11 @@ fn compare_agent(
 }
 
 /// Returns a value as it is shown, with the place that sets it. A secret is only shown as `set`.
-fn sourced_value(agent: &Agent, key: &str) -> SourcedValue {
+fn sourced_value(agent: &ComparedAgentConfig, key: &str) -> SourcedValue {
     let shown = agent.value(key).map(|value| {
         let text = value.to_string();
         // Join addresses can contain credentials of a cloud account.
-        if Path::parse(key).is_secret() || text.contains("secret_access_key") {
+        if SettingPath::parse(key).is_secret() || text.contains("secret_access_key") {
             "set".to_owned()
         } else {
             text
@@ -262,7 +271,7 @@ fn sourced_value(agent: &Agent, key: &str) -> SourcedValue {
 }
 
 /// Adds a difference. Agents with the same difference are combined.
-fn add_difference(difference: Difference, into: &mut Vec<Difference>) {
+fn add_difference(difference: ConfigDifference, into: &mut Vec<ConfigDifference>) {
     let known = into.iter_mut().find(|known| {
         known.key == difference.key
             && known.here.value == difference.here.value
@@ -306,13 +315,13 @@ mod tests {
 
     use super::*;
 
-    fn agent(name: &str, settings: &[(&str, Json)]) -> Agent {
-        Agent {
+    fn agent(name: &str, settings: &[(&str, Json)]) -> ComparedAgentConfig {
+        ComparedAgentConfig {
             name: name.to_owned(),
             role: Role::Server,
             settings: settings
                 .iter()
-                .map(|(key, value)| Setting {
+                .map(|(key, value)| ComparedSetting {
                     key: (*key).to_owned(),
                     value: value.clone(),
                     place: Some(format!("{name}.hcl:1")),
@@ -321,7 +330,7 @@ mod tests {
         }
     }
 
-    fn nothing_declared(_: &Agent, _: &str) -> Option<String> {
+    fn nothing_declared(_: &ComparedAgentConfig, _: &str) -> Option<String> {
         None
     }
 

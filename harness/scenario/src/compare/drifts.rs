@@ -5,7 +5,7 @@ use std::iter::repeat;
 
 use rehearse_nomad::escape::{self, html as escaped, markdown as cell};
 
-use super::config::{Configurations, Difference, SourcedValue};
+use super::config::{ConfigDifference, ConfigFileComparison, SourcedValue};
 use super::windows::{Span, Window};
 use crate::plural::counted;
 use crate::report::html::tables::{section, table, table_row};
@@ -13,7 +13,7 @@ use crate::report::html::{escaped_with_code, page};
 
 /// Returns the comparison as text for a terminal.
 #[must_use]
-pub fn to_text(outcome: &Configurations) -> String {
+pub fn to_text(outcome: &ConfigFileComparison) -> String {
     let mut lines = Vec::new();
     for declared in &outcome.differences {
         if declared.declared.is_some() {
@@ -32,7 +32,7 @@ pub fn to_text(outcome: &Configurations) -> String {
     escape::joined(&lines) + "\n"
 }
 
-fn difference(found: &Difference) -> String {
+fn difference(found: &ConfigDifference) -> String {
     let (word, why) = match &found.declared {
         None => ("drift", String::new()),
         Some(why) => ("declared", format!(": {why}")),
@@ -43,7 +43,7 @@ fn difference(found: &Difference) -> String {
 
 /// Returns the comparison as an HTML page. `sides` is a description of the two sides.
 #[must_use]
-pub fn to_html(outcome: &Configurations, sides: &str) -> String {
+pub fn to_html(outcome: &ConfigFileComparison, sides: &str) -> String {
     let (class, verdict) = match outcome.drifts().next() {
         None => ("passed", "no drift"),
         Some(_) => ("failed", "drift"),
@@ -66,7 +66,7 @@ pub fn to_html(outcome: &Configurations, sides: &str) -> String {
     page("Comparison of configurations", &body)
 }
 
-fn difference_row(difference: &Difference) -> String {
+fn difference_row(difference: &ConfigDifference) -> String {
     let class = match difference.declared {
         Some(_) => "",
         None => " class=\"beyond\"",
@@ -83,7 +83,7 @@ fn window_row(window: &Window) -> String {
 
 /// Returns the comparison in Markdown for the summary of a build. `sides` is a description of the two sides.
 #[must_use]
-pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
+pub fn to_markdown(outcome: &ConfigFileComparison, sides: &str) -> String {
     let mut text = format!(
         "### {}\n\n{}\n\n| | here | there | |\n|---|---|---|---|\n",
         count_line(outcome),
@@ -111,13 +111,13 @@ pub fn to_markdown(outcome: &Configurations, sides: &str) -> String {
 }
 
 /// Returns what was not compared, and the machines whose user data was not executed, each with a heading.
-fn not_compared(outcome: &Configurations) -> impl Iterator<Item = (&'static str, &String)> {
+fn not_compared(outcome: &ConfigFileComparison) -> impl Iterator<Item = (&'static str, &String)> {
     let executed = repeat("not executed").zip(&outcome.not_executed);
     executed.chain(repeat("not compared").zip(&outcome.not_compared))
 }
 
 /// Returns what differs, and the values of both sides.
-fn cells(difference: &Difference) -> [String; 3] {
+fn cells(difference: &ConfigDifference) -> [String; 3] {
     let of = match difference.agents.len() {
         0 => difference.key.clone(),
         _ => format!("{} of {}", difference.key, difference.agents.join(", ")),
@@ -148,7 +148,7 @@ fn format_prediction(window: &Window) -> String {
     }
 }
 
-fn count_line(outcome: &Configurations) -> String {
+fn count_line(outcome: &ConfigFileComparison) -> String {
     let drifts = outcome.drifts().count();
     format!(
         "{} keys match, {}, {} declared differences",
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn drift_is_bold_in_markdown_and_the_users_text_is_not() {
-        let difference = Difference {
+        let difference = ConfigDifference {
             key: "meta.note".to_owned(),
             agents: vec!["client-1".to_owned()],
             here: SourcedValue {
@@ -174,9 +174,9 @@ mod tests {
             there: SourcedValue::default(),
             declared: None,
         };
-        let outcome = Configurations {
+        let outcome = ConfigFileComparison {
             differences: vec![difference],
-            ..Configurations::default()
+            ..ConfigFileComparison::default()
         };
         let text = to_markdown(&outcome, "");
         assert!(
@@ -187,10 +187,10 @@ mod tests {
 
     #[test]
     fn machines_that_were_not_executed_are_listed_separately() {
-        let outcome = Configurations {
+        let outcome = ConfigFileComparison {
             not_compared: vec!["subnets: AWS alone has them".to_owned()],
             not_executed: vec!["`aws_instance.a`: its configuration is read off".to_owned()],
-            ..Configurations::default()
+            ..ConfigFileComparison::default()
         };
         let text = to_text(&outcome);
         assert!(

@@ -3,7 +3,7 @@
 use rehearse_nomad::escape::html as escaped;
 use rehearse_nomad::exit::Exit;
 
-use super::outcome::{Kind, Outcome, Row};
+use super::outcome::{ComparisonOutcome, Kind, Row};
 use super::table::{Cell, Mark, TableRow};
 use super::verdict::Decision;
 use crate::plural::counted;
@@ -11,7 +11,7 @@ use crate::report::html::tables::{self, enclosed, folded, list, section};
 use crate::report::html::{escaped_with_code, page};
 use crate::report::scheduler::link_to;
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Returns the page.
     #[must_use]
     pub fn to_html(&self) -> String {

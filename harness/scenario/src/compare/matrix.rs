@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use rehearse_nomad::escape::{self, html as escaped};
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use serde::Serialize;
 
-use super::{Outcome, Side, Tolerances};
+use super::{ComparisonOutcome, ComparisonSide, Tolerances};
 use crate::files::PAGE;
 use crate::report::html::{escaped_with_code, page, tables};
 use crate::report::text::details_of_cause;
@@ -24,7 +24,7 @@ pub struct CellReport {
 pub struct MatrixReport {
     pub verdict: Verdict,
     cells: Vec<CellReport>,
-    comparison: Option<Outcome>,
+    comparison: Option<ComparisonOutcome>,
 }
 
 /// A line of the table: its title, and the run of each cell.
@@ -64,14 +64,15 @@ fn result(run: Option<&FullReport>) -> &'static str {
 
 impl MatrixReport {
     /// `sides` are the cells that have run.
-    pub fn new(cells: Vec<CellReport>, sides: &[Side]) -> Self {
+    pub fn new(cells: Vec<CellReport>, sides: &[ComparisonSide]) -> Self {
         Self {
             verdict: cells
                 .iter()
                 .map(CellReport::verdict)
                 .max()
                 .unwrap_or(Verdict::Inconclusive),
-            comparison: (sides.len() > 1).then(|| Outcome::of(sides, &Tolerances::default(), None)),
+            comparison: (sides.len() > 1)
+                .then(|| ComparisonOutcome::of(sides, &Tolerances::default(), None)),
             cells,
         }
     }
@@ -182,8 +183,12 @@ impl MatrixReport {
     fn remarks(&self) -> Vec<String> {
         let mut remarks = Vec::new();
         for kinds in [
-            &[Kind::Doubt, Kind::Warning][..],
-            &[Kind::Tested, Kind::NoRequests, Kind::OnlyChecks],
+            &[RunFindingKind::Doubt, RunFindingKind::Warning][..],
+            &[
+                RunFindingKind::Tested,
+                RunFindingKind::NoRequests,
+                RunFindingKind::OnlyChecks,
+            ],
         ] {
             let runs = self.cells.iter().flat_map(|cell| &cell.runs);
             for note in runs.flat_map(|run| run.notes_of(kinds)) {

@@ -34,12 +34,13 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub use crate::compat::in_compare::*;
 pub use configured::TimerRow;
 #[doc(hidden)]
-pub use outcome::Outcome;
+pub use outcome::ComparisonOutcome;
 pub use released::{to_detailed_text, to_html, to_markdown, to_text};
 pub use runs::{Comparison, compare};
-pub use side::{Side, SideError};
+pub use side::{ComparisonSide, SideError};
 pub use tolerance::{Tolerance, ToleranceError, Tolerances};
 pub use verdict::Gate;
 

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::timeline::{Kind, Standing, Timeline};
+use rehearse_nomad::timeline::{ReportedAgentState, Timeline, TimelineEventKind};
 
 use super::chance::{SOME_ARE_ALIKE, WAS_BUSY};
 use super::side::Run;
@@ -40,9 +40,9 @@ fn faults(timeline: &Timeline) -> Vec<String> {
     let mut before = None;
     for event in &timeline.events {
         let verb = match event.kind {
-            Kind::Injected => "injected",
-            Kind::Healed => "healed",
-            Kind::AgentDied => "died",
+            TimelineEventKind::Injected => "injected",
+            TimelineEventKind::Healed => "healed",
+            TimelineEventKind::AgentDied => "died",
             _ => continue,
         };
         if before != Some(event.kind) {
@@ -50,7 +50,7 @@ fn faults(timeline: &Timeline) -> Vec<String> {
             order.append(&mut together);
         }
         before = Some(event.kind);
-        let what = if event.kind == Kind::AgentDied {
+        let what = if event.kind == TimelineEventKind::AgentDied {
             "an agent"
         } else {
             &event.detail
@@ -71,7 +71,7 @@ fn leaders(timeline: &Timeline) -> Vec<String> {
     let leaders = timeline
         .stretches
         .iter()
-        .filter(|stretch| stretch.standing == Standing::Leader);
+        .filter(|stretch| stretch.standing == ReportedAgentState::Leader);
     let leaders: BTreeSet<_> = leaders.map(|stretch| &stretch.agent).collect();
     if lost.is_empty() && leaders.len() < 2 {
         return vec![NEVER_LOST.to_owned()];
@@ -128,12 +128,12 @@ fn describe_event(events: &[String], index: usize) -> String {
 #[cfg(test)]
 mod tests {
     use rehearse_nomad::spec::{AgentName, Role};
-    use rehearse_nomad::timeline::Event;
+    use rehearse_nomad::timeline::TimelineEvent;
 
     use super::*;
 
-    fn timeline(events: &[(Kind, u16)]) -> Timeline {
-        let event = |&(kind, number): &(Kind, u16)| Event {
+    fn timeline(events: &[(TimelineEventKind, u16)]) -> Timeline {
+        let event = |&(kind, number): &(TimelineEventKind, u16)| TimelineEvent {
             at_ms: 0.0,
             wall: String::new(),
             agent: Some(AgentName::new(Role::Server, number)),
@@ -148,10 +148,16 @@ mod tests {
 
     #[test]
     fn the_order_depends_on_the_events_but_not_on_the_agents() {
-        let order = faults(&timeline(&[(Kind::Injected, 1), (Kind::Healed, 1)]));
-        let other = faults(&timeline(&[(Kind::Injected, 3), (Kind::Healed, 3)]));
+        let order = faults(&timeline(&[
+            (TimelineEventKind::Injected, 1),
+            (TimelineEventKind::Healed, 1),
+        ]));
+        let other = faults(&timeline(&[
+            (TimelineEventKind::Injected, 3),
+            (TimelineEventKind::Healed, 3),
+        ]));
         assert_eq!(first_difference(&order, &other), None);
-        let longer = faults(&timeline(&[(Kind::Injected, 1)]));
+        let longer = faults(&timeline(&[(TimelineEventKind::Injected, 1)]));
         let (here, there) = first_difference(&order, &longer).expect("they part");
         assert_eq!(here, "kill healed (after kill injected)");
         assert_eq!(there, "nothing more (after kill injected)");

@@ -7,7 +7,7 @@ use super::verdict::Gate;
 
 /// The result of a comparison.
 #[derive(Clone, Debug, Default)]
-pub struct Outcome {
+pub struct ComparisonOutcome {
     pub(crate) sides: Vec<SideReport>,
     pub(super) scenarios: Vec<ScenarioRow>,
     pub(super) timers: Vec<TimerRow>,
@@ -151,7 +151,7 @@ impl Row {
     }
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     pub(super) fn all(&self, kind: Kind) -> impl Iterator<Item = &Row> {
         self.rows.iter().filter(move |row| row.kind == kind)
     }

@@ -4,13 +4,13 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::timeline::Standing;
+use rehearse_nomad::timeline::ReportedAgentState;
 
 use super::side::Run;
-use super::{Comparison, Side, Tolerances, compare, to_text};
+use super::{Comparison, ComparisonSide, Tolerances, compare, to_text};
 use crate::report::Verdict;
 
-fn sides(prefix: &str) -> Vec<Side> {
+fn sides(prefix: &str) -> Vec<ComparisonSide> {
     let mut sides: BTreeMap<String, BTreeMap<String, Vec<Run>>> = BTreeMap::new();
     for line in include_str!("recorded.jsonl").lines() {
         let (name, report, timeline): (String, _, _) = serde_json::from_str(line).unwrap();
@@ -31,12 +31,12 @@ fn sides(prefix: &str) -> Vec<Side> {
     assert!(sides.len() >= 3, "{prefix}");
     sides
         .into_iter()
-        .map(|(name, runs)| Side { name, runs })
+        .map(|(name, runs)| ComparisonSide { name, runs })
         .collect()
 }
 
 /// Returns one side with the runs of all, as from `--repeat`.
-fn repeated(sides: &[Side]) -> Side {
+fn repeated(sides: &[ComparisonSide]) -> ComparisonSide {
     let mut all = sides[0].clone();
     for (scenario, runs) in sides[1..].iter().flat_map(|side| side.runs.clone()) {
         all.runs.entry(scenario).or_default().extend(runs);
@@ -44,7 +44,7 @@ fn repeated(sides: &[Side]) -> Side {
     all
 }
 
-fn compared(here: &Side, there: &Side) -> Comparison {
+fn compared(here: &ComparisonSide, there: &ComparisonSide) -> Comparison {
     compare(&[here.clone(), there.clone()], &Tolerances::default())
 }
 
@@ -102,7 +102,7 @@ fn a_lost_leader_is_drift_unless_the_machine_was_busy() {
         let run = &mut stable.runs.get_mut("leader-failover").unwrap()[0];
         let was_busy = run.was_busy();
         let stretches = &mut run.timeline.as_mut().unwrap().stretches;
-        stretches.retain(|stretch| stretch.standing == Standing::Leader);
+        stretches.retain(|stretch| stretch.standing == ReportedAgentState::Leader);
         stretches.truncate(1);
         let comparison = compared(&stable, &side);
         assert_eq!(has_drift(&comparison, ORDER), !was_busy, "{}", side.name);

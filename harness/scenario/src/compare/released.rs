@@ -1,9 +1,9 @@
-//! Converts between an [`Outcome`] and the released [`Comparison`], which is also the JSON format.
+//! Converts between an [`ComparisonOutcome`] and the released [`Comparison`], which is also the JSON format.
 //!
 //! That type cannot get a field for the kind of a row, so each reason begins with a mark. The marks are read only here,
 //! for the released functions that take a `Comparison`. The command and `compare` in tests never go this way.
 
-use super::outcome::{Area, Kind, Note, OUTLIER, Outcome, Row};
+use super::outcome::{Area, ComparisonOutcome, Kind, Note, OUTLIER, Row};
 use super::runs::{Comparison, SCHEMA};
 use super::soaks::BrokenRule;
 use super::{Drift, NotCompared};
@@ -26,8 +26,8 @@ const MARKS: [(Kind, &str); 7] = [
     (Kind::LeftOut, ""),
 ];
 
-impl From<&Outcome> for Comparison {
-    fn from(outcome: &Outcome) -> Self {
+impl From<&ComparisonOutcome> for Comparison {
+    fn from(outcome: &ComparisonOutcome) -> Self {
         let mut not_compared = Vec::new();
         for (kind, mark) in MARKS {
             not_compared.extend(outcome.all(kind).map(|row| NotCompared {
@@ -64,7 +64,7 @@ fn to_drift(row: &Row) -> Drift {
     }
 }
 
-impl serde::Serialize for Outcome {
+impl serde::Serialize for ComparisonOutcome {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         #[derive(serde::Serialize)]
         struct Whole<'o> {
@@ -81,7 +81,7 @@ impl serde::Serialize for Outcome {
     }
 }
 
-impl From<&Comparison> for Outcome {
+impl From<&Comparison> for ComparisonOutcome {
     fn from(comparison: &Comparison) -> Self {
         let mut outcome = Self {
             sides: comparison.sides.clone(),
@@ -145,23 +145,23 @@ fn read_subject(kind: Kind, area: Area, subject: &str) -> Row {
 /// compared is only counted.
 #[must_use]
 pub fn to_text(comparison: &Comparison) -> String {
-    Outcome::from(comparison).to_text()
+    ComparisonOutcome::from(comparison).to_text()
 }
 
 /// Like [`to_text`], but also lists the times that follow from the timers, and what was not compared.
 #[must_use]
 pub fn to_detailed_text(comparison: &Comparison) -> String {
-    Outcome::from(comparison).to_detailed_text()
+    ComparisonOutcome::from(comparison).to_detailed_text()
 }
 
 /// Returns the comparison in Markdown for the summary of a build.
 #[must_use]
 pub fn to_markdown(comparison: &Comparison) -> String {
-    Outcome::from(comparison).to_markdown()
+    ComparisonOutcome::from(comparison).to_markdown()
 }
 
 /// Returns the comparison as a page.
 #[must_use]
 pub fn to_html(comparison: &Comparison) -> String {
-    Outcome::from(comparison).to_html()
+    ComparisonOutcome::from(comparison).to_html()
 }

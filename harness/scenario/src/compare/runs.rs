@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::chance::{self, Samples};
 use super::configured::TimerRow;
-use super::outcome::{Area, Kind, Note, Outcome, Row};
-use super::side::{Run, Side, combined_verdict, is_live, median, was_busy};
+use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
+use super::side::{ComparisonSide, Run, combined_verdict, is_live, median, was_busy};
 use super::table::is_conclusive;
 use super::tolerance::{Tolerance, Tolerances};
 use super::verdict::Gate;
@@ -89,7 +89,7 @@ impl Comparison {
     /// it is all that was asked for, and then 31 means that a part of it was not read.
     #[must_use]
     pub fn exit_code(&self) -> u8 {
-        Outcome::from(self).exit() as u8
+        ComparisonOutcome::from(self).exit() as u8
     }
 }
 
@@ -98,11 +98,11 @@ impl Comparison {
 /// # Panics
 /// If there is no side.
 #[must_use]
-pub fn compare(sides: &[Side], tolerances: &Tolerances) -> Comparison {
-    Comparison::from(&Outcome::of(sides, tolerances, None))
+pub fn compare(sides: &[ComparisonSide], tolerances: &Tolerances) -> Comparison {
+    Comparison::from(&ComparisonOutcome::of(sides, tolerances, None))
 }
 
-fn side_report(side: &Side) -> SideReport {
+fn side_report(side: &ComparisonSide) -> SideReport {
     SideReport {
         name: side.name.clone(),
         ground: side.ground(),
@@ -111,13 +111,13 @@ fn side_report(side: &Side) -> SideReport {
     }
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Compares each side with the first one.
     ///
     /// # Panics
     /// If there is no side.
     #[must_use]
-    pub fn of(sides: &[Side], tolerances: &Tolerances, gate: Option<Gate>) -> Self {
+    pub fn of(sides: &[ComparisonSide], tolerances: &Tolerances, gate: Option<Gate>) -> Self {
         let mut names = BTreeSet::from_iter(sides.iter().flat_map(|side| side.runs.keys()));
         let is_only_inventory = sides
             .iter()
@@ -139,7 +139,7 @@ impl Outcome {
         }
         let measures = sides
             .iter()
-            .flat_map(Side::reports)
+            .flat_map(ComparisonSide::reports)
             .flat_map(|report| &report.measures);
         let measures = Vec::from_iter(measures.map(|measure| measure.name.as_str()));
         outcome.compare_clusters(sides, &tolerances.for_settings(&measures));
@@ -150,7 +150,7 @@ impl Outcome {
         outcome
     }
 
-    fn add_notes(&mut self, sides: &[Side]) {
+    fn add_notes(&mut self, sides: &[ComparisonSide]) {
         let simulated = (0..sides.len()).filter(|side| self.sides[*side].simulated);
         let simulated: Vec<String> = simulated.map(|side| self.label(side)).collect();
         if !simulated.is_empty() {

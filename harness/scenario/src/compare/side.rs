@@ -3,19 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::measure::quantile;
-use rehearse_nomad::timeline::{Kind, Timeline};
+use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
 use serde::de::DeserializeOwned;
 
 use crate::inventory;
-use crate::report::inventory::Details;
+use crate::report::inventory::InventoryDetails;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 
 /// The runs of one side.
 #[derive(Clone, Debug)]
-pub struct Side {
+pub struct ComparisonSide {
     /// Its name, which is its path.
     pub name: String,
     /// The runs by scenario. A scenario can have several runs.
@@ -26,8 +26,8 @@ pub struct Side {
 #[derive(Clone, Debug)]
 pub struct Run {
     pub report: Report,
-    pub(super) findings: Vec<Finding>,
-    pub(super) inventory: Option<Details>,
+    pub(super) findings: Vec<RunFinding>,
+    pub(super) inventory: Option<InventoryDetails>,
     pub(super) scheduler: SchedulerReport,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
@@ -64,7 +64,7 @@ pub enum SideError {
     Empty { path: PathBuf },
 }
 
-impl Side {
+impl ComparisonSide {
     /// Reads the folder of a run, a folder with such folders, a `result.json`, or the output of
     /// `rehearse run --format json`.
     ///
@@ -218,7 +218,7 @@ impl Run {
     pub(super) fn was_busy(&self) -> bool {
         self.timeline
             .as_ref()
-            .is_some_and(|timeline| timeline.of(Kind::Stalled).next().is_some())
+            .is_some_and(|timeline| timeline.of(TimelineEventKind::Stalled).next().is_some())
     }
 }
 

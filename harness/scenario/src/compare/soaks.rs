@@ -5,17 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use super::outcome::Outcome;
-use super::side::{Run, Side};
+use super::outcome::ComparisonOutcome;
+use super::side::{ComparisonSide, Run};
 use super::table::is_conclusive;
 use crate::plural::counted;
-use crate::probe::settled::{KnownBug, Rule};
+use crate::probe::settled::{KnownBug, SchedulerRule};
 use crate::report::Verdict;
 
 /// A known bug, or the other failures of a rule.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct BrokenRule {
-    rules: BTreeSet<Rule>,
+    rules: BTreeSet<SchedulerRule>,
     #[serde(skip_serializing_if = "Option::is_none")]
     known_bug: Option<String>,
     /// Whether each failure of these rules was compared with the known bugs.
@@ -42,7 +42,7 @@ enum Sighting {
 }
 
 /// Leaves out those that prove nothing.
-fn soaks(side: &Side) -> impl Iterator<Item = &Run> + Clone {
+fn soaks(side: &ComparisonSide) -> impl Iterator<Item = &Run> + Clone {
     side.runs.values().flatten().filter(|run| {
         run.is_scheduler_soak()
             && (is_conclusive(Some(run.report.verdict)) || !run.scheduler.violations.is_empty())
@@ -50,9 +50,9 @@ fn soaks(side: &Side) -> impl Iterator<Item = &Run> + Clone {
 }
 
 /// Returns `None` unless there is a soak. Those without a known bug come first.
-pub(super) fn broken_rules(sides: &[Side]) -> Option<Vec<BrokenRule>> {
+pub(super) fn broken_rules(sides: &[ComparisonSide]) -> Option<Vec<BrokenRule>> {
     sides.iter().flat_map(soaks).next()?;
-    let mut found = BTreeMap::<_, (BTreeSet<Rule>, Vec<BTreeSet<u64>>)>::new();
+    let mut found = BTreeMap::<_, (BTreeSet<SchedulerRule>, Vec<BTreeSet<u64>>)>::new();
     for (number, side) in sides.iter().enumerate() {
         for run in soaks(side) {
             let violations = run.scheduler.violations.iter();
@@ -98,7 +98,7 @@ pub(super) fn broken_rules(sides: &[Side]) -> Option<Vec<BrokenRule>> {
 }
 
 impl Sighting {
-    fn of(side: &Side, seeds: BTreeSet<u64>, bug: Option<&KnownBug>) -> Self {
+    fn of(side: &ComparisonSide, seeds: BTreeSet<u64>, bug: Option<&KnownBug>) -> Self {
         let of = BTreeSet::from_iter(soaks(side).map(|run| run.report.seed)).len();
         let fix = bug.and_then(KnownBug::fixed_in).filter(|fix| {
             let mut versions = soaks(side).map(|run| run.report.engine.version.parse());
@@ -154,7 +154,7 @@ impl BrokenRule {
     }
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Returns the beginning of the answer, if there is a soak.
     pub(super) fn about_soaks(&self) -> Option<String> {
         let broken = self.broken_rules.as_ref()?;

@@ -1,7 +1,7 @@
 //! Tests of the comparison of runs.
 
 use rehearse_nomad::measure::Measure;
-use rehearse_nomad::timeline::{Kind, Recorder, Timeline};
+use rehearse_nomad::timeline::{Timeline, TimelineEventKind, TimelineRecorder};
 use serde_json::json;
 
 use super::*;
@@ -26,11 +26,11 @@ pub(super) fn report(scenario: &str, leaderless_ms: f64) -> Report {
     serde_json::from_value(value).expect("a report of ours")
 }
 
-pub(super) fn side(reports: &[Report]) -> Side {
+pub(super) fn side(reports: &[Report]) -> ComparisonSide {
     let folder = tempfile::tempdir().expect("a folder of our own");
     let path = folder.path().join("results.json");
     std::fs::write(&path, crate::report::to_json(reports)).expect("it can be written");
-    Side::read(&path).expect("a side")
+    ComparisonSide::read(&path).expect("a side")
 }
 
 pub(super) fn compared(one: &[Report], other: &[Report]) -> Comparison {
@@ -38,8 +38,8 @@ pub(super) fn compared(one: &[Report], other: &[Report]) -> Comparison {
 }
 
 /// Returns sides that are called `one`, `two` and `three`.
-fn named<const N: usize>(sides: [&[Report]; N]) -> Vec<Side> {
-    let named = |(reports, name): (&[Report], &str)| Side {
+fn named<const N: usize>(sides: [&[Report]; N]) -> Vec<ComparisonSide> {
+    let named = |(reports, name): (&[Report], &str)| ComparisonSide {
         name: name.to_owned(),
         ..side(reports)
     };
@@ -194,14 +194,15 @@ fn every_side_gets_a_column() {
 #[test]
 fn errors_in_a_report_name_the_file_and_line() {
     let folder = tempfile::tempdir().expect("a folder of our own");
-    let error = Side::read(folder.path()).expect_err("nothing is there");
+    let error = ComparisonSide::read(folder.path()).expect_err("nothing is there");
     assert!(
         error.to_string().contains("no report of a run in"),
         "{error}"
     );
     let path = folder.path().join("result.json");
     std::fs::write(&path, "{\n  \"schema\": 1,\n}").expect("it can be written");
-    let error = Side::read(folder.path()).expect_err("the folder does not contain a valid report");
+    let error = ComparisonSide::read(folder.path())
+        .expect_err("the folder does not contain a valid report");
     assert!(
         error
             .to_string()
@@ -212,7 +213,7 @@ fn errors_in_a_report_name_the_file_and_line() {
     newer.schema = 99;
     let with_byte_order_mark = format!("\u{feff}{}", crate::report::to_json(&newer));
     std::fs::write(&path, with_byte_order_mark).expect("it can be written");
-    let error = Side::read(folder.path()).expect_err("it is of the future");
+    let error = ComparisonSide::read(folder.path()).expect_err("it is of the future");
     assert!(error.to_string().contains("has schema 99"), "{error}");
 }
 
@@ -284,12 +285,12 @@ fn only_verdicts_that_prove_something_agree() {
         }
         reports
     };
-    let compared = |mut sides: Vec<Side>| {
+    let compared = |mut sides: Vec<ComparisonSide>| {
         for run in sides
             .iter_mut()
             .flat_map(|side| side.runs.values_mut().flatten())
         {
-            run.inventory = Some(crate::report::inventory::Details::default());
+            run.inventory = Some(crate::report::inventory::InventoryDetails::default());
         }
         compare(&sides, &Tolerances::default())
     };
@@ -340,7 +341,7 @@ fn a_faster_deployment_of_the_simulator_is_known_up_to_a_limit() {
         let [there, back] = [compared(&one, &other), compared(&other, &one)].map(|comparison| {
             (
                 comparison.drifts.len(),
-                Outcome::from(&comparison).known_differences(),
+                ComparisonOutcome::from(&comparison).known_differences(),
             )
         });
         assert_eq!(there, back);
@@ -388,8 +389,8 @@ fn a_busy_machine_is_named_where_it_can_explain_a_difference() {
     let with_busy_side = |name: &str, busy: usize| {
         let [one, two] = [2000.0, 99_000.0].map(|value| [measuring(name, value, false)]);
         let mut sides = named([&one, &two]);
-        let recorder = Recorder::new(None);
-        recorder.record(Kind::Stalled, None, "any words");
+        let recorder = TimelineRecorder::new(None);
+        recorder.record(TimelineEventKind::Stalled, None, "any words");
         sides[busy].runs.get_mut("a").unwrap()[0].timeline = Some(recorder.timeline());
         compare(&sides, &Tolerances::default())
     };
@@ -416,19 +417,19 @@ fn sides_are_named_by_the_parts_of_their_paths_that_differ() {
         (["t", "t/run"], ["t", "t/run"]),
         (["t/a", "t/a/"], ["side 1", "side 2"]),
     ] {
-        let sides = paths.map(|path| Side {
+        let sides = paths.map(|path| ComparisonSide {
             name: path.to_owned(),
             ..side(&[report("a", 1.0)])
         });
         assert_eq!(
-            Outcome::of(&sides, &Tolerances::default(), None).labels(),
+            ComparisonOutcome::of(&sides, &Tolerances::default(), None).labels(),
             expected
         );
     }
 }
 
 /// Returns two sides with a run for each value.
-fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<Side> {
+fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<ComparisonSide> {
     let [here, there]: [Vec<Report>; 2] = values.map(|values| {
         values
             .iter()
@@ -439,10 +440,10 @@ fn sides_measuring(name: &str, values: [&[f64]; 2]) -> Vec<Side> {
 }
 
 /// Returns `drift`, `same`, or why a difference may be chance. That must not depend on the order of the sides.
-fn judged(sides: &[Side]) -> String {
+fn judged(sides: &[ComparisonSide]) -> String {
     let reversed = [sides[1].clone(), sides[0].clone()];
     let [there, back] = [sides, &reversed].map(|sides| {
-        let outcome = Outcome::of(sides, &Tolerances::default(), None);
+        let outcome = ComparisonOutcome::of(sides, &Tolerances::default(), None);
         match (
             outcome.exit() as u8,
             outcome.all(outcome::Kind::Chance).next(),
@@ -461,8 +462,8 @@ fn judged(sides: &[Side]) -> String {
     there
 }
 
-fn timeline_with(kind: Kind) -> Timeline {
-    let recorder = Recorder::new(None);
+fn timeline_with(kind: TimelineEventKind) -> Timeline {
+    let recorder = TimelineRecorder::new(None);
     recorder.record(kind, None, "any words");
     recorder.timeline()
 }
@@ -508,7 +509,7 @@ fn a_busy_machine_excuses_only_the_slower_side() {
     for (busy, expected) in [(0, "drift"), (1, chance::WAS_BUSY)] {
         let mut sides = sides_measuring("rollout_ms", [&[2e3; 3], &[9e3; 3]]);
         for run in sides[busy].runs.values_mut().flatten() {
-            run.timeline = Some(timeline_with(Kind::Stalled));
+            run.timeline = Some(timeline_with(TimelineEventKind::Stalled));
         }
         assert_eq!(judged(&sides), expected);
     }
@@ -526,7 +527,7 @@ fn the_way_to_a_live_cluster_is_not_drift() {
         for run in sides[1].runs.values_mut().flatten() {
             run.report.engine.kind = "nomad".to_owned();
             run.report.steps[0].took_ms = 3000.0;
-            run.timeline = Some(timeline_with(Kind::Injected));
+            run.timeline = Some(timeline_with(TimelineEventKind::Injected));
         }
         assert_eq!(judged(&sides), expected, "{name}");
     }
@@ -564,7 +565,7 @@ fn a_gate_fails_on_different_or_missing_verdicts() {
         live.extend(second);
         for sides in [named([&local, &live]), named([&live, &local])] {
             let outcomes = [None, Some(Gate::Verdicts), Some(Gate::All)]
-                .map(|gate| Outcome::of(&sides, &Tolerances::default(), gate));
+                .map(|gate| ComparisonOutcome::of(&sides, &Tolerances::default(), gate));
             let text = outcomes[0].to_text();
             let codes = outcomes.map(|outcome| outcome.exit() as u8);
             assert_eq!(codes, expected, "{text}");
@@ -593,9 +594,9 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("results.json");
         std::fs::write(&path, json!(runs).to_string()).unwrap();
-        Side {
+        ComparisonSide {
             name: name.to_owned(),
-            ..Side::read(&path).unwrap()
+            ..ComparisonSide::read(&path).unwrap()
         }
     };
     let sides = [
@@ -611,7 +612,7 @@ fn soaks_are_compared_by_their_broken_rules_and_only_the_changelog_says_fixed() 
             [Some(("names", None)), Some(("names", None))],
         ),
     ];
-    let outcome = Outcome::of(&sides, &Tolerances::default(), None);
+    let outcome = ComparisonOutcome::of(&sides, &Tolerances::default(), None);
     let text = outcome.to_text();
     for line in [
         "scheduler failures: 2 kinds in `old` (2 only there), 1 kind in `patched` (1 only there), 1 kind in `newest` (1 only there); ",

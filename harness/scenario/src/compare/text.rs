@@ -2,7 +2,7 @@
 
 use rehearse_nomad::escape::{self, markdown};
 
-use super::outcome::{Kind, Outcome};
+use super::outcome::{ComparisonOutcome, Kind};
 use super::table::{Cell, Mark, TableRow};
 use crate::plural::counted;
 
@@ -14,7 +14,7 @@ const SHOWN: [(Kind, &str); 4] = [
     (Kind::Chance, "unsure"),
 ];
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Returns the text for a terminal. What is accepted or was not compared is only counted.
     #[must_use]
     pub fn to_text(&self) -> String {
@@ -133,7 +133,7 @@ impl Outcome {
     }
 }
 
-fn table(outcome: &Outcome) -> Vec<String> {
+fn table(outcome: &ComparisonOutcome) -> Vec<String> {
     let mut rows = vec![[vec![String::new()], outcome.labels()].concat()];
     for row in outcome.result_rows() {
         let indent = if row.is_heading { "" } else { "  " };

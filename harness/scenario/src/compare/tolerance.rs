@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use rehearse_jobspec::wildcard::Wildcards;
-use rehearse_nomad::setting::{Path, prefixes};
+use rehearse_nomad::setting::{SettingPath, prefixes};
 use serde::{Deserialize, Serialize};
 
 use super::outcome::Note;
@@ -131,7 +131,7 @@ impl Tolerances {
                 .iter()
                 .any(|name| Wildcards::Star.matches(typed, name))
             {
-                let name = Path::parse(typed).name().to_owned();
+                let name = SettingPath::parse(typed).name().to_owned();
                 patterns.push(KeyPattern {
                     typed: typed.clone(),
                     name,

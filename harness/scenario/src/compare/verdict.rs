@@ -2,7 +2,7 @@
 
 use rehearse_nomad::exit::Exit;
 
-use super::outcome::{Area, Kind, Outcome};
+use super::outcome::{Area, ComparisonOutcome, Kind};
 
 /// The differences that fail a gate. A missing verdict fails every gate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,7 +28,7 @@ pub(super) enum Decision {
     Passes,
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     /// The exit code, the page's badge and the library all follow from this.
     pub(super) fn decision(&self) -> Decision {
         let has_drift = self.has(Kind::Drift);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
-use super::config::Agent;
+use super::config::ComparedAgentConfig;
 
 /// An event, and the time in which it happens on each side.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -53,7 +53,7 @@ impl Span {
 }
 
 /// Returns the times for both sides, if both have an agent of the role.
-pub(super) fn predict(here: &[Agent], there: &[Agent]) -> Vec<Window> {
+pub(super) fn predict(here: &[ComparedAgentConfig], there: &[ComparedAgentConfig]) -> Vec<Window> {
     predict_for_sides(&[here, there])
         .into_iter()
         .filter_map(|(rule, spans)| match spans[..] {
@@ -72,7 +72,9 @@ pub(super) fn predict(here: &[Agent], there: &[Agent]) -> Vec<Window> {
 type Predicted = Option<Option<Span>>;
 
 /// Returns all events with the prediction for each side.
-pub(super) fn predict_for_sides(sides: &[&[Agent]]) -> Vec<(&'static Rule, Vec<Predicted>)> {
+pub(super) fn predict_for_sides(
+    sides: &[&[ComparedAgentConfig]],
+) -> Vec<(&'static Rule, Vec<Predicted>)> {
     let mut rows = Vec::new();
     for rule in WINDOWS {
         let mut spans: Vec<Predicted> = Vec::new();
@@ -96,7 +98,7 @@ pub(super) struct Rule {
     pub what: &'static str,
     keys: &'static [&'static str],
     role: Role,
-    span: fn(&Agent) -> Option<Span>,
+    span: fn(&ComparedAgentConfig) -> Option<Span>,
 }
 
 impl Rule {
@@ -146,41 +148,41 @@ const WINDOWS: &[Rule] = &[
 
 /// `HeartbeatTimeout` (1 s) times `raft_multiplier`, plus a random time up to the same length
 /// (hashicorp/raft).
-fn leader_replaced(server: &Agent) -> Option<Span> {
+fn leader_replaced(server: &ComparedAgentConfig) -> Option<Span> {
     let timeout = 1000 * multiplier(server)?;
     Some(Span::new(timeout, 2 * timeout))
 }
 
 /// `LeaderLeaseTimeout` (500 ms) times `raft_multiplier`.
-fn leader_steps_down(server: &Agent) -> Option<Span> {
+fn leader_steps_down(server: &ComparedAgentConfig) -> Option<Span> {
     let lease = 500 * multiplier(server)?;
     Some(Span::new(lease, 2 * lease))
 }
 
 /// `min_heartbeat_ttl` plus a random time up to the same length, plus `heartbeat_grace` (nomad/heartbeat.go).
 /// With 500 or more clients, `max_heartbeats_per_second` makes it longer.
-fn client_down(server: &Agent) -> Option<Span> {
+fn client_down(server: &ComparedAgentConfig) -> Option<Span> {
     let ttl = millis(server, "server.min_heartbeat_ttl")?;
     let grace = millis(server, "server.heartbeat_grace")?;
     Some(Span::new(ttl + grace, 2 * ttl + grace))
 }
 
 /// A new leader gives every client `failover_heartbeat_ttl`, 5 minutes by default.
-fn client_down_with_leader(server: &Agent) -> Option<Span> {
+fn client_down_with_leader(server: &ComparedAgentConfig) -> Option<Span> {
     let ttl = millis(server, "server.failover_heartbeat_ttl")?;
     Some(Span::new(ttl, ttl))
 }
 
 /// `max_kill_timeout` is the upper limit, even if the task has a longer `kill_timeout`
 /// (client/allocrunner/taskrunner).
-fn task_killed(client: &Agent) -> Option<Span> {
+fn task_killed(client: &ComparedAgentConfig) -> Option<Span> {
     let limit = millis(client, "client.max_kill_timeout")?;
     Some(Span::new(limit, limit))
 }
 
 /// The deadline of `drain_on_shutdown`, one hour by default. Without this block, nothing is drained
 /// (client/config/drain.go).
-fn client_drains(client: &Agent) -> Option<Span> {
+fn client_drains(client: &ComparedAgentConfig) -> Option<Span> {
     let block = "client.drain_on_shutdown.";
     let deadline = "client.drain_on_shutdown.deadline";
     let is_set = client
@@ -196,13 +198,13 @@ fn client_drains(client: &Agent) -> Option<Span> {
 }
 
 /// In Nomad, 0 means the default.
-fn multiplier(server: &Agent) -> Option<u64> {
+fn multiplier(server: &ComparedAgentConfig) -> Option<u64> {
     let value = server.value("server.raft_multiplier")?;
     let text = value.as_str().map(str::parse).and_then(Result::ok);
     value.as_u64().or(text).map(|times| times.max(1))
 }
 
-fn millis(server: &Agent, key: &str) -> Option<u64> {
+fn millis(server: &ComparedAgentConfig, key: &str) -> Option<u64> {
     let value = server.value(key)?;
     let nanos = rehearse_hcl::duration::parse(value.as_str()?).ok()?;
     u64::try_from(nanos / 1_000_000).ok()
@@ -212,16 +214,16 @@ fn millis(server: &Agent, key: &str) -> Option<u64> {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::super::config::Setting;
+    use super::super::config::ComparedSetting;
     use super::*;
 
-    fn server(settings: &[(&str, Value)]) -> Agent {
-        let setting = |(key, value): &(&str, Value)| Setting {
+    fn server(settings: &[(&str, Value)]) -> ComparedAgentConfig {
+        let setting = |(key, value): &(&str, Value)| ComparedSetting {
             key: (*key).to_owned(),
             value: value.clone(),
             place: None,
         };
-        Agent {
+        ComparedAgentConfig {
             name: "server-1".to_owned(),
             role: Role::Server,
             settings: settings.iter().map(setting).collect(),

@@ -3,18 +3,18 @@
 use std::fmt;
 
 use async_trait::async_trait;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
 use crate::fault::{Effect, FaultWord};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::evidence::{Grounds, first_hand};
 use crate::probe::{AnyProbe, Probe};
-use crate::step::Scene;
+use crate::step::StepContext;
 
 const JOURNAL: ClusterNeed = ClusterNeed::Added {
     word: "test-journal",
@@ -32,17 +32,17 @@ pub(crate) const FAULT: FaultWord = FaultWord {
     effect: Effect::Process,
 };
 
-pub(crate) const PROBE: Word<AnyProbe> = Word {
+pub(crate) const PROBE: Keyword<AnyProbe> = Keyword {
     name: "test_log",
     about: "the log of an agent has this text",
     args: &[
-        Arg::required("on", Type::Agents, "which agents"),
-        Arg::required("contains", Type::Text, "the text"),
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
+        ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
     ],
     takes: &[],
     build: |args| {
         AnyProbe::TestLog(TestLog {
-            on: Pick::of(args.word("on")),
+            on: AgentSelector::of(args.word("on")),
             text: args.text("contains"),
         })
     },
@@ -50,7 +50,7 @@ pub(crate) const PROBE: Word<AnyProbe> = Word {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct TestLog {
-    on: Pick,
+    on: AgentSelector,
     text: String,
 }
 
@@ -62,24 +62,24 @@ impl fmt::Display for TestLog {
 
 #[async_trait]
 impl Probe for TestLog {
-    async fn look(&self, scene: &Scene<'_>, _: &Directory) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         let picked = match scene.pick(&self.on).await {
             Ok(picked) => picked,
-            Err(error) => return Look::Silent(error.to_string()),
+            Err(error) => return PollOutcome::Silent(error.to_string()),
         };
         for agent in picked {
             match scene.target.logs(&agent, 1000).await {
                 Ok(log) if log.contains(&self.text) => {
-                    return Look::Done(format!("`{agent}` has it"));
+                    return PollOutcome::Done(format!("`{agent}` has it"));
                 }
                 Ok(_) => {}
-                Err(error) => return Look::Silent(error.to_string()),
+                Err(error) => return PollOutcome::Silent(error.to_string()),
             }
         }
-        Look::NotYet("no log has it".to_owned())
+        PollOutcome::NotYet("no log has it".to_owned())
     }
 
-    async fn evidence(&self, _: &Scene<'_>, _: &Directory) -> Grounds {
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         first_hand()
     }
 

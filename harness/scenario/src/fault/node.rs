@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use rehearse_nomad::client::types::DrainSpec;
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
 use serde_json::{Value, json};
@@ -74,7 +74,7 @@ async fn end_drain(target: &dyn Target, agent: &AgentName) -> Result<(), Control
 /// Returns a text if the servers consider an agent's node ineligible.
 async fn trace_ineligibility(target: &dyn Target, agent: &AgentName) -> Option<String> {
     let region = target.agent(agent)?.region.as_deref();
-    let agents = Directory::of(target).of_region(region);
+    let agents = AgentDirectory::of(target).of_region(region);
     let nodes = agents.ask(|api| async move { api.nodes().await }).await;
     let node = nodes
         .ok()?
@@ -133,14 +133,14 @@ where
     Fut: Future<Output = Result<(), ApiError>> + Send,
 {
     let region = target.agent(agent).and_then(|info| info.region.as_deref());
-    let agents = Directory::of(target).of_region(region);
+    let agents = AgentDirectory::of(target).of_region(region);
     let (agents, call) = (&agents, &call);
     let within = target.engine().slowness.allowed(UPDATE_WITHIN);
     let what = "a server accepts the request";
     let updated = poll::eventually(within, RETRY_INTERVAL, what, || async move {
         let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
         let Some(node) = nodes.into_iter().find(|node| node.name == agent.as_str()) else {
-            return Look::Never(NO_NODE.to_owned());
+            return PollOutcome::Never(NO_NODE.to_owned());
         };
         answered(agents.ask(|api| call(api, node.id.clone())).await)
     });

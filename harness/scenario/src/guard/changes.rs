@@ -33,11 +33,11 @@ const HISTORY: [&str; 10] = [
 
 /// What a run has yet to undo. It has names and numbers, but not the content of any job.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub struct Changes {
+pub struct ChangesToUndo {
     /// A random word that is part of the names of the run's own jobs. Empty for a journal of an earlier release.
     pub run: String,
     pub namespace: String,
-    pub(crate) jobs: BTreeMap<String, OwnJob>,
+    pub(crate) jobs: BTreeMap<String, RegisteredJob>,
     pub(crate) nodes: BTreeMap<AgentName, OwnNode>,
     /// Whether jobs of the workload `writer` may exist.
     pub(crate) has_writer: bool,
@@ -46,7 +46,7 @@ pub struct Changes {
     pub is_in_nomad: bool,
 }
 
-impl Changes {
+impl ChangesToUndo {
     pub fn new(run: &str, namespace: &str) -> Self {
         Self {
             run: run.to_owned(),
@@ -133,7 +133,7 @@ impl Stamp {
 
 /// A job that the run has registered.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct OwnJob {
+pub(crate) struct RegisteredJob {
     /// The version that was there before.
     pub(crate) replaced: Option<u64>,
     /// The job as the run left it.
@@ -142,7 +142,7 @@ pub(crate) struct OwnJob {
     pub(super) is_being_written: bool,
 }
 
-impl OwnJob {
+impl RegisteredJob {
     /// Returns whether only the run, and Nomad itself, have made the job what it is `now`.
     pub(super) async fn is_ours(
         &self,
@@ -272,7 +272,7 @@ mod tests {
 
     #[test]
     fn only_a_version_that_goes_back_for_a_reason_is_not_somebody_elses() {
-        let job = OwnJob {
+        let job = RegisteredJob {
             replaced: Some(1),
             left: None,
             is_being_written: false,

@@ -89,7 +89,7 @@ impl CountedJob {
 }
 
 #[derive(Clone, Default)]
-pub struct Census {
+pub struct ExistingJobs {
     pub jobs: BTreeMap<JobName, CountedJob>,
     /// The state of each agent's node, e.g. `ready and eligible`.
     pub(super) nodes: BTreeMap<AgentName, String>,
@@ -104,7 +104,7 @@ async fn list<T: DeserializeOwned>(
     api.get_pages(path, &query.param("namespace", "*")).await
 }
 
-impl Census {
+impl ExistingJobs {
     /// Records the jobs that are not dead, the nodes and the servers.
     pub async fn take(api: &Api) -> Result<Self, ApiError> {
         let mut census = Self::whole(api).await?;

@@ -2,29 +2,29 @@
 
 use rehearse_nomad::client::types::Job;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::Guard;
-use super::changes::{OwnJob, Stamp};
+use super::LiveRunGuard;
+use super::changes::{RegisteredJob, Stamp};
 use crate::step::{Step, StepError};
 
 /// Whose a job is.
-pub(crate) enum Ownership {
+pub(crate) enum JobOwnership {
     /// With its `JobModifyIndex`, if the run has recorded the job; 0 if it does not exist.
     Ours(Option<u64>),
     /// With a sentence that says so.
     Theirs(String),
 }
 
-impl Guard {
+impl LiveRunGuard {
     /// Records a job that is about to be registered for the first time.
     pub(crate) async fn add_job(&self, id: &str, existing: Option<&Value>) {
         let left = existing
             .and_then(|job| Job::deserialize(job).ok())
             .map(|job| Stamp::of(&job));
-        let job = OwnJob {
+        let job = RegisteredJob {
             replaced: left.map(|stamp| stamp.version),
             left,
             is_being_written: false,
@@ -40,27 +40,27 @@ impl Guard {
         api: &Api,
         id: &str,
         will_write: bool,
-    ) -> Result<Ownership, ApiError> {
+    ) -> Result<JobOwnership, ApiError> {
         let Some(mut job) = self.lease.changes().jobs.remove(id) else {
-            return Ok(Ownership::Ours(None));
+            return Ok(JobOwnership::Ours(None));
         };
         let now = Stamp::read(api, id).await?;
         if !job.is_ours(api, id, now).await? {
             let why = format!("somebody else has changed the job `{id}`, so it was left as it is");
             self.state().foreign.insert(why.clone());
-            return Ok(Ownership::Theirs(why));
+            return Ok(JobOwnership::Theirs(why));
         }
         (job.left, job.is_being_written) = (now, will_write);
         self.lease
             .record(|changes| changes.jobs.extend([(id.to_owned(), job)]))
             .await;
-        Ok(Ownership::Ours(Some(now.map_or(0, |stamp| stamp.index))))
+        Ok(JobOwnership::Ours(Some(now.map_or(0, |stamp| stamp.index))))
     }
 
-    /// Like [`Guard::check_job`], for a step.
+    /// Like [`LiveRunGuard::check_job`], for a step.
     pub(crate) async fn require_own_job(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         id: &str,
         will_write: bool,
     ) -> Result<(), StepError> {
@@ -68,7 +68,7 @@ impl Guard {
             .ask(|api| async move { self.check_job(&api, id, will_write).await })
             .await
         {
-            Ok(Ownership::Theirs(why)) => return Err(StepError::Inconclusive { why }),
+            Ok(JobOwnership::Theirs(why)) => return Err(StepError::Inconclusive { why }),
             // The step may wait for an election, or test that there is no leader.
             Err(_) if will_write => self.set_being_written(id, true).await,
             _ => {}
@@ -77,7 +77,7 @@ impl Guard {
     }
 
     /// Records what a write has made of a job. If that cannot be read, the next check allows for the write.
-    pub(crate) async fn after_write(&self, agents: &Directory, id: &str) {
+    pub(crate) async fn after_write(&self, agents: &AgentDirectory, id: &str) {
         drop(self.require_own_job(agents, id, false).await);
     }
 

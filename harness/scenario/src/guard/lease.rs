@@ -8,15 +8,15 @@ use std::time::Duration;
 
 use futures::future::select_ok;
 use rehearse_nomad::client::{Api, ApiError, Exchange, Query};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc2822;
 
-use super::Changes;
+use super::ChangesToUndo;
 use crate::mutex::lock;
 
 /// Its path in the namespace `default`.
@@ -48,7 +48,7 @@ pub enum LeaseError {
 
 /// Why the lease is wanted.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Purpose {
+pub enum LeasePurpose {
     Run,
     Lever,
     Heal,
@@ -59,11 +59,11 @@ pub enum Purpose {
 struct Content {
     /// Who has it, and since when, for people.
     holder: String,
-    /// See [`Owner`]. `None` if it has ended, and left changes.
+    /// See [`OwnerProcess`]. `None` if it has ended, and left changes.
     process: Option<String>,
     /// Makes each renewal a change.
     renewals: u64,
-    changes: Changes,
+    changes: ChangesToUndo,
 }
 
 impl Content {
@@ -113,7 +113,10 @@ impl Stored {
 
     /// Fails if the lease cannot be taken. Returns its index, and what an earlier run has left. For `heal`, it waits to
     /// see whether the holder still renews it.
-    async fn read_free(api: &Api, purpose: Purpose) -> Result<(u64, Changes), LeaseError> {
+    async fn read_free(
+        api: &Api,
+        purpose: LeasePurpose,
+    ) -> Result<(u64, ChangesToUndo), LeaseError> {
         let lease = Self::read(api, LEASE).await?;
         if let Some(lease) = &lease
             && lease.is_held(api, purpose).await?
@@ -126,21 +129,21 @@ impl Stored {
             lease => Self::read(api, JOURNAL).await?.or(lease),
         };
         match left.map(|stored| stored.content) {
-            Some(left) if purpose == Purpose::Run && !left.changes.is_empty() => {
+            Some(left) if purpose == LeasePurpose::Run && !left.changes.is_empty() => {
                 Err(LeaseError::Leftovers(left.holder))
             }
             left => Ok((index, left.map(|left| left.changes).unwrap_or_default())),
         }
     }
 
-    async fn is_held(&self, api: &Api, purpose: Purpose) -> Result<bool, LeaseError> {
+    async fn is_held(&self, api: &Api, purpose: LeasePurpose) -> Result<bool, LeaseError> {
         match purpose {
             _ if self.has_ended() => Ok(false),
-            Purpose::Heal => {
+            LeasePurpose::Heal => {
                 self.is_renewed(api, LIFETIME_FOR_HEAL.saturating_sub(self.age))
                     .await
             }
-            Purpose::Run | Purpose::Lever => Ok(self.age < LIFETIME),
+            LeasePurpose::Run | LeasePurpose::Lever => Ok(self.age < LIFETIME),
         }
     }
 
@@ -148,7 +151,7 @@ impl Stored {
     fn has_ended(&self) -> bool {
         self.content.process.as_ref().is_none_or(|process| {
             process
-                .parse::<Owner>()
+                .parse::<OwnerProcess>()
                 .is_ok_and(|owner| owner.lives() == Some(false))
         })
     }
@@ -182,7 +185,7 @@ struct State {
 
 impl State {
     fn save(&self) {
-        let changes = Changes {
+        let changes = ChangesToUndo {
             is_in_nomad: self.has_journal,
             ..self.content.changes.clone()
         };
@@ -213,7 +216,7 @@ impl Lease {
     }
 
     /// Fails as [`Lease::take`] would, but only reads. Returns what an earlier run has left.
-    pub async fn check(api: &Api, purpose: Purpose) -> Result<Changes, LeaseError> {
+    pub async fn check(api: &Api, purpose: LeasePurpose) -> Result<ChangesToUndo, LeaseError> {
         let (_, changes) = Stored::read_free(api, purpose).await?;
         Ok(changes)
     }
@@ -221,9 +224,9 @@ impl Lease {
     /// Takes the lease through `api`, with what an earlier run has left in it. `agents` are asked for the renewals.
     pub async fn take(
         api: &Api,
-        agents: &Directory,
+        agents: &AgentDirectory,
         who: &str,
-        purpose: Purpose,
+        purpose: LeasePurpose,
     ) -> Result<Arc<Self>, LeaseError> {
         let (index, changes) = Stored::read_free(api, purpose).await?;
         if let Some(stored) = Stored::read(api, LEASE).await?
@@ -234,7 +237,7 @@ impl Lease {
         }
         let content = Content {
             holder: format!("{who}, since {}", rehearse_nomad::journal::now()),
-            process: Some(Owner::this().to_string()),
+            process: Some(OwnerProcess::this().to_string()),
             renewals: 0,
             changes,
         };
@@ -271,12 +274,12 @@ impl Lease {
         lock(&self.state)
     }
 
-    pub fn changes(&self) -> Changes {
+    pub fn changes(&self) -> ChangesToUndo {
         self.state().content.changes.clone()
     }
 
     /// Goes on with these changes, and from now on copies them to a file.
-    pub fn continue_with(&self, changes: Changes, file: PathBuf) {
+    pub fn continue_with(&self, changes: ChangesToUndo, file: PathBuf) {
         let mut state = self.state();
         (state.content.changes, state.file) = (changes, Some(file));
     }
@@ -297,7 +300,7 @@ impl Lease {
     }
 
     /// Edits the list of changes. If Nomad cannot store it now, the next renewal does.
-    pub async fn record(&self, edit: impl FnOnce(&mut Changes)) {
+    pub async fn record(&self, edit: impl FnOnce(&mut ChangesToUndo)) {
         {
             let mut state = self.state();
             edit(&mut state.content.changes);

@@ -2,20 +2,22 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::directory::Read;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::MaybeStale;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 
-use super::{Census, Guard, HEALTHY_WITHIN, INTERVAL, JobName, RESPONSE_WITHIN, listed};
+use super::{
+    ExistingJobs, HEALTHY_WITHIN, INTERVAL, JobName, LiveRunGuard, RESPONSE_WITHIN, listed,
+};
 use crate::fault::{AnyFault, Fault};
 use crate::probe::Condition;
 use crate::probe::look::answer;
-use crate::step::{Scene, Step, StepError};
+use crate::step::{Step, StepContext, StepError};
 use crate::workload::WRITER_JOB_PREFIX;
 
 /// What a plan allows.
 #[derive(Clone, Default)]
-pub struct Limits {
+pub struct DryRunLimits {
     /// The agents whose allocations no fault may stop.
     pub spared: BTreeSet<AgentName>,
     /// The other jobs that may lose allocations. They may move, so their nodes are no part of this.
@@ -28,7 +30,7 @@ pub struct Limits {
 
 /// What a dry run has shown of a scenario.
 #[derive(serde::Serialize, serde::Deserialize)]
-pub struct Shown {
+pub struct DryRunPlan {
     is_skipped: bool,
     pub spared: BTreeSet<AgentName>,
     announced: BTreeSet<JobName>,
@@ -36,8 +38,8 @@ pub struct Shown {
     pub digest: Option<String>,
 }
 
-impl Shown {
-    pub fn new(limits: &Limits, is_skipped: bool) -> Self {
+impl DryRunPlan {
+    pub fn new(limits: &DryRunLimits, is_skipped: bool) -> Self {
         Self {
             is_skipped,
             // A skipped scenario is planned afresh, so that its reason is a current one.
@@ -52,7 +54,7 @@ impl Shown {
     }
 
     /// Returns why a scenario with these limits must be skipped, if it would do more than was shown.
-    pub fn exceeded_by(&self, limits: &Limits) -> Option<String> {
+    pub fn exceeded_by(&self, limits: &DryRunLimits) -> Option<String> {
         let new = &limits.announced - &self.announced;
         let why = if self.is_skipped {
             "the dry run skipped it".to_owned()
@@ -73,11 +75,11 @@ impl Shown {
     }
 }
 
-impl Guard {
+impl LiveRunGuard {
     /// Fails unless a fault may hit these agents now.
     pub(crate) async fn check_fault(
         &self,
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         fault: AnyFault,
         agents: &[AgentName],
     ) -> Result<(), StepError> {
@@ -109,7 +111,11 @@ impl Guard {
 
     /// Returns the other jobs as they are now, and follows the new ones from here on. It waits for a leader only if the
     /// answer `decides` something, and no fault of ours may have cost one.
-    async fn count_others(&self, scene: &Scene<'_>, decides: bool) -> Result<Census, StepError> {
+    async fn count_others(
+        &self,
+        scene: &StepContext<'_>,
+        decides: bool,
+    ) -> Result<ExistingJobs, StepError> {
         let agents = &scene.untouched();
         // Without a server, no job can have been placed.
         if agents.servers().next().is_none() {
@@ -117,10 +123,12 @@ impl Guard {
         }
         let needs_leader = decides && agents.servers().count() == scene.agents.servers().count();
         let counted = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "a count", || async move {
-            let count = |api| async move { Census::of_jobs(&api, true).await };
+            let count = |api| async move { ExistingJobs::of_jobs(&api, true).await };
             match answer!(agents.read_or_stale(RESPONSE_WITHIN, count).await) {
-                Read::Stale(_) if needs_leader => Look::NotYet("there is no leader".to_owned()),
-                census => Look::Done(census.into_value()),
+                MaybeStale::Stale(_) if needs_leader => {
+                    PollOutcome::NotYet("there is no leader".to_owned())
+                }
+                census => PollOutcome::Done(census.into_value()),
             }
         });
         let mut census = counted.await.map_err(|error| {
@@ -153,7 +161,7 @@ impl Guard {
     }
 
     /// Returns why a failed step says nothing about the cluster: a drain has waited only for other people's jobs.
-    pub(crate) async fn excuse(&self, scene: &Scene<'_>, step: &Step) -> Option<String> {
+    pub(crate) async fn excuse(&self, scene: &StepContext<'_>, step: &Step) -> Option<String> {
         if !matches!(
             step,
             Step::Expect {
@@ -170,7 +178,7 @@ impl Guard {
             }
         }
         let agents = scene.untouched();
-        let census = agents.ask(|api| async move { Census::of_jobs(&api, false).await });
+        let census = agents.ask(|api| async move { ExistingJobs::of_jobs(&api, false).await });
         let mut left = census.await.ok()?.jobs;
         left.retain(|_, job| !job.is_system() && !job.nodes().is_disjoint(&drained));
         if left.is_empty() || left.keys().any(self.own_jobs()) {

@@ -17,24 +17,24 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
 pub(crate) use self::changes::versions;
-pub use self::changes::{Changes, marked_nodes};
-pub use self::existing_jobs::{Census, CountedJob, listed};
+pub use self::changes::{ChangesToUndo, marked_nodes};
+pub use self::existing_jobs::{CountedJob, ExistingJobs, listed};
 pub use self::health::ClusterHealth;
-pub(crate) use self::jobs::Ownership;
-pub use self::lease::{LEASE, Lease, LeaseError, Purpose};
+pub(crate) use self::jobs::JobOwnership;
+pub use self::lease::{LEASE, Lease, LeaseError, LeasePurpose};
 use self::limits::refusal;
-pub use self::limits::{Limits, Shown};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::finding::Finding;
+pub use self::limits::{DryRunLimits, DryRunPlan};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFinding;
 
 use self::others::Others;
 pub use crate::job::JobName;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 
 use crate::mutex::lock;
 use crate::probe::look::answer;
-use crate::step::{Scene, Step, StepError};
+use crate::step::{Step, StepContext, StepError};
 use crate::workload::Workload;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
@@ -48,7 +48,7 @@ const RESTORED_WITHIN: Duration = Duration::from_secs(180);
 struct State {
     others: Others,
     /// The other jobs before the last fault.
-    counted: Census,
+    counted: ExistingJobs,
     /// The IDs of the jobs that steps have changed, e.g. with `call`.
     written: BTreeSet<String>,
     /// What other jobs have lost beyond the announced.
@@ -61,16 +61,16 @@ struct State {
 }
 
 /// Guards one run.
-pub struct Guard {
+pub struct LiveRunGuard {
     pub(crate) lease: Arc<Lease>,
-    pub(crate) limits: Limits,
-    before: Census,
+    pub(crate) limits: DryRunLimits,
+    before: ExistingJobs,
     state: Mutex<State>,
 }
 
-impl Guard {
+impl LiveRunGuard {
     /// `before` has only the jobs of others.
-    pub fn new(lease: Arc<Lease>, before: Census, limits: Limits) -> Arc<Self> {
+    pub fn new(lease: Arc<Lease>, before: ExistingJobs, limits: DryRunLimits) -> Arc<Self> {
         let state = Mutex::new(State {
             others: Others::of(&before),
             counted: before.clone(),
@@ -93,15 +93,16 @@ impl Guard {
         self.state().foreign.iter().cloned().collect()
     }
 
-    /// Watches the other jobs until [`Guard::wait_until_restored`].
-    pub(crate) fn watch(self: &Arc<Self>, scene: &Scene<'_>) {
+    /// Watches the other jobs until [`LiveRunGuard::wait_until_restored`].
+    pub(crate) fn watch(self: &Arc<Self>, scene: &StepContext<'_>) {
         let (guard, agents) = (Arc::downgrade(self), scene.everywhere());
         let (ledger, recorder) = (scene.ledger.clone(), scene.recorder.clone());
         self.state().watch.spawn(async move {
             while let Some(guard) = guard.upgrade() {
                 let (began, faulty) = (Instant::now(), ledger.touched());
                 let servers = agents.without(&faulty);
-                let census = servers.ask(|api| async move { Census::of_jobs(&api, false).await });
+                let census =
+                    servers.ask(|api| async move { ExistingJobs::of_jobs(&api, false).await });
                 match census.await {
                     Ok(census) => {
                         guard.take_in(&census, &ledger.ever_touched(), recorder.elapsed())
@@ -117,14 +118,14 @@ impl Guard {
         });
     }
 
-    fn take_in(&self, census: &Census, hit: &BTreeSet<AgentName>, at: Duration) {
+    fn take_in(&self, census: &ExistingJobs, hit: &BTreeSet<AgentName>, at: Duration) {
         let mut state = self.state();
         let harm = state.others.update(census, hit, at);
         state.harm = state.harm.take().or(harm);
     }
 
     /// Takes in that no server has answered while these agents had faults.
-    fn miss(&self, agents: &Directory, faulty: &BTreeSet<AgentName>, at: Duration) {
+    fn miss(&self, agents: &AgentDirectory, faulty: &BTreeSet<AgentName>, at: Duration) {
         let is_explained = agents
             .servers()
             .any(|server| faulty.contains(&server.info.name));
@@ -148,7 +149,7 @@ impl Guard {
 
     pub(crate) async fn before_step(
         &self,
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         step: &Step,
     ) -> Result<(), StepError> {
         match step {
@@ -165,7 +166,7 @@ impl Guard {
         Ok(())
     }
 
-    pub(crate) async fn after_step(&self, scene: &Scene<'_>, step: &Step) {
+    pub(crate) async fn after_step(&self, scene: &StepContext<'_>, step: &Step) {
         for id in self.written_by(step) {
             self.after_write(&scene.untouched(), &id).await;
         }
@@ -176,7 +177,7 @@ impl Guard {
         }
     }
 
-    async fn check_health(&self, scene: &Scene<'_>) -> Result<(), StepError> {
+    async fn check_health(&self, scene: &StepContext<'_>) -> Result<(), StepError> {
         let healthy = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "health", || {
             self.look_at_health(scene)
         })
@@ -193,16 +194,19 @@ impl Guard {
     }
 
     /// Checks everything that the run's own faults do not explain.
-    async fn look_at_health(&self, scene: &Scene<'_>) -> Look<()> {
+    async fn look_at_health(&self, scene: &StepContext<'_>) -> PollOutcome<()> {
         let hit = scene.ledger.ever_touched();
         let agents = scene.agents.without(&scene.ledger.touched());
         for server in agents.servers() {
             if let Err(error) = server.api.stale().timeout(5 * INTERVAL).leader().await {
-                return Look::NotYet(format!("`{}` does not respond ({error})", server.info.name));
+                return PollOutcome::NotYet(format!(
+                    "`{}` does not respond ({error})",
+                    server.info.name
+                ));
             }
         }
         if agents.servers().next().is_none() {
-            return Look::Done(());
+            return PollOutcome::Done(());
         }
         let nodes = agents.read_or_stale(RESPONSE_WITHIN, |api| async move { api.nodes().await });
         let mut excused = self.limits.old_nodes.clone();
@@ -212,7 +216,7 @@ impl Guard {
             if node.scheduling_eligibility != "eligible"
                 && !self.lease.changes().nodes.contains_key(&agent)
             {
-                return Look::NotYet(format!("the node of `{agent}` is {state}"));
+                return PollOutcome::NotYet(format!("the node of `{agent}` is {state}"));
             }
             if hit.contains(&agent) {
                 excused.insert(node.id);
@@ -231,26 +235,26 @@ impl Guard {
         });
         let problems = answer!(health.await).problems(&excused);
         if !problems.is_empty() {
-            return Look::NotYet(listed(problems));
+            return PollOutcome::NotYet(listed(problems));
         }
         // This computer may have been asleep for longer than a lease lasts.
         if !has_hit_server && let Err(error) = self.lease.renew().await {
-            return Look::NotYet(error.to_string());
+            return PollOutcome::NotYet(error.to_string());
         }
-        Look::Done(())
+        PollOutcome::Done(())
     }
 
     /// Waits until the servers, the nodes and the other jobs are as before. Returns what still differs.
-    pub(crate) async fn wait_until_restored(&self, scene: &Scene<'_>) -> Option<String> {
+    pub(crate) async fn wait_until_restored(&self, scene: &StepContext<'_>) -> Option<String> {
         self.state().watch.abort_all();
         let agents = scene.untouched();
         let restored = poll::eventually(RESTORED_WITHIN, INTERVAL, "restored", || async {
             match self.compare(scene, &agents).await {
                 // Waiting does not end a fault that could not be healed, or a colleague's drain.
-                Look::NotYet(seen) | Look::Silent(seen)
+                PollOutcome::NotYet(seen) | PollOutcome::Silent(seen)
                     if !scene.ledger.active().is_empty() || !self.left_to_others().is_empty() =>
                 {
-                    Look::Never(seen)
+                    PollOutcome::Never(seen)
                 }
                 look => look,
             }
@@ -261,9 +265,9 @@ impl Guard {
             .map(|error| error.last_seen().to_owned())
     }
 
-    async fn compare(&self, scene: &Scene<'_>, agents: &Directory) -> Look<()> {
+    async fn compare(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<()> {
         answer!(self.reopen_nodes(agents, &scene.ledger.touched()).await);
-        let now = agents.ask(|api| async move { Census::whole(&api).await });
+        let now = agents.ask(|api| async move { ExistingJobs::whole(&api).await });
         let now = answer!(now.await);
         let (mut differences, hit) = (Vec::new(), scene.ledger.ever_touched());
         if now.voters < self.before.voters {
@@ -281,15 +285,15 @@ impl Guard {
         self.take_in(&now, &hit, scene.recorder.elapsed());
         differences.extend(self.state().others.differences());
         match (differences.is_empty(), hit.is_empty()) {
-            (true, _) => Look::Done(()),
+            (true, _) => PollOutcome::Done(()),
             // There is nothing to recover from.
-            (_, true) => Look::Never(listed(differences)),
-            _ => Look::NotYet(listed(differences)),
+            (_, true) => PollOutcome::Never(listed(differences)),
+            _ => PollOutcome::NotYet(listed(differences)),
         }
     }
 
     /// Says what has happened to the other jobs.
-    pub(crate) fn other_jobs(&self) -> Vec<Finding> {
+    pub(crate) fn other_jobs(&self) -> Vec<RunFinding> {
         self.state().others.findings()
     }
 

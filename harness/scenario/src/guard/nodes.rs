@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollError, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 
 use super::changes::{OwnNode, is_eligible};
-use super::{Guard, INTERVAL, RESPONSE_WITHIN};
+use super::{INTERVAL, LiveRunGuard, RESPONSE_WITHIN};
 use crate::fault::{AnyFault, Fault};
 
 /// An undo needs a leader, too, and waits as long for one.
 const LEADER_WITHIN: Duration = Duration::from_secs(60);
 
-impl Guard {
+impl LiveRunGuard {
     /// Records the nodes that a fault may make ineligible.
     pub(crate) async fn add_nodes(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         fault: AnyFault,
         hit: &[AgentName],
     ) -> Result<(), ApiError> {
@@ -56,15 +56,15 @@ impl Guard {
     /// Returns whether somebody else has healed or drained a node since the run's fault.
     pub(crate) async fn is_node_theirs(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         agent: &AgentName,
     ) -> Result<bool, PollError> {
         let what = "a server says whether the fault is still this run's";
         let is_taken_over = poll::eventually(LEADER_WITHIN, INTERVAL / 4, what, || async {
             match self.lease.is_taken_over().await {
-                Ok(answer) => Look::Done(answer),
+                Ok(answer) => PollOutcome::Done(answer),
                 // A server that has just started cannot decrypt variables yet.
-                Err(error) => Look::NotYet(error.to_string()),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             }
         });
         if is_taken_over.await? {
@@ -80,9 +80,9 @@ impl Guard {
                 .ask(|api| async move { api.node(&own.id).await })
                 .await
             {
-                Ok(node) => Look::Done(!own.is_ours(&node)),
-                Err(error) if error.status() == Some(404) => Look::Done(false),
-                Err(error) => Look::failed(&error),
+                Ok(node) => PollOutcome::Done(!own.is_ours(&node)),
+                Err(error) if error.status() == Some(404) => PollOutcome::Done(false),
+                Err(error) => PollOutcome::failed(&error),
             }
         })
         .await
@@ -91,7 +91,7 @@ impl Guard {
     /// Makes the recorded nodes eligible, except those that `still_have_faults`. Returns those that were not.
     pub async fn reopen_nodes(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         still_have_faults: &BTreeSet<AgentName>,
     ) -> Result<Vec<AgentName>, ApiError> {
         let mut reopened = Vec::new();
@@ -124,7 +124,7 @@ impl Guard {
     /// Records what the stop of an agent has done to its node. Any later drain is somebody else's.
     async fn record_stop(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         agent: &AgentName,
         own: &OwnNode,
     ) -> Result<(), ApiError> {

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::AgentName;
 
-use super::existing_jobs::{Census, CountedJob, listed};
+use super::existing_jobs::{CountedJob, ExistingJobs, listed};
 use crate::job::JobName;
 use crate::plural::counted;
 
@@ -111,13 +111,13 @@ pub(super) struct Others {
 }
 
 impl Others {
-    pub(super) fn of(census: &Census) -> Self {
+    pub(super) fn of(census: &ExistingJobs) -> Self {
         let mut others = Self::default();
         others.add_new(census);
         others
     }
 
-    pub(super) fn add_new(&mut self, census: &Census) {
+    pub(super) fn add_new(&mut self, census: &ExistingJobs) {
         for (name, job) in &census.jobs {
             let excuse = if job.is_being_deployed {
                 Some("it was being deployed")
@@ -154,7 +154,7 @@ impl Others {
     /// Takes in what runs `at` this time of the run. Returns the harm outside of the nodes that it has `hit`.
     pub(super) fn update(
         &mut self,
-        census: &Census,
+        census: &ExistingJobs,
         hit: &BTreeSet<AgentName>,
         at: Duration,
     ) -> Option<String> {
@@ -200,7 +200,7 @@ impl Others {
         differences
     }
 
-    pub(super) fn findings(&self) -> Vec<Finding> {
+    pub(super) fn findings(&self) -> Vec<RunFinding> {
         let hurt = self
             .jobs
             .values()
@@ -221,7 +221,7 @@ impl Others {
         }
         texts
             .into_iter()
-            .map(|text| Kind::OtherJobs.with(text))
+            .map(|text| RunFindingKind::OtherJobs.with(text))
             .collect()
     }
 }
@@ -231,7 +231,7 @@ mod tests {
     use super::*;
 
     /// Returns a census with one job, whose allocations run on these nodes.
-    fn census(kind: &str, index: u64, nodes: &[&str]) -> Census {
+    fn census(kind: &str, index: u64, nodes: &[&str]) -> ExistingJobs {
         let mut counted = CountedJob::default();
         (counted.job.job_type, counted.job.job_modify_index) = (kind.to_owned(), index);
         for node in nodes {
@@ -248,9 +248,9 @@ mod tests {
             namespace: "team".to_owned(),
             id: "db".to_owned(),
         };
-        Census {
+        ExistingJobs {
             jobs: [(name, counted)].into(),
-            ..Census::default()
+            ..ExistingJobs::default()
         }
     }
 

@@ -6,15 +6,15 @@ use rand::{Rng as _, SeedableRng as _};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentState, Target as _};
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 
 use super::*;
 use crate::fake::{self, Defects, FakeTarget, Live};
 use crate::fault::Fault;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::step::inputs::StepInputs;
-use crate::step::{Ledger, StepPosition, heal_all};
+use crate::step::{ActiveFaults, StepPosition, heal_all};
 
 struct Cluster {
     target: FakeTarget,
@@ -37,26 +37,31 @@ impl Cluster {
         edit(fake::lock(&self.target.cluster).live.as_mut().unwrap())
     }
 
-    async fn lease(&self, who: &str, purpose: Purpose) -> Result<Arc<Lease>, LeaseError> {
-        Lease::take(&self.api, &Directory::of(&self.target), who, purpose).await
+    async fn lease(&self, who: &str, purpose: LeasePurpose) -> Result<Arc<Lease>, LeaseError> {
+        Lease::take(&self.api, &AgentDirectory::of(&self.target), who, purpose).await
     }
 
-    async fn begin_run(&self, limits: Limits, seed: u64) -> Scene<'_> {
-        let lease = self.lease("a run", Purpose::Run).await.unwrap();
+    async fn begin_run(&self, limits: DryRunLimits, seed: u64) -> StepContext<'_> {
+        let lease = self.lease("a run", LeasePurpose::Run).await.unwrap();
         let file = self.folder.path().join("changes.json");
-        lease.continue_with(Changes::new("abc", "default"), file);
-        let before = Census::take(&self.api).await.unwrap();
-        let mut scene = Scene::new(&self.target, Recorder::new(None), Ledger::default(), seed);
+        lease.continue_with(ChangesToUndo::new("abc", "default"), file);
+        let before = ExistingJobs::take(&self.api).await.unwrap();
+        let mut scene = StepContext::new(
+            &self.target,
+            TimelineRecorder::new(None),
+            ActiveFaults::default(),
+            seed,
+        );
         scene.inputs = Arc::new(StepInputs {
-            guard: Some(Guard::new(lease, before, limits)),
+            guard: Some(LiveRunGuard::new(lease, before, limits)),
             ..StepInputs::default()
         });
         scene
     }
 
     /// Returns what a plan allows: for a named scenario all jobs that are there, and otherwise only free nodes.
-    fn plan(&self, is_named: bool) -> Limits {
-        let mut limits = Limits::default();
+    fn plan(&self, is_named: bool) -> DryRunLimits {
+        let mut limits = DryRunLimits::default();
         for (id, node) in self.with(|live| live.team.clone()) {
             if is_named {
                 let namespace = "team".to_owned();
@@ -70,7 +75,7 @@ impl Cluster {
 
     /// Tries to kill a client, and returns the one that was hit. It does not wait until the guard gives up on an
     /// unhealthy cluster, but only until that has looked again and again.
-    async fn kill_any_client(&self, scene: &Scene<'_>) -> Option<AgentName> {
+    async fn kill_any_client(&self, scene: &StepContext<'_>) -> Option<AgentName> {
         let (calls, enough) = (
             self.target.calls().len(),
             self.with(|live| live.node_lists) + 5,
@@ -81,7 +86,7 @@ impl Cluster {
             }
         };
         tokio::select! {
-            _ = inject(scene, Fault::Kill, Pick::Any(Role::Client)) => {}
+            _ = inject(scene, Fault::Kill, AgentSelector::Any(Role::Client)) => {}
             () = keeps_looking => {}
         }
         let call = self.target.calls().get(calls)?.clone();
@@ -89,9 +94,9 @@ impl Cluster {
     }
 
     /// Returns a run that has drained `client-1`, and whose lease a colleague has removed since.
-    async fn stopped_run(&self) -> Scene<'_> {
+    async fn stopped_run(&self) -> StepContext<'_> {
         let scene = self.begin_run(self.plan(true), 1).await;
-        inject(&scene, Fault::Drain, Pick::Named(vec![client(1)]))
+        inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)]))
             .await
             .unwrap();
         self.with(|live| live.variables.remove(LEASE)).unwrap();
@@ -103,13 +108,17 @@ fn client(number: u16) -> AgentName {
     AgentName::new(Role::Client, number)
 }
 
-async fn inject(scene: &Scene<'_>, fault: Fault, on: Pick) -> Result<String, StepError> {
+async fn inject(
+    scene: &StepContext<'_>,
+    fault: Fault,
+    on: AgentSelector,
+) -> Result<String, StepError> {
     let step = Step::Inject { fault, on };
     step.play(scene, StepPosition::new(1, 1)).await
 }
 
 /// Undoes what is left in the lease, and gives it back.
-async fn end(guard: &Guard, agents: &Directory) {
+async fn end(guard: &LiveRunGuard, agents: &AgentDirectory) {
     guard.reopen_nodes(agents, &BTreeSet::new()).await.unwrap();
     guard.lease.release().await.unwrap();
 }
@@ -127,14 +136,14 @@ async fn a_run_that_is_stopped_undoes_its_own_drain_and_leaves_no_variable() {
 async fn heal_finds_a_drain_without_the_lease_and_the_run_does_not_undo_it_again() {
     let cluster = Cluster::start().await;
     let asleep = cluster.stopped_run().await;
-    let next = cluster.lease("the next run", Purpose::Run).await;
+    let next = cluster.lease("the next run", LeasePurpose::Run).await;
     assert!(matches!(next, Err(LeaseError::Leftovers(_))));
-    let copy = Changes::read(&cluster.folder.path().join("changes.json"));
+    let copy = ChangesToUndo::read(&cluster.folder.path().join("changes.json"));
     assert!(copy.unwrap().unwrap().is_in_nomad);
 
-    let lease = cluster.lease("heal", Purpose::Heal).await.unwrap();
+    let lease = cluster.lease("heal", LeasePurpose::Heal).await.unwrap();
     end(
-        &Guard::new(lease, Census::default(), Limits::default()),
+        &LiveRunGuard::new(lease, ExistingJobs::default(), DryRunLimits::default()),
         &asleep.agents,
     )
     .await;
@@ -154,7 +163,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
         cluster.with(|live| live.team.insert(format!("old-{number}"), node));
     }
     let (is_named, was_skipped) = (rng.random(), rng.random_ratio(1, 8));
-    let shown = Shown::new(&cluster.plan(is_named), was_skipped);
+    let shown = DryRunPlan::new(&cluster.plan(is_named), was_skipped);
     let (mut late, mut is_healthy) = (BTreeSet::new(), true);
     // Between the dry run and `--yes`, a job may end, and another one may start.
     if rng.random() {
@@ -224,7 +233,7 @@ async fn a_job_that_started_after_the_plan_is_named_and_followed() {
     let cluster = Cluster::start().await;
     let scene = cluster.begin_run(cluster.plan(true), 1).await;
     cluster.with(|live| live.team.insert("db".to_owned(), client(1)));
-    let refused = inject(&scene, Fault::Drain, Pick::Named(vec![client(1)])).await;
+    let refused = inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)])).await;
     let why = refused.unwrap_err().to_string();
     assert!(
         why.ends_with("on client-1: `db` (namespace `team`)"),
@@ -251,7 +260,7 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
         let cluster = Cluster::start().await;
         cluster.with(|live| live.team.insert("db".to_owned(), client(node)));
         let scene = cluster.begin_run(cluster.plan(true), 1).await;
-        inject(&scene, Fault::Drain, Pick::Named(vec![client(1)]))
+        inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)]))
             .await
             .unwrap();
         let never = Step::Expect {
@@ -272,8 +281,8 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
 async fn a_lease_that_looks_expired_is_not_taken_while_it_is_renewed() {
     // By the clock of the fake cluster, each variable was written in 1970.
     let cluster = Cluster::start().await;
-    let first = cluster.lease("a run", Purpose::Run).await.unwrap();
-    let second = cluster.lease("another run", Purpose::Run).await;
+    let first = cluster.lease("a run", LeasePurpose::Run).await.unwrap();
+    let second = cluster.lease("another run", LeasePurpose::Run).await;
     assert!(matches!(second, Err(LeaseError::Held(_))));
     first.release().await.unwrap();
 }

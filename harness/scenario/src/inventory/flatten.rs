@@ -1,7 +1,7 @@
 //! Turns responses into dotted keys, without secrets.
 
 use rehearse_nomad::agent_config;
-use rehearse_nomad::setting::Path;
+use rehearse_nomad::setting::SettingPath;
 use serde_json::{Value, json};
 
 use super::Settings;
@@ -40,7 +40,7 @@ pub(crate) fn of_machine(mut config: Value, mut node: Value) -> Settings {
 pub(crate) fn flatten(parts: &Value) -> Settings {
     let mut settings = Settings::new();
     for (name, part) in parts.as_object().into_iter().flatten() {
-        add(name.clone(), &Path::parse(name), part, &mut settings);
+        add(name.clone(), &SettingPath::parse(name), part, &mut settings);
     }
     settings
 }
@@ -50,7 +50,7 @@ fn is_unset(value: &Value) -> bool {
 }
 
 /// `key` has the API's names, under which an inventory stores the setting.
-fn add(key: String, path: &Path, value: &Value, settings: &mut Settings) {
+fn add(key: String, path: &SettingPath, value: &Value, settings: &mut Settings) {
     if is_unset(value) || !path.is_stored() {
         return;
     }
@@ -79,7 +79,13 @@ fn add(key: String, path: &Path, value: &Value, settings: &mut Settings) {
     }
 }
 
-fn add_part(parent_key: &str, parent: &Path, name: &str, value: &Value, settings: &mut Settings) {
+fn add_part(
+    parent_key: &str,
+    parent: &SettingPath,
+    name: &str,
+    value: &Value,
+    settings: &mut Settings,
+) {
     let key = format!("{parent_key}.{name}");
     // A plugin's block says nothing by itself: its driver and its settings do.
     if parent.has_labels() && !key.starts_with("agent.") {

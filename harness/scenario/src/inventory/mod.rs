@@ -10,14 +10,14 @@ mod target;
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::readable::Outline;
+use rehearse_nomad::readable::ClusterOutline;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::summary::Summary;
-use rehearse_nomad::finding::Kind;
+pub use self::summary::InventorySummary;
+use rehearse_nomad::finding::RunFindingKind;
 
-use crate::report::inventory::Details;
+use crate::report::inventory::InventoryDetails;
 use crate::report::{AgentReport, Configuration, FullReport};
 
 /// The file in which an inventory is stored, as a report without steps.
@@ -30,10 +30,10 @@ pub(crate) type Settings = BTreeMap<String, Value>;
 
 #[derive(Clone)]
 pub struct Inventory {
-    pub(crate) outline: Outline,
+    pub(crate) outline: ClusterOutline,
     pub(crate) configuration: Configuration,
     /// `None` for simulated agents.
-    pub(crate) details: Option<Details>,
+    pub(crate) details: Option<InventoryDetails>,
 }
 
 impl Inventory {
@@ -47,12 +47,12 @@ impl Inventory {
         });
         report.agents = agents.collect();
         let mut findings = self.outline.findings;
-        if report.all(Kind::Original).next().is_some() {
-            findings.retain(|finding| finding.kind != Kind::Original);
+        if report.all(RunFindingKind::Original).next().is_some() {
+            findings.retain(|finding| finding.kind != RunFindingKind::Original);
         }
         report
             .findings
-            .retain(|finding| finding.kind != Kind::Machine);
+            .retain(|finding| finding.kind != RunFindingKind::Machine);
         report.findings.append(&mut findings);
         report.configuration = Some(self.configuration);
         report.inventory = self.details;

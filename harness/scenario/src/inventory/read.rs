@@ -5,7 +5,7 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::agent_config;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ReadOnlyApi, segment};
-use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, Readable};
+use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::target::Target;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
 use super::{Inventory, Settings};
-use crate::report::inventory::Details;
+use crate::report::inventory::InventoryDetails;
 use crate::report::{Answer, Configuration};
 
 /// Something that is stored in Raft.
@@ -59,7 +59,7 @@ impl Inventory {
     }
 
     /// What does not respond is recorded as not read.
-    pub async fn read(cluster: &dyn Readable) -> Self {
+    pub async fn read(cluster: &dyn ReadOnlyCluster) -> Self {
         let outline = cluster.outline().clone();
         let servers = &Semaphore::new(ReadOnlyApi::AT_ONCE);
         let mut answers: Vec<_> = stream::iter(0..outline.agents.len())
@@ -71,7 +71,7 @@ impl Inventory {
         let (known, rest) = answers.into_iter().map(|(_, answers)| answers).unzip();
         let mut details = None;
         if !outline.engine.simulated {
-            details = Some(Details {
+            details = Some(InventoryDetails {
                 machines: by_agent(&outline.agents, rest),
                 down: outline.down.clone(),
                 ..read_parts(cluster).await
@@ -93,8 +93,12 @@ fn by_agent(agents: &[ListedAgent], answers: Vec<Answer>) -> Configuration {
     Configuration::of(named.collect())
 }
 
-/// Returns an agent's settings for [`Inventory::configuration`], and those for [`Details::machines`].
-async fn read_agent(cluster: &dyn Readable, index: usize, servers: &Semaphore) -> (Answer, Answer) {
+/// Returns an agent's settings for [`Inventory::configuration`], and those for [`InventoryDetails::machines`].
+async fn read_agent(
+    cluster: &dyn ReadOnlyCluster,
+    index: usize,
+    servers: &Semaphore,
+) -> (Answer, Answer) {
     let own = cluster.agent_self(index).await;
     let known = known_keys(&own);
     if cluster.outline().engine.simulated {
@@ -119,7 +123,7 @@ fn known_keys(response: &Result<Value, String>) -> Answer {
     Ok((parsed.settings, parsed.inert))
 }
 
-async fn read_node(cluster: &dyn Readable, agent: &ListedAgent) -> Result<Value, String> {
+async fn read_node(cluster: &dyn ReadOnlyCluster, agent: &ListedAgent) -> Result<Value, String> {
     let path = match &agent.node {
         NodeId::Absent => return Ok(Value::Null),
         NodeId::Unknown(why) => return Err(why.clone()),
@@ -132,8 +136,8 @@ async fn read_node(cluster: &dyn Readable, agent: &ListedAgent) -> Result<Value,
     }
 }
 
-async fn read_parts(cluster: &dyn Readable) -> Details {
-    let mut details = Details::default();
+async fn read_parts(cluster: &dyn ReadOnlyCluster) -> InventoryDetails {
+    let mut details = InventoryDetails::default();
     let responses = join_all(PARTS.map(|part| read_part(cluster, part))).await;
     for (part, response) in PARTS.iter().zip(responses) {
         match response {
@@ -144,7 +148,7 @@ async fn read_parts(cluster: &dyn Readable) -> Details {
     details
 }
 
-async fn read_part(cluster: &dyn Readable, part: Part) -> Result<Settings, String> {
+async fn read_part(cluster: &dyn ReadOnlyCluster, part: Part) -> Result<Settings, String> {
     let name = part.name;
     let response = match cluster.get(None, part.path).await {
         // Before 1.6, there are no node pools.

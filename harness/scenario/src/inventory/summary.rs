@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use rehearse_nomad::finding::{Kind, Subject};
+use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
@@ -15,7 +15,7 @@ use crate::report::FullReport;
 const SHOWN_MAX: usize = 10;
 
 #[derive(Serialize)]
-pub struct Summary {
+pub struct InventorySummary {
     cluster: String,
     engine: EngineInfo,
     servers: usize,
@@ -38,7 +38,7 @@ struct Gap {
     why: String,
 }
 
-impl Summary {
+impl InventorySummary {
     pub(crate) fn of(report: &FullReport, file: &Path) -> Self {
         let down = report.inventory.iter().flat_map(|details| &details.down);
         Self {
@@ -92,8 +92,12 @@ impl Gap {
 
 fn gaps(report: &FullReport) -> Vec<Gap> {
     let mut names = BTreeMap::new();
-    for finding in report.all(Kind::Machine) {
-        if let [Subject::Machine(agent), Subject::Machine(name), ..] = &finding.subjects[..]
+    for finding in report.all(RunFindingKind::Machine) {
+        if let [
+            RunFindingSubject::Machine(agent),
+            RunFindingSubject::Machine(name),
+            ..,
+        ] = &finding.subjects[..]
             && agent != name
         {
             names.insert(agent.as_str(), name.clone());

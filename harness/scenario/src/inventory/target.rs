@@ -7,9 +7,9 @@ use async_trait::async_trait;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::types::NodeStub;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::readable::{ListedAgent, NodeId, Outline, Readable};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::readable::{ClusterOutline, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_nomad::token_wait::TokenWait;
@@ -19,20 +19,22 @@ use serde_json::Value;
 const RESPONSE_WITHIN: Duration = Duration::from_secs(5);
 
 pub(super) struct ReadableTarget {
-    outline: Outline,
+    outline: ClusterOutline,
     /// In the order of the outline's agents.
     apis: Vec<Api>,
-    regions: BTreeMap<Option<String>, Directory>,
+    regions: BTreeMap<Option<String>, AgentDirectory>,
     timeout: Duration,
 }
 
 impl ReadableTarget {
     pub(super) async fn list(target: &dyn Target) -> Self {
         let mut findings = target.findings();
-        findings.retain(|finding| [Kind::Machine, Kind::Original].contains(&finding.kind));
-        let regions = Directory::of(target).by_region().into_iter();
+        findings.retain(|finding| {
+            [RunFindingKind::Machine, RunFindingKind::Original].contains(&finding.kind)
+        });
+        let regions = AgentDirectory::of(target).by_region().into_iter();
         let mut cluster = Self {
-            outline: Outline {
+            outline: ClusterOutline {
                 name: target.name().to_owned(),
                 engine: target.engine().clone(),
                 agents: Vec::new(),
@@ -116,8 +118,8 @@ async fn agent_self(api: &Api) -> Result<Value, String> {
 }
 
 #[async_trait]
-impl Readable for ReadableTarget {
-    fn outline(&self) -> &Outline {
+impl ReadOnlyCluster for ReadableTarget {
+    fn outline(&self) -> &ClusterOutline {
         &self.outline
     }
 

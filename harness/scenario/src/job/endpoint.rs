@@ -6,19 +6,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::OwnService;
-use super::request::{Question, Request};
+use super::request::{HttpCheck, PortCheck};
 use crate::job::adapt::is_stand_in;
 use crate::job::adapt::json::{list, network_ports, strings, text};
 
 /// A port of a group, with its service if it has one.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Endpoint {
+pub struct ServiceEndpoint {
     pub(crate) service: OwnService,
     /// Empty for all groups that have the port.
     pub(crate) group: String,
     /// The label of the port that its check asks.
     pub(crate) check_port: String,
-    pub(crate) check: Question,
+    pub(crate) check: PortCheck,
     /// Whether the port has a fixed number. Its users then need no catalog of services to find it.
     pub(crate) is_static: bool,
     /// Whether nothing says that the port accepts TCP: it may be for UDP, or its service may only carry tags.
@@ -26,14 +26,14 @@ pub struct Endpoint {
     pub(crate) is_optional: bool,
 }
 
-impl Endpoint {
+impl ServiceEndpoint {
     pub(crate) fn of_service(service: &OwnService) -> Self {
-        let request = service.path.as_deref().map(Request::get);
+        let request = service.path.as_deref().map(HttpCheck::get);
         Self {
             service: service.clone(),
             group: String::new(),
             check_port: service.port.clone(),
-            check: request.map_or(Question::Open, Question::Http),
+            check: request.map_or(PortCheck::Open, PortCheck::Http),
             is_static: false,
             is_optional: false,
         }
@@ -59,7 +59,7 @@ impl Endpoint {
 }
 
 /// Returns the services of a job, and the ports that no service uses.
-pub(crate) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
+pub(crate) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<ServiceEndpoint> {
     let groups = list(job, "TaskGroups").iter();
     let groups = groups.filter(|group| super::count(group) > 0);
     groups
@@ -67,7 +67,7 @@ pub(crate) fn of_job(job: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
         .collect()
 }
 
-fn of_group(job: &str, group: &Value, stand_ins: &[String]) -> Vec<Endpoint> {
+fn of_group(job: &str, group: &Value, stand_ins: &[String]) -> Vec<ServiceEndpoint> {
     let name = text(group, "Name");
     let mut tasks = Vec::new();
     for task in list(group, "Tasks") {
@@ -100,7 +100,7 @@ fn of_service_block(
     group: &Value,
     service: &Value,
     is_replaced: bool,
-) -> Option<Endpoint> {
+) -> Option<ServiceEndpoint> {
     let label = text(service, "PortLabel");
     find_port(group, label)?;
     let mut endpoint = of_port(job, group, label, is_replaced);
@@ -110,7 +110,7 @@ fn of_service_block(
     let check = http_check.or(checks.iter().find(|check| check["Type"] != "script"));
     endpoint.is_optional = check.is_none();
     if !is_replaced && let Some(check) = check {
-        endpoint.check = request_of(check).map_or(Question::Open, Question::Http);
+        endpoint.check = request_of(check).map_or(PortCheck::Open, PortCheck::Http);
         let label = text(check, "PortLabel");
         if find_port(group, label).is_some() {
             label.clone_into(&mut endpoint.check_port);
@@ -119,8 +119,8 @@ fn of_service_block(
     Some(endpoint)
 }
 
-fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> Endpoint {
-    Endpoint {
+fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> ServiceEndpoint {
+    ServiceEndpoint {
         service: OwnService {
             name: label.to_owned(),
             job: job.to_owned(),
@@ -130,9 +130,9 @@ fn of_port(job: &str, group: &Value, label: &str, is_replaced: bool) -> Endpoint
         group: text(group, "Name").to_owned(),
         check_port: label.to_owned(),
         check: if is_replaced {
-            Question::Sample
+            PortCheck::Sample
         } else {
-            Question::Open
+            PortCheck::Open
         },
         is_static: static_number(group, label).is_some(),
         is_optional: true,
@@ -156,13 +156,13 @@ fn is_same_port(group: &Value, label: &str, other: &str) -> bool {
 }
 
 /// Returns the request of an HTTP check. One with HTTPS is registered as a TCP check, but keeps its request.
-pub(crate) fn request_of(check: &Value) -> Option<Request> {
+pub(crate) fn request_of(check: &Value) -> Option<HttpCheck> {
     let tls = text(check, "Protocol").eq_ignore_ascii_case("https");
     if !tls && !text(check, "Type").eq_ignore_ascii_case("http") {
         return None;
     }
     let path = text(check, "Path").trim_start_matches('/');
-    let mut request = Request::get(&format!("/{path}"));
+    let mut request = HttpCheck::get(&format!("/{path}"));
     request.tls = tls;
     if !text(check, "Method").is_empty() {
         request.method = text(check, "Method").to_uppercase();

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
-use rehearse_nomad::finding::Place;
+use rehearse_nomad::finding::FileLocation;
 use serde::{Deserialize, Serialize};
 
-use super::adapt::{JobFile, Outline, Replaced, Substitute};
+use super::adapt::{JobSourceMap, ParsedJobFile, ReplacedSettings, Substitute};
 
 /// A setting of a group. Some belong to a task or a service, whose name they have.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Setting {
+pub(crate) enum GroupSetting {
     Count,
     ShutdownDelay,
     EphemeralDisk,
@@ -30,17 +30,17 @@ pub(crate) enum Setting {
 
 /// The places of a job's settings, such as `web.nomad.hcl:5`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Lines {
+pub struct JobSettingLocations {
     file: String,
     groups: BTreeMap<String, GroupLines>,
     #[serde(default)]
-    pub outline: Outline,
+    pub outline: JobSourceMap,
     /// What its tasks get in place of the real thing.
     #[serde(default)]
     pub substitutes: Vec<Substitute>,
     /// The settings that do not run as they are written.
     #[serde(skip)]
-    pub replaced: Vec<Replaced>,
+    pub replaced: Vec<ReplacedSettings>,
     /// The file and its variables, as `nomad job run` sends them beside the job. They may contain secrets.
     #[serde(skip)]
     pub submission: serde_json::Value,
@@ -50,11 +50,11 @@ pub struct Lines {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct GroupLines {
     place: String,
-    settings: Vec<(Setting, String)>,
+    settings: Vec<(GroupSetting, String)>,
 }
 
 impl GroupLines {
-    fn of(&self, wanted: &Setting) -> Option<&str> {
+    fn of(&self, wanted: &GroupSetting) -> Option<&str> {
         let (_, place) = self
             .settings
             .iter()
@@ -63,12 +63,12 @@ impl GroupLines {
     }
 }
 
-impl Lines {
+impl JobSettingLocations {
     /// Reads a job's file. `place` returns the place of a line, which starts at 1.
     #[must_use]
-    pub fn read(file: &str, content: &JobFile, place: &dyn Fn(usize) -> String) -> Self {
+    pub fn read(file: &str, content: &ParsedJobFile, place: &dyn Fn(usize) -> String) -> Self {
         let text = &content.prepared.text;
-        let outline = Outline::read(file, text, content.blocks(), place);
+        let outline = JobSourceMap::read(file, text, content.blocks(), place);
         let ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
         let place = |offset: usize| place(ends.partition_point(|end| *end < offset) + 1);
         let mut groups = BTreeMap::new();
@@ -95,24 +95,24 @@ impl Lines {
         }
     }
 
-    pub(crate) fn has(&self, group: &str, setting: &Setting) -> bool {
+    pub(crate) fn has(&self, group: &str, setting: &GroupSetting) -> bool {
         self.groups
             .get(group)
             .is_some_and(|lines| lines.of(setting).is_some())
     }
 
     /// Returns the place of a setting, or of the block in which it would be.
-    pub(crate) fn of(&self, group: &str, setting: &Setting) -> &str {
+    pub(crate) fn of(&self, group: &str, setting: &GroupSetting) -> &str {
         match self.groups.get(group) {
             Some(lines) => lines.of(setting).unwrap_or(&lines.place),
-            None if self.file.is_empty() => Place::NO_FILE,
+            None if self.file.is_empty() => FileLocation::NO_FILE,
             None => &self.file,
         }
     }
 }
 
 /// Returns the offsets of a group's settings.
-fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(Setting, Option<usize>)> {
+fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(GroupSetting, Option<usize>)> {
     let owners: Vec<_> = std::iter::once(group).chain(group.blocks("task")).collect();
     let services: Vec<_> = owners
         .iter()
@@ -127,26 +127,32 @@ fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(Setting, Option<us
     let block = |name: &str| Some(group.block(name).or(job.block(name))?.at);
     let update = |name: &str| update_place(job, group, name);
     let mut found = vec![
-        (Setting::Count, count),
+        (GroupSetting::Count, count),
         (
-            Setting::ShutdownDelay,
+            GroupSetting::ShutdownDelay,
             delay.map(|owner| owner.place("shutdown_delay")),
         ),
-        (Setting::EphemeralDisk, block("ephemeral_disk")),
-        (Setting::MinHealthyTime, update("min_healthy_time")),
-        (Setting::HealthCheck, update("health_check")),
-        (Setting::MaxParallel, update("max_parallel")),
-        (Setting::Affinity, block("affinity")),
-        (Setting::Constraint, block("constraint")),
-        (Setting::HostVolume, host_volume.map(|volume| volume.at)),
-        (Setting::Service, services.first().map(|service| service.at)),
+        (GroupSetting::EphemeralDisk, block("ephemeral_disk")),
+        (GroupSetting::MinHealthyTime, update("min_healthy_time")),
+        (GroupSetting::HealthCheck, update("health_check")),
+        (GroupSetting::MaxParallel, update("max_parallel")),
+        (GroupSetting::Affinity, block("affinity")),
+        (GroupSetting::Constraint, block("constraint")),
+        (
+            GroupSetting::HostVolume,
+            host_volume.map(|volume| volume.at),
+        ),
+        (
+            GroupSetting::Service,
+            services.first().map(|service| service.at),
+        ),
     ];
     for service in services {
         let name = service.text("name").unwrap_or_default();
         let at = service
             .block("check")
             .map_or(service.at, |check| check.place("path"));
-        found.push((Setting::Check(name), Some(at)));
+        found.push((GroupSetting::Check(name), Some(at)));
     }
     for task in group.blocks("task") {
         found.extend(task_settings(task));
@@ -154,7 +160,7 @@ fn settings(job: &JobFileBlock, group: &JobFileBlock) -> Vec<(Setting, Option<us
     found
 }
 
-fn task_settings(task: &JobFileBlock) -> [(Setting, Option<usize>); 4] {
+fn task_settings(task: &JobFileBlock) -> [(GroupSetting, Option<usize>); 4] {
     let name = task.label().to_owned();
     let kill_timeout = task.place("kill_timeout");
     let memory = task
@@ -162,10 +168,10 @@ fn task_settings(task: &JobFileBlock) -> [(Setting, Option<usize>); 4] {
         .map_or(task.at, |resources| resources.place("memory"));
     let template = restarting_template(task).unwrap_or(task.at);
     [
-        (Setting::Task(name.clone()), Some(task.at)),
-        (Setting::KillTimeout(name.clone()), Some(kill_timeout)),
-        (Setting::Memory(name.clone()), Some(memory)),
-        (Setting::Template(name), Some(template)),
+        (GroupSetting::Task(name.clone()), Some(task.at)),
+        (GroupSetting::KillTimeout(name.clone()), Some(kill_timeout)),
+        (GroupSetting::Memory(name.clone()), Some(memory)),
+        (GroupSetting::Template(name), Some(template)),
     ]
 }
 

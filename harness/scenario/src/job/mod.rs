@@ -15,13 +15,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-pub use self::endpoint::Endpoint;
+pub use self::endpoint::ServiceEndpoint;
 pub(crate) use self::endpoint::request_of;
-pub use self::locations::Lines;
-pub(crate) use self::locations::Setting;
+pub(crate) use self::locations::GroupSetting;
+pub use self::locations::JobSettingLocations;
 pub(crate) use self::name::InNamespace;
 pub use self::name::JobName;
-pub use self::scenario_jobs::{Application, JobsAtStart, Mode, UserRequest};
+pub use self::scenario_jobs::{JobTestMode, JobsAtStart, ScenarioJobs, UserRequest};
 use crate::job::adapt::json::{all_tasks, count, field_texts, list, list_mut, services, text};
 use crate::job::adapt::{NETWORK_TASK, is_stand_in};
 
@@ -89,7 +89,7 @@ impl JobKind {
 
 /// What must run of a job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Expected {
+pub struct ExpectedAllocations {
     pub(crate) kind: JobKind,
     /// The number of instances of each group.
     pub(crate) counts: Vec<(String, usize)>,
@@ -98,7 +98,7 @@ pub struct Expected {
     #[serde(default)]
     pub(crate) must_end: bool,
     /// The services whose checks must pass.
-    pub(crate) endpoints: Vec<Endpoint>,
+    pub(crate) endpoints: Vec<ServiceEndpoint>,
     /// How long after its start an instance is given to open the ports that have no check, or a batch job to end.
     #[serde(default)]
     pub(crate) grace: Duration,
@@ -106,17 +106,17 @@ pub struct Expected {
 
 /// A version of a job.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Version {
+pub(crate) struct UserJobVersion {
     /// In the API's format.
     pub(crate) job: Value,
-    pub(crate) lines: Lines,
+    pub(crate) lines: JobSettingLocations,
 }
 
-impl Version {
+impl UserJobVersion {
     fn without_lines(job: Value) -> Self {
         Self {
             job,
-            lines: Lines::default(),
+            lines: JobSettingLocations::default(),
         }
     }
 
@@ -165,13 +165,13 @@ fn named<'v>(all: &'v [Value], name: &str) -> &'v Value {
 
 /// A job that a scenario must watch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OwnJob {
+pub struct ScenarioJob {
     pub id: String,
-    pub(crate) first: Version,
+    pub(crate) first: UserJobVersion,
     /// The version that a rollout uses, if the user has given one.
-    pub(crate) next: Option<Version>,
+    pub(crate) next: Option<UserJobVersion>,
     pub(crate) kind: JobKind,
-    pub(crate) endpoints: Vec<Endpoint>,
+    pub(crate) endpoints: Vec<ServiceEndpoint>,
     /// How many instances run. If the job runs on every client, this is the number of clients.
     pub(crate) instances: usize,
     /// How long it may take to replace all its instances one after the other.
@@ -198,7 +198,7 @@ pub struct OwnJob {
     pub worked_with: BTreeSet<String>,
 }
 
-impl OwnJob {
+impl ScenarioJob {
     /// Reads the details of a job in the API's format. `stand_ins` are the tasks that are replaced by the
     /// built-in workload. `next` is the version that a rollout uses; by default, only the job's metadata
     /// changes.
@@ -234,14 +234,14 @@ impl OwnJob {
             is_changed: false,
             ends_at_first_crash: false,
             worked_with: BTreeSet::new(),
-            next: next.map(Version::without_lines),
-            first: Version::without_lines(job),
+            next: next.map(UserJobVersion::without_lines),
+            first: UserJobVersion::without_lines(job),
         }
     }
 
     /// Adds the places of its settings, and of those of its next version.
     #[must_use]
-    pub fn with_lines(mut self, first: Lines, next: Lines) -> Self {
+    pub fn with_lines(mut self, first: JobSettingLocations, next: JobSettingLocations) -> Self {
         self.first.lines = first;
         if let Some(version) = &mut self.next {
             version.lines = next;
@@ -256,7 +256,7 @@ impl OwnJob {
     }
 
     /// Returns the job after a rollout, as far as it was given.
-    pub(crate) fn last(&self) -> &Version {
+    pub(crate) fn last(&self) -> &UserJobVersion {
         self.next.as_ref().unwrap_or(&self.first)
     }
 
@@ -287,8 +287,9 @@ impl OwnJob {
 
     /// Returns for how long the old version would have had to stay healthy, if [`Self::hurry_old_version`] has spared it.
     pub(crate) fn skipped_healthy_time(&self) -> Option<Duration> {
-        let nanos =
-            |version: &Version| version.groups().first()?["Update"]["MinHealthyTime"].as_u64();
+        let nanos = |version: &UserJobVersion| {
+            version.groups().first()?["Update"]["MinHealthyTime"].as_u64()
+        };
         let usual = nanos(self.next.as_ref()?).unwrap_or(DEFAULT_MIN_HEALTHY_NANOS);
         (nanos(&self.first)? == BRIEF_NANOS).then(|| Duration::from_nanos(usual))
     }
@@ -302,13 +303,14 @@ impl OwnJob {
                 endpoints: self.endpoints_of(&next.job),
                 needs: std::mem::take(&mut self.needs),
                 template_changes: std::mem::take(&mut self.template_changes),
-                ..Self::new(next.job, None, &[], clients).with_lines(next.lines, Lines::default())
+                ..Self::new(next.job, None, &[], clients)
+                    .with_lines(next.lines, JobSettingLocations::default())
             };
         }
     }
 
     /// Returns the services of its next version. One that must answer now must do so then.
-    fn endpoints_of(&self, next: &Value) -> Vec<Endpoint> {
+    fn endpoints_of(&self, next: &Value) -> Vec<ServiceEndpoint> {
         let mut endpoints = endpoint::of_job(next, &[]);
         for new in &mut endpoints {
             new.is_optional &= self
@@ -360,7 +362,7 @@ impl OwnJob {
     }
 
     /// Returns its version before or after its rollout.
-    fn version(&self, is_updated: bool) -> &Version {
+    fn version(&self, is_updated: bool) -> &UserJobVersion {
         if is_updated { self.last() } else { &self.first }
     }
 
@@ -385,7 +387,7 @@ impl OwnJob {
     /// Returns the groups of its next version in which a program of the user runs when an allocation stops.
     pub(crate) fn groups_with_poststop(&self) -> Vec<String> {
         let mut names = Vec::new();
-        for group in self.next.iter().flat_map(Version::groups) {
+        for group in self.next.iter().flat_map(UserJobVersion::groups) {
             let mut tasks = list(group, "Tasks").iter();
             if count(group) > 0 && tasks.any(|task| is_poststop(task) && !is_stand_in(task)) {
                 names.push(text(group, "Name").to_owned());
@@ -430,7 +432,7 @@ impl OwnJob {
     }
 
     /// Returns what must run before or after its rollout. With `answering`, its checks must pass, too.
-    pub(crate) fn expected(&self, is_updated: bool, answering: bool) -> Expected {
+    pub(crate) fn expected(&self, is_updated: bool, answering: bool) -> ExpectedAllocations {
         let version = self.version(is_updated);
         let groups = version.groups().iter();
         let endpoints = if !answering {
@@ -440,7 +442,7 @@ impl OwnJob {
         } else {
             self.endpoints.clone()
         };
-        Expected {
+        ExpectedAllocations {
             kind: self.kind,
             counts: groups
                 .map(|group| (text(group, "Name").to_owned(), count(group)))

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::failure_kind::FailureKind;
-use crate::job::adapt::Coverage;
+use crate::failure_kind::StepFailureKind;
+use crate::job::adapt::JobCoverage;
 
 /// It is neither stored nor printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Observed {
-    /// See [`OwnJob::is_baseline`](super::OwnJob::is_baseline).
+pub struct ObservedJob {
+    /// See [`OwnJob::is_baseline`](super::ScenarioJob::is_baseline).
     pub(crate) is_baseline: bool,
     /// Whether the run was given a next version, too.
     pub has_next: bool,
@@ -23,9 +23,9 @@ pub struct Observed {
     /// The [`signature`] of each error with which a task has stopped.
     pub(crate) errors: BTreeSet<String>,
     /// Each way in which it has failed.
-    pub(crate) symptoms: BTreeSet<Symptom>,
+    pub(crate) symptoms: BTreeSet<JobSymptom>,
     /// How much of its last version has run.
-    pub(crate) coverage: Coverage,
+    pub(crate) coverage: JobCoverage,
     pub has_crashed: bool,
     /// Whether an allocation that a rollout has created became healthy.
     pub(crate) was_updated_and_healthy: bool,
@@ -37,13 +37,13 @@ pub struct Observed {
 
 /// A way in which a job fails. It is the same for the same mistake in two versions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Symptom {
+pub(crate) enum JobSymptom {
     /// The [`signature`] of an error of its file, or of one with which a task has stopped.
     Error(String),
     /// What has happened to a group.
-    Incident(String, Cause),
+    Incident(String, RequestFailureCause),
     /// The instances of a group do not become healthy.
-    Unready(String, FailureKind),
+    Unready(String, StepFailureKind),
     Unplaced,
     FailedDeployment,
     /// In a group.
@@ -62,7 +62,7 @@ pub(crate) enum Symptom {
 
 /// What makes requests fail. If several things happen at the same time, the first in this order gets the blame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Cause {
+pub(crate) enum RequestFailureCause {
     Crash,
     Restart,
     /// No instance runs.

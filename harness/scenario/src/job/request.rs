@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 /// An HTTP request. It succeeds if the status is below 400, and the answer contains `expect`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct Request {
+pub struct HttpCheck {
     /// Whether to use HTTPS. The certificate is not verified.
     pub tls: bool,
     /// In upper case.
@@ -28,7 +28,7 @@ pub struct Request {
     pub expect: Option<String>,
 }
 
-impl Request {
+impl HttpCheck {
     /// Returns a `GET` request.
     #[must_use]
     pub fn get(path: &str) -> Self {
@@ -74,7 +74,7 @@ impl Request {
     }
 }
 
-impl fmt::Display for Request {
+impl fmt::Display for HttpCheck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.method, self.path)
     }
@@ -83,10 +83,10 @@ impl fmt::Display for Request {
 /// What is asked of a port.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Question {
+pub(crate) enum PortCheck {
     /// The page of the built-in web server, which names its allocation.
     Sample,
     /// Only whether it accepts a connection.
     Open,
-    Http(Request),
+    Http(HttpCheck),
 }

@@ -1,16 +1,16 @@
 //! The user's jobs, together with the requests and the test that decide whether they work.
 
 use hyper::Uri;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spelling::suggest;
 
-use super::request::Request;
-use super::{Endpoint, OwnJob, Setting, Version, endpoint};
+use super::request::HttpCheck;
+use super::{GroupSetting, ScenarioJob, ServiceEndpoint, UserJobVersion, endpoint};
 
 /// What scenarios run in place of their sample service.
 #[derive(Clone, Debug, Default)]
-pub struct Application {
-    pub jobs: Vec<OwnJob>,
+pub struct ScenarioJobs {
+    pub jobs: Vec<ScenarioJob>,
     /// If there are none, the health checks of the jobs are asked.
     pub requests: Vec<UserRequest>,
     /// The command that tests the application before the fault and after the healing.
@@ -19,8 +19,8 @@ pub struct Application {
     pub aim: Option<String>,
     pub at_start: JobsAtStart,
     /// What is wrong with the jobs before they run. A job with a mistake is not registered.
-    pub mistakes: Vec<Finding>,
-    pub mode: Mode,
+    pub mistakes: Vec<RunFinding>,
+    pub mode: JobTestMode,
     /// Whether its scenario only starts the jobs.
     pub only_starts: bool,
     /// The jobs that a run of `app` disturbs, in place of `aim`.
@@ -36,7 +36,7 @@ pub struct Application {
 /// How the user's jobs are tested.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Mode {
+pub enum JobTestMode {
     /// By scenarios that the user has named, each of which asks what its script says.
     #[default]
     Scenario,
@@ -48,7 +48,7 @@ pub enum Mode {
     JobTest,
 }
 
-impl Mode {
+impl JobTestMode {
     /// Returns whether it runs the scenarios of `app`.
     pub fn is_app(self) -> bool {
         self != Self::Scenario
@@ -68,7 +68,7 @@ pub enum JobsAtStart {
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct UserRequest {
     pub(crate) service: String,
-    pub(crate) request: Request,
+    pub(crate) request: HttpCheck,
 }
 
 impl UserRequest {
@@ -88,7 +88,7 @@ impl UserRequest {
             return Err(format!("{}, without a port or a user", wrong()));
         }
         let query = uri.query().map(|query| format!("?{query}"));
-        let mut request = Request::get(&format!("{}{}", uri.path(), query.unwrap_or_default()));
+        let mut request = HttpCheck::get(&format!("{}{}", uri.path(), query.unwrap_or_default()));
         request.tls = scheme == "https";
         request.expect = expect.map(str::to_owned);
         for header in headers {
@@ -108,7 +108,7 @@ impl UserRequest {
     }
 }
 
-impl Application {
+impl ScenarioJobs {
     /// Checks that the services and the job that the user has named exist.
     ///
     /// # Errors
@@ -132,7 +132,7 @@ impl Application {
                     "`--request`: the new version of `{}` has no service `{}` ({}), so its users would find no instance",
                     to.service.job,
                     to.service.name,
-                    next.lines.of(&to.group, &Setting::Service)
+                    next.lines.of(&to.group, &GroupSetting::Service)
                 ));
             }
         }
@@ -149,17 +149,17 @@ impl Application {
 
     /// Returns whether the other jobs go on if one fails. The user's tests judge all jobs together.
     pub(crate) fn judges_each(&self) -> bool {
-        let is_local_app = self.mode == Mode::App;
+        let is_local_app = self.mode == JobTestMode::App;
         self.jobs.len() > 1 && (self.only_starts || is_local_app && !self.has_tests())
     }
 
     /// Returns the jobs that a report is about.
-    pub(crate) fn names(&self) -> Finding {
+    pub(crate) fn names(&self) -> RunFinding {
         let aimed = self.jobs.iter().filter(|job| self.is_aimed_at(job));
-        Kind::Jobs.listing(&Vec::from_iter(aimed.map(|job| job.id.clone())))
+        RunFindingKind::Jobs.listing(&Vec::from_iter(aimed.map(|job| job.id.clone())))
     }
 
-    pub(crate) fn is_aimed_at(&self, job: &OwnJob) -> bool {
+    pub(crate) fn is_aimed_at(&self, job: &ScenarioJob) -> bool {
         match &self.aim {
             Some(aim) => *aim == job.id,
             None => self.aims.is_empty() || self.aims.contains(&job.id),
@@ -167,7 +167,7 @@ impl Application {
     }
 
     /// Returns whether a run watches a job while it disturbs the jobs that it is aimed at.
-    pub(crate) fn watches(&self, job: &OwnJob) -> bool {
+    pub(crate) fn watches(&self, job: &ScenarioJob) -> bool {
         !self.mode.is_app()
             || self.is_aimed_at(job)
             || job.needs.iter().any(|id| self.aims.contains(id))
@@ -179,16 +179,16 @@ impl Application {
     }
 
     /// Returns the jobs that run all the time.
-    pub(crate) fn services(&self) -> impl Iterator<Item = &OwnJob> + Clone {
+    pub(crate) fn services(&self) -> impl Iterator<Item = &ScenarioJob> + Clone {
         self.jobs.iter().filter(|job| job.is_service())
     }
 
-    pub(crate) fn endpoints(&self) -> impl Iterator<Item = &Endpoint> + Clone {
+    pub(crate) fn endpoints(&self) -> impl Iterator<Item = &ServiceEndpoint> + Clone {
         self.services().flat_map(|job| &job.endpoints)
     }
 
     /// Finds a service by its name, or by the name of a job that has no other.
-    fn endpoint(&self, name: &str) -> Option<&Endpoint> {
+    fn endpoint(&self, name: &str) -> Option<&ServiceEndpoint> {
         let named = self.endpoints().find(|to| to.service.name == name);
         let job = self
             .services()
@@ -196,7 +196,7 @@ impl Application {
         named.or_else(|| job?.endpoints.first())
     }
 
-    fn next_version(&self, of: &Endpoint) -> Option<&Version> {
+    fn next_version(&self, of: &ServiceEndpoint) -> Option<&UserJobVersion> {
         self.services()
             .find(|job| job.id == of.service.job)?
             .next
@@ -204,25 +204,25 @@ impl Application {
     }
 
     /// Returns a service as the next version of its job has it: maybe with another group, port or check.
-    pub(crate) fn next_of(&self, old: &Endpoint) -> Option<Endpoint> {
+    pub(crate) fn next_of(&self, old: &ServiceEndpoint) -> Option<ServiceEndpoint> {
         let all = endpoint::of_job(&self.next_version(old)?.job, &[]).into_iter();
         all.filter(|new| new.service.name == old.service.name)
             .min_by_key(|new| new.group != old.group)
     }
 
     /// Returns each request with the service that gets it.
-    pub(crate) fn requests(&self) -> impl Iterator<Item = (&Endpoint, &Request)> {
+    pub(crate) fn requests(&self) -> impl Iterator<Item = (&ServiceEndpoint, &HttpCheck)> {
         let all = self.requests.iter();
         all.filter_map(|wanted| Some((self.endpoint(&wanted.service)?, &wanted.request)))
     }
 
     /// Returns the job on whose node faults are injected.
-    pub(crate) fn aimed_at(&self) -> Option<&OwnJob> {
+    pub(crate) fn aimed_at(&self) -> Option<&ScenarioJob> {
         self.services().find(|job| self.is_aimed_at(job))
     }
 
     /// Returns the jobs that a rollout updates.
-    pub(crate) fn updated(&self) -> impl Iterator<Item = &OwnJob> {
+    pub(crate) fn updated(&self) -> impl Iterator<Item = &ScenarioJob> {
         let has_next = self.services().any(|job| job.next.is_some());
         self.services().filter(move |job| {
             if has_next && !self.mode.is_app() {

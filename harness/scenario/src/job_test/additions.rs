@@ -6,14 +6,14 @@ use std::time::Duration;
 use rehearse_nomad::spec::Role;
 
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
-use super::{Application, JobKind, JobsAtStart, Mode, OwnJob};
+use super::{JobKind, JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::fault::{AnyFault, Fault};
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};
-use crate::step::{Disturbance, Phase, Poststop, Step, all_steps};
+use crate::step::{CheckPhase, Disturbance, PoststopCheck, Step, all_steps};
 use crate::workload::Workload;
-use crate::workload::load::Loss;
+use crate::workload::load::AllowedRequestLoss;
 
 /// How long a proxy may take to learn of its instances. Traefik asks Nomad every 15 s.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
@@ -29,7 +29,11 @@ const WATCHED: Duration = Duration::from_secs(5);
 const RATE: u32 = 20;
 
 /// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
-pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: usize) -> Vec<Step> {
+pub(super) fn steps(
+    application: &ScenarioJobs,
+    scenario: &Scenario,
+    submitted: usize,
+) -> Vec<Step> {
     let all = &scenario.steps[..];
 
     let (before, rest) = all.split_at(submitted + 1);
@@ -43,7 +47,7 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     let (setup, action) = rest.split_at(begin.unwrap_or(rest.len()));
 
     let loss = loss_by_faults(all);
-    let mut replacement = Replacement::new(application, loss.max(Loss::NoGap));
+    let mut replacement = Replacement::new(application, loss.max(AllowedRequestLoss::NoGap));
     let disturbances = disturbances(application, scenario);
     replacement.impact = impact(action, disturbances.is_some());
     let is_running = application.at_start == JobsAtStart::Running;
@@ -58,7 +62,9 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
         return start_only(application, &replacement, steps);
     }
     let needs_load = !all_steps(all).any(is_sample_load)
-        && (loss > Loss::Nothing || disturbances.is_some() || !application.requests.is_empty());
+        && (loss > AllowedRequestLoss::Nothing
+            || disturbances.is_some()
+            || !application.requests.is_empty());
     let is_tested = application.has_tests() || application.mode.is_app() || disturbances.is_some();
     if needs_load || is_tested || is_running {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
@@ -73,7 +79,7 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     } else {
         steps.extend(run_batch_jobs(application, false, Duration::ZERO));
     }
-    steps.extend(tests(application, &replacement, Phase::Before));
+    steps.extend(tests(application, &replacement, CheckPhase::Before));
     let loads = if needs_load {
         replacement.loads(rate(scenario), loss, None)
     } else {
@@ -90,7 +96,7 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
     }
     if is_tested {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
-        steps.extend(tests(application, &replacement, Phase::After));
+        steps.extend(tests(application, &replacement, CheckPhase::After));
     }
     if needs_stop {
         steps.push(Step::StopAll);
@@ -105,12 +111,12 @@ pub(super) fn steps(application: &Application, scenario: &Scenario, submitted: u
 }
 
 /// A rollout has run only the `poststop` tasks of the old version. Returns the steps that run those of the new one.
-fn run_poststop_tasks(application: &Application) -> Vec<Step> {
+fn run_poststop_tasks(application: &ScenarioJobs) -> Vec<Step> {
     let mut steps = Vec::new();
     for job in application.updated() {
         let stopped_groups = job.groups_with_poststop();
-        if application.mode == Mode::App && !stopped_groups.is_empty() {
-            let stop = Poststop {
+        if application.mode == JobTestMode::App && !stopped_groups.is_empty() {
+            let stop = PoststopCheck {
                 job: job.id.clone(),
                 groups: stopped_groups,
                 within: 2 * STARTS_WITHIN + job.replacement_time,
@@ -121,11 +127,11 @@ fn run_poststop_tasks(application: &Application) -> Vec<Step> {
     steps
 }
 
-fn wait_for_templates(application: &Application) -> Option<Step> {
+fn wait_for_templates(application: &ScenarioJobs) -> Option<Step> {
     let watched = application
         .services()
         .filter(|job| application.watches(job));
-    let lasting = watched.filter_map(OwnJob::template_delay).max()?;
+    let lasting = watched.filter_map(ScenarioJob::template_delay).max()?;
     Some(Step::Hold {
         that: None,
         lasting,
@@ -135,7 +141,7 @@ fn wait_for_templates(application: &Application) -> Option<Step> {
 fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
     if disturbs_tasks {
         Impact::Tasks
-    } else if loss_by_faults(action) > Loss::Nothing {
+    } else if loss_by_faults(action) > AllowedRequestLoss::Nothing {
         Impact::Clients
     } else if all_steps(action)
         .any(|step| submits(step, SAMPLE_JOB_V2) || submits(step, SAMPLE_JOB))
@@ -147,7 +153,7 @@ fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
 }
 
 /// Returns the steps of the two scenarios whose scripts only start the jobs. One of the user may have their names.
-pub(super) fn disturbances(application: &Application, scenario: &Scenario) -> Option<Vec<Step>> {
+pub(super) fn disturbances(application: &ScenarioJobs, scenario: &Scenario) -> Option<Vec<Step>> {
     let only_starts = scenario
         .steps
         .iter()
@@ -193,7 +199,7 @@ fn is_action(step: &Step) -> bool {
 
 /// Completes the scenario that has no fault.
 fn start_only(
-    application: &Application,
+    application: &ScenarioJobs,
     replacement: &Replacement<'_>,
     mut steps: Vec<Step>,
 ) -> Vec<Step> {
@@ -214,16 +220,16 @@ fn start_only(
         });
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
-    steps.extend(tests(application, replacement, Phase::Before));
+    steps.extend(tests(application, replacement, CheckPhase::Before));
     steps
 }
 
-fn register_batch_jobs(application: &Application) -> Vec<Step> {
+fn register_batch_jobs(application: &ScenarioJobs) -> Vec<Step> {
     let jobs = application.jobs.iter().filter(|job| !job.is_service());
-    jobs.map(OwnJob::register).collect()
+    jobs.map(ScenarioJob::register).collect()
 }
 
-fn run_batch_jobs(application: &Application, must_end: bool, grace: Duration) -> Vec<Step> {
+fn run_batch_jobs(application: &ScenarioJobs, must_end: bool, grace: Duration) -> Vec<Step> {
     let (mut steps, mut waits) = (Vec::new(), Vec::new());
     let within = if must_end { ENDS_WITHIN } else { STARTS_WITHIN };
     for own in &application.jobs {
@@ -248,7 +254,7 @@ fn run_batch_jobs(application: &Application, must_end: bool, grace: Duration) ->
 }
 
 /// If each job is judged by itself, none has to wait until the wait for another one is over.
-pub(super) fn side_by_side(application: &Application, waits: Vec<Step>) -> Vec<Step> {
+pub(super) fn side_by_side(application: &ScenarioJobs, waits: Vec<Step>) -> Vec<Step> {
     if application.judges_each() && waits.len() > 1 {
         return vec![Step::Parallel { steps: waits }];
     }
@@ -275,9 +281,9 @@ pub(super) fn expect(that: Condition, within: Duration) -> Step {
 
 /// Returns the steps that wait for an answer to each request, and then run the user's check.
 fn tests(
-    application: &Application,
+    application: &ScenarioJobs,
     replacement: &Replacement<'_>,
-    phase: Phase,
+    phase: CheckPhase,
 ) -> impl Iterator<Item = Step> {
     let answers = application.requests().map(|(endpoint, request)| {
         let (endpoint, request) = (Box::new(replacement.current(endpoint)), request.clone());
@@ -288,22 +294,26 @@ fn tests(
 }
 
 /// Returns how many requests even a well-made job loses by the faults of these steps.
-fn loss_by_faults(steps: &[Step]) -> Loss {
+fn loss_by_faults(steps: &[Step]) -> AllowedRequestLoss {
     all_steps(steps)
         .map(loss_by_step)
         .max()
-        .unwrap_or(Loss::Nothing)
+        .unwrap_or(AllowedRequestLoss::Nothing)
 }
 
-fn loss_by_step(step: &Step) -> Loss {
+fn loss_by_step(step: &Step) -> AllowedRequestLoss {
     let is_one_by_one = matches!(step, Step::ForEach { .. });
     if !all_steps(std::slice::from_ref(step)).any(Step::disturbs) {
-        return Loss::Nothing;
+        return AllowedRequestLoss::Nothing;
     }
     match step.clone().agents_mut() {
-        Some(Pick::All(Role::Client) | Pick::Everyone) if !is_one_by_one => Loss::Any,
-        Some(pick) if pick.may_choose(Role::Client) || pick.job().is_some() => Loss::NoGap,
-        _ => Loss::Nothing,
+        Some(AgentSelector::All(Role::Client) | AgentSelector::Everyone) if !is_one_by_one => {
+            AllowedRequestLoss::Any
+        }
+        Some(pick) if pick.may_choose(Role::Client) || pick.job().is_some() => {
+            AllowedRequestLoss::NoGap
+        }
+        _ => AllowedRequestLoss::Nothing,
     }
 }
 

@@ -2,12 +2,12 @@
 
 use rehearse_nomad::measure::Measure;
 
-use super::{Application, as_word};
+use super::{ScenarioJobs, as_word};
 use crate::scenario::Scenario;
 use crate::step::Step;
 use crate::workload::rollout::{HEALTHY_LEAST, REPLACING_MOST};
 
-impl Application {
+impl ScenarioJobs {
     /// Adds `deploy_ms` for `web_deploy_ms`, if `web` is the first job that has this measurement.
     pub(crate) fn add_plain_measures(&self, scenario: &Scenario, measures: &mut Vec<Measure>) {
         if self.services().count() < 2 {

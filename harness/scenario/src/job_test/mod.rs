@@ -12,8 +12,10 @@ mod tests;
 use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
+pub use crate::compat::in_job_test::*;
 pub use crate::job::{
-    Application, Endpoint, Expected, JobsAtStart, Lines, Mode, OwnJob, OwnService, UserRequest,
+    ExpectedAllocations, JobSettingLocations, JobTestMode, JobsAtStart, OwnService, ScenarioJob,
+    ScenarioJobs, ServiceEndpoint, UserRequest,
 };
 use crate::job::{JobKind, as_word};
 use crate::scenario::Scenario;
@@ -23,16 +25,19 @@ use crate::step::{Step, all_steps};
 ///
 /// # Errors
 /// A description of the reason, if the scenario cannot be used with other jobs.
-pub fn replace_sample_service(scenario: &Scenario, jobs: &[OwnJob]) -> Result<Scenario, String> {
+pub fn replace_sample_service(
+    scenario: &Scenario,
+    jobs: &[ScenarioJob],
+) -> Result<Scenario, String> {
     let jobs = jobs.to_vec();
-    Application {
+    ScenarioJobs {
         jobs,
-        ..Application::default()
+        ..ScenarioJobs::default()
     }
     .put_into(scenario)
 }
 
-impl Application {
+impl ScenarioJobs {
     /// Returns the scenario with these jobs in place of its sample service.
     ///
     /// # Errors
@@ -66,9 +71,9 @@ impl Application {
     }
 }
 
-impl OwnJob {
+impl ScenarioJob {
     /// From now on, the ports without a check that answer must keep doing so.
-    pub async fn require_open_ports(&mut self, agents: &rehearse_nomad::directory::Directory) {
+    pub async fn require_open_ports(&mut self, agents: &rehearse_nomad::directory::AgentDirectory) {
         for endpoint in self
             .endpoints
             .iter_mut()

@@ -7,13 +7,13 @@ use rehearse_nomad::client;
 use serde_json::json;
 
 use super::additions::{expect, side_by_side};
-use super::{Application, Endpoint, OwnJob, as_word};
+use super::{ScenarioJob, ScenarioJobs, ServiceEndpoint, as_word};
 use crate::job::adapt::json::{count, field_texts};
-use crate::job::request::Question;
-use crate::pick::{CompanionPick, Pick};
+use crate::job::request::PortCheck;
+use crate::pick::{AgentSelector, CompanionPick};
 use crate::probe::Condition;
-use crate::step::{Call, Step, all_steps};
-use crate::workload::load::{self, Load, Loss};
+use crate::step::{ApiCallStep, Step, all_steps};
+use crate::workload::load::{self, AllowedRequestLoss, HttpLoad};
 use crate::workload::{Workload, rollout};
 
 /// The job that built-in scenarios use as the service that must keep working.
@@ -30,11 +30,11 @@ const CANARIES_WITHIN: Duration = Duration::from_secs(90);
 /// Returns the first step that still refers to the sample job after another job has replaced it. Such a
 /// step depends on its count, its versions or its answers.
 pub(super) fn first_step_for_sample_job(steps: &[Step]) -> Option<Step> {
-    let unrelated = Application {
-        jobs: vec![OwnJob::new(json!({ "ID": "unrelated" }), None, &[], 1)],
-        ..Application::default()
+    let unrelated = ScenarioJobs {
+        jobs: vec![ScenarioJob::new(json!({ "ID": "unrelated" }), None, &[], 1)],
+        ..ScenarioJobs::default()
     };
-    let steps = Replacement::new(&unrelated, Loss::Any).steps(steps);
+    let steps = Replacement::new(&unrelated, AllowedRequestLoss::Any).steps(steps);
     all_steps(&steps)
         .find(|step| is_for_sample_job(step))
         .cloned()
@@ -80,11 +80,11 @@ pub(super) enum Impact {
 
 /// Replaces steps, in the order in which they run.
 pub(super) struct Replacement<'a> {
-    application: &'a Application,
+    application: &'a ScenarioJobs,
     /// The jobs that run all the time.
-    jobs: Vec<&'a OwnJob>,
+    jobs: Vec<&'a ScenarioJob>,
     /// What a load may lose if its script calls it tolerant.
-    tolerated: Loss,
+    tolerated: AllowedRequestLoss,
     pub(super) impact: Impact,
     /// Whether the steps that only start the jobs are over.
     pub(super) is_disturbed: bool,
@@ -98,7 +98,7 @@ pub(super) struct Replacement<'a> {
 }
 
 impl<'a> Replacement<'a> {
-    pub(super) fn new(application: &'a Application, tolerated: Loss) -> Self {
+    pub(super) fn new(application: &'a ScenarioJobs, tolerated: AllowedRequestLoss) -> Self {
         Self {
             application,
             jobs: application.services().collect(),
@@ -178,9 +178,11 @@ impl<'a> Replacement<'a> {
                         tolerant,
                         ..
                     },
-            } if job == SAMPLE_JOB => {
-                self.loads(*rate, Loss::of(*tolerant).min(self.tolerated), None)
-            }
+            } if job == SAMPLE_JOB => self.loads(
+                *rate,
+                AllowedRequestLoss::of(*tolerant).min(self.tolerated),
+                None,
+            ),
             Step::Load(load) if load.job == SAMPLE_JOB => self.loads(
                 load.rate,
                 load.loss.min(self.tolerated),
@@ -246,7 +248,11 @@ impl<'a> Replacement<'a> {
     /// Registers the next versions. Canaries are promoted as an operator would do it.
     fn update(&mut self) -> Vec<Step> {
         self.is_updated = true;
-        let mut steps: Vec<Step> = self.application.updated().map(OwnJob::update).collect();
+        let mut steps: Vec<Step> = self
+            .application
+            .updated()
+            .map(ScenarioJob::update)
+            .collect();
         for job in self.application.updated() {
             if job.has_canaries_to_promote() {
                 steps.push(Step::PromoteWhenHealthy {
@@ -313,18 +319,18 @@ impl<'a> Replacement<'a> {
     }
 
     /// Returns a service as it is after the steps so far.
-    pub(super) fn current(&self, endpoint: &Endpoint) -> Endpoint {
+    pub(super) fn current(&self, endpoint: &ServiceEndpoint) -> ServiceEndpoint {
         match self.application.next_of(endpoint) {
             Some(next) if self.is_updated => next,
             _ => endpoint.clone(),
         }
     }
 
-    fn has_updated(&self, job: &OwnJob) -> bool {
+    fn has_updated(&self, job: &ScenarioJob) -> bool {
         self.is_updated && self.updates(job)
     }
 
-    fn updates(&self, job: &OwnJob) -> bool {
+    fn updates(&self, job: &ScenarioJob) -> bool {
         self.application.updated().any(|other| other.id == job.id)
     }
 
@@ -336,7 +342,7 @@ impl<'a> Replacement<'a> {
         }
     }
 
-    fn runs(&self, job: &OwnJob, answering: bool) -> Condition {
+    fn runs(&self, job: &ScenarioJob, answering: bool) -> Condition {
         let mut expected = job.expected(self.has_updated(job), answering);
         expected.grace = self.grace();
         for endpoint in &mut expected.endpoints {
@@ -352,7 +358,7 @@ impl<'a> Replacement<'a> {
     }
 
     /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
-    fn survives(&self, job: &OwnJob, answering: bool) -> Condition {
+    fn survives(&self, job: &ScenarioJob, answering: bool) -> Condition {
         let mut that = self.runs(job, answering);
         if self.application.mode.is_app()
             && self.is_disturbed
@@ -374,7 +380,7 @@ impl<'a> Replacement<'a> {
     }
 
     /// Returns whether the scenario may take away the only instance of a group.
-    fn pauses(&self, job: &OwnJob, group: &str) -> bool {
+    fn pauses(&self, job: &ScenarioJob, group: &str) -> bool {
         match self.impact {
             Impact::None => false,
             Impact::Rollout => {
@@ -388,7 +394,7 @@ impl<'a> Replacement<'a> {
     }
 
     /// Returns whether lost requests to a service are only measured. The user's requests may go through a proxy.
-    fn may_pause(&self, to: &Endpoint, is_check: bool) -> bool {
+    fn may_pause(&self, to: &ServiceEndpoint, is_check: bool) -> bool {
         let application = self.application;
         let Some(own) = self.jobs.iter().find(|job| job.id == to.service.job) else {
             return false;
@@ -421,7 +427,7 @@ impl<'a> Replacement<'a> {
     }
 
     /// Returns the services whose health checks are asked. In `app`, one stands for all single instances of its job.
-    fn checked_endpoints(&self) -> Vec<&'a Endpoint> {
+    fn checked_endpoints(&self) -> Vec<&'a ServiceEndpoint> {
         let mut endpoints = Vec::new();
         for job in self.jobs.iter().filter(|job| self.application.watches(job)) {
             let (single, others): (Vec<_>, Vec<_>) = job.endpoints.iter().partition(|to| {
@@ -489,13 +495,13 @@ impl<'a> Replacement<'a> {
     pub(super) fn loads(
         &mut self,
         mut rate: u32,
-        loss: Loss,
-        of_script: Option<&Question>,
+        loss: AllowedRequestLoss,
+        of_script: Option<&PortCheck>,
     ) -> Vec<Step> {
         let application = self.application;
         let given = application.requests();
-        let mut asked: Vec<(&Endpoint, Option<Question>)> = given
-            .map(|(to, request)| (to, Some(Question::Http(request.clone()))))
+        let mut asked: Vec<(&ServiceEndpoint, Option<PortCheck>)> = given
+            .map(|(to, request)| (to, Some(PortCheck::Http(request.clone()))))
             .collect();
         if let (true, Some(question), Some(job)) =
             (asked.is_empty(), of_script, application.aimed_at())
@@ -521,7 +527,11 @@ impl<'a> Replacement<'a> {
                 .unwrap_or_default();
             labels.push(label.clone());
             let may_pause = self.may_pause(endpoint, question.is_none());
-            let loss = if may_pause { Loss::Any } else { loss };
+            let loss = if may_pause {
+                AllowedRequestLoss::Any
+            } else {
+                loss
+            };
             let is_sparse = application.mode.is_app()
                 && question.is_none()
                 && rate <= LOW_RATE
@@ -531,8 +541,9 @@ impl<'a> Replacement<'a> {
             if may_pause || endpoint.is_optional && question.is_none() {
                 unlimited.push(format!("{label}requests_lost"));
             }
-            let load =
-                |to: &Endpoint| Load::of_user(to, question.clone(), label.clone(), rate, loss);
+            let load = |to: &ServiceEndpoint| {
+                HttpLoad::of_user(to, question.clone(), label.clone(), rate, loss)
+            };
             let mut first = load(&self.current(endpoint));
             first.next = application.next_of(endpoint).map(|to| Box::new(load(&to)));
             steps.push(Step::Load(Box::new(first)));
@@ -547,11 +558,12 @@ impl<'a> Replacement<'a> {
 
     fn rollout_watches(&mut self) -> Vec<Step> {
         let updated = self.application.updated();
-        let watched: Vec<&OwnJob> = updated.filter(|job| job.has_deployment(true)).collect();
+        let watched: Vec<&ScenarioJob> = updated.filter(|job| job.has_deployment(true)).collect();
         for name in [rollout::HEALTHY_LEAST, rollout::REPLACING_MOST] {
             #[expect(clippy::cast_precision_loss, reason = "a small number")]
-            let limit =
-                |job: &OwnJob| (name == rollout::REPLACING_MOST).then(|| job.max_parallel() as f64);
+            let limit = |job: &ScenarioJob| {
+                (name == rollout::REPLACING_MOST).then(|| job.max_parallel() as f64)
+            };
             let each = watched
                 .iter()
                 .map(|job| (self.measure_name(&job.id, name), limit(job)));
@@ -569,12 +581,16 @@ impl<'a> Replacement<'a> {
     fn adapt(&mut self, mut step: Step) -> Step {
         if let (Some(pick), Some(aim)) = (step.agents_mut(), self.application.aimed_at()) {
             match pick {
-                Pick::NodeRunning { job } if job == SAMPLE_JOB => match &self.application.node {
-                    Some(node) => {
-                        *pick = Pick::Named(vec![rehearse_nomad::spec::AgentName(node.clone())])
+                AgentSelector::NodeRunning { job } if job == SAMPLE_JOB => {
+                    match &self.application.node {
+                        Some(node) => {
+                            *pick = AgentSelector::Named(vec![rehearse_nomad::spec::AgentName(
+                                node.clone(),
+                            )])
+                        }
+                        None => job.clone_from(&aim.id),
                     }
-                    None => job.clone_from(&aim.id),
-                },
+                }
                 _ if *pick == CompanionPick::Beside(SAMPLE_JOB).into() => {
                     *pick = CompanionPick::Beside(&aim.id).into()
                 }
@@ -597,8 +613,8 @@ impl<'a> Replacement<'a> {
 }
 
 /// Returns the step that reads a job as `call` reads the sample job.
-fn call_for(call: &Call, job: &OwnJob) -> Step {
-    let mut call = Call {
+fn call_for(call: &ApiCallStep, job: &ScenarioJob) -> Step {
+    let mut call = ApiCallStep {
         path: call.path.replacen(SAMPLE_JOB, &client::segment(&job.id), 1),
         ..call.clone()
     };
@@ -608,6 +624,6 @@ fn call_for(call: &Call, job: &OwnJob) -> Step {
     Step::Call(call)
 }
 
-fn has_consul_service(job: &OwnJob) -> bool {
+fn has_consul_service(job: &ScenarioJob) -> bool {
     !crate::probe::consul_services::of_job(&job.first.job).is_empty()
 }

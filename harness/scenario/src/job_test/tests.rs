@@ -11,12 +11,11 @@ use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
-use crate::job::request::{Question, Request};
-use crate::pick::Pick;
-use crate::scenario::Scenario;
-use crate::scenario::built_in_scripts;
+use crate::job::request::{HttpCheck, PortCheck};
+use crate::pick::AgentSelector;
+use crate::scenario::{Scenario, built_in_scripts};
 use crate::step::Step;
-use crate::workload::load::Loss;
+use crate::workload::load::AllowedRequestLoss;
 
 fn scenario(name: &str) -> Scenario {
     let all = built_in_scripts();
@@ -25,7 +24,7 @@ fn scenario(name: &str) -> Scenario {
     script.read(&BTreeMap::new()).expect("it is right")
 }
 
-fn shop() -> OwnJob {
+fn shop() -> ScenarioJob {
     let check = json!({ "Type": "http", "Path": "/health" });
     let job = json!({
         "ID": "shop",
@@ -39,7 +38,7 @@ fn shop() -> OwnJob {
             "Tasks": [{ "Name": "server", "KillTimeout": 20_000_000_000_u64 }],
         }],
     });
-    OwnJob::new(job, None, &[], 3)
+    ScenarioJob::new(job, None, &[], 3)
 }
 
 #[test]
@@ -100,7 +99,7 @@ fn a_drain_targets_a_node_of_the_user_job_and_extends_its_deadline() {
     });
     let job = "shop".to_owned();
     let expected = (
-        Pick::NodeRunning { job },
+        AgentSelector::NodeRunning { job },
         Some(Duration::from_secs(240 + 4 * 300)),
     );
     assert_eq!(on, Some(expected));
@@ -174,16 +173,16 @@ fn a_check_is_asked_with_its_own_port_method_headers_and_protocol() {
     });
     let mut job = shop().first.job;
     job["TaskGroups"][0]["Services"][0]["Checks"] = json!([check]);
-    let endpoints = OwnJob::new(job, None, &[], 3).endpoints;
+    let endpoints = ScenarioJob::new(job, None, &[], 3).endpoints;
     assert_eq!(endpoints.len(), 1, "the port of a check is no service");
     let endpoint = &endpoints[0];
-    let mut request = Request::get("/ping");
+    let mut request = HttpCheck::get("/ping");
     (request.tls, request.method) = (true, "HEAD".to_owned());
     request
         .headers
         .push(("Host".to_owned(), "shop.test".to_owned()));
     assert_eq!(endpoint.check_port, "admin");
-    assert_eq!(endpoint.check, Question::Http(request));
+    assert_eq!(endpoint.check, PortCheck::Http(request));
 }
 
 #[test]
@@ -208,16 +207,16 @@ fn every_scenario_that_disturbs_clients_sends_requests() {
         "zone-loss",
         "broken-reload",
     ] {
-        assert_eq!(loss(name), Some(Loss::NoGap), "{name}");
+        assert_eq!(loss(name), Some(AllowedRequestLoss::NoGap), "{name}");
     }
     for name in [
         "all-clients-restart",
         "cluster-stop-start",
         "cold-start-of-everything",
     ] {
-        assert_eq!(loss(name), Some(Loss::Any), "{name}");
+        assert_eq!(loss(name), Some(AllowedRequestLoss::Any), "{name}");
     }
-    assert_eq!(loss("node-drain"), Some(Loss::Nothing));
+    assert_eq!(loss("node-drain"), Some(AllowedRequestLoss::Nothing));
 }
 
 #[test]
@@ -225,7 +224,7 @@ fn a_system_job_may_pause_in_its_rollout_only_if_it_has_one_client() {
     let losses = |on_one_client: &[&str]| {
         let mut job = shop().first.job;
         job["Type"] = json!("system");
-        let mut job = OwnJob::new(job, None, &[], 3);
+        let mut job = ScenarioJob::new(job, None, &[], 3);
         job.set_groups_on_one_client(on_one_client.iter().map(ToString::to_string).collect());
         let rollout = replace_sample_service(&scenario("job-rollout"), &[job]).unwrap();
         let first = rollout.steps.iter().find_map(|step| match step {
@@ -234,8 +233,8 @@ fn a_system_job_may_pause_in_its_rollout_only_if_it_has_one_client() {
         });
         first.unwrap()
     };
-    assert_ne!(losses(&[]), Loss::Any);
-    assert_eq!(losses(&["web"]), Loss::Any);
+    assert_ne!(losses(&[]), AllowedRequestLoss::Any);
+    assert_eq!(losses(&["web"]), AllowedRequestLoss::Any);
 }
 
 #[test]
@@ -244,9 +243,9 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
         let mut job = shop().first.job;
         (job["ID"], job["Type"]) = (json!(id), json!(kind));
         job["TaskGroups"][0]["Services"][0]["Name"] = json!(id);
-        OwnJob::new(job, None, &[], 3)
+        ScenarioJob::new(job, None, &[], 3)
     };
-    let mut application = Application {
+    let mut application = ScenarioJobs {
         jobs: vec![
             job("a", "service"),
             job("b", "service"),
@@ -255,7 +254,7 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
         requests: vec![UserRequest::parse("http://a/orders", &[], None).unwrap()],
         check: Some("./test".to_owned()),
         aim: Some("b".to_owned()),
-        ..Application::default()
+        ..ScenarioJobs::default()
     };
     assert_eq!(application.check_names(), Ok(()));
     let steps = application
@@ -303,10 +302,10 @@ fn a_request_that_cannot_be_sent_is_refused() {
 fn with_shop(text: &str) -> Result<Vec<Step>, String> {
     let read = crate::scenario::read("t.hcl", text, None, &BTreeMap::new());
     let scenario = read.unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let application = Application {
+    let application = ScenarioJobs {
         jobs: vec![shop()],
         check: Some("./test".to_owned()),
-        ..Application::default()
+        ..ScenarioJobs::default()
     };
     Ok(application.put_into(&scenario)?.steps)
 }

@@ -1,4 +1,4 @@
-//! Chooses processes of Consul and Vault. [`Pick`] is released and cannot get variants, so it holds such a choice as a
+//! Chooses processes of Consul and Vault. [`AgentSelector`] is released and cannot get variants, so it holds such a choice as a
 //! name that no agent can have.
 
 use std::fmt;
@@ -6,11 +6,11 @@ use std::fmt;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rehearse_nomad::companion::{Companion, Product, consul_leader};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::eventually;
 use rehearse_nomad::spec::AgentName;
 
-use super::{INTERVAL, LEADER_WITHIN, Pick, PickError, choose_some, first_node_running};
+use super::{AgentSelector, INTERVAL, LEADER_WITHIN, PickError, choose_some, first_node_running};
 
 const BESIDE: &str = "consul:beside:";
 
@@ -24,7 +24,7 @@ pub enum CompanionPick<'a> {
     Vault,
 }
 
-impl From<CompanionPick<'_>> for Pick {
+impl From<CompanionPick<'_>> for AgentSelector {
     fn from(pick: CompanionPick<'_>) -> Self {
         Self::Named(vec![AgentName(match pick {
             CompanionPick::Leader => "consul:leader".to_owned(),
@@ -36,12 +36,12 @@ impl From<CompanionPick<'_>> for Pick {
 }
 
 impl<'a> CompanionPick<'a> {
-    pub(crate) fn of(pick: &'a Pick) -> Option<Self> {
+    pub(crate) fn of(pick: &'a AgentSelector) -> Option<Self> {
         let name = pick.names().first()?.as_str();
         let beside = name.strip_prefix(BESIDE).map(Self::Beside);
         beside.or([Self::Leader, Self::Majority, Self::Vault]
             .into_iter()
-            .find(|choice| Pick::from(*choice) == *pick))
+            .find(|choice| AgentSelector::from(*choice) == *pick))
     }
 
     pub(super) fn product(self) -> Product {
@@ -53,7 +53,7 @@ impl<'a> CompanionPick<'a> {
 
     pub(super) async fn choose(
         self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         rng: &mut StdRng,
     ) -> Result<Vec<AgentName>, PickError> {
         let mut all = agents.companions().to_vec();

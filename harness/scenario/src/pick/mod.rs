@@ -12,21 +12,22 @@ use serde::{Deserialize, Serialize};
 
 #[doc(hidden)]
 pub use self::companion::CompanionPick;
+pub use crate::compat::in_pick::*;
 use rehearse_nomad::client::{Api, SERVER_HOLD};
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Capability;
 
-use crate::grammar::{Arg, Args, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::{joined, quoted};
 use crate::probe::leader;
 
 /// A way to choose agents.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Pick {
+pub enum AgentSelector {
     /// The leader.
     Leader,
     /// A random server that is not the leader.
@@ -57,91 +58,107 @@ pub enum Pick {
 }
 
 /// The syntax of all ways to choose agents.
-pub const PICKS: &[Word<Pick>] = &[
-    Word::plain("leader", "the leading server", |_| Pick::Leader),
-    Word::plain("follower", "a random server that does not lead", |_| {
-        Pick::Follower
+pub const PICKS: &[Keyword<AgentSelector>] = &[
+    Keyword::plain("leader", "the leading server", |_| AgentSelector::Leader),
+    Keyword::plain("follower", "a random server that does not lead", |_| {
+        AgentSelector::Follower
     }),
-    Word::plain("followers", "every server that does not lead", |_| {
-        Pick::Followers
+    Keyword::plain("followers", "every server that does not lead", |_| {
+        AgentSelector::Followers
     }),
-    Word {
+    Keyword {
         name: "any",
         about: "a random agent of a role",
-        args: &[Arg::required("role", Type::Role, "the role")],
+        args: &[ArgumentSyntax::required(
+            "role",
+            ArgumentType::Role,
+            "the role",
+        )],
         takes: &[],
-        build: |args| Pick::Any(required_role(args)),
+        build: |args| AgentSelector::Any(required_role(args)),
     },
-    Word {
+    Keyword {
         name: "all",
         about: "every agent of a role",
-        args: &[Arg::required("role", Type::Role, "the role")],
+        args: &[ArgumentSyntax::required(
+            "role",
+            ArgumentType::Role,
+            "the role",
+        )],
         takes: &[],
-        build: |args| Pick::All(required_role(args)),
+        build: |args| AgentSelector::All(required_role(args)),
     },
-    Word::plain(
+    Keyword::plain(
         "everyone",
         "every agent; inside a `region` block, every agent of that region",
-        |_| Pick::Everyone,
+        |_| AgentSelector::Everyone,
     ),
-    Word::plain(
+    Keyword::plain(
         "minority",
         "random servers: as many as possible, but fewer than half",
-        |_| Pick::Minority,
+        |_| AgentSelector::Minority,
     ),
-    Word::plain("majority", "random servers: just more than half", |_| {
-        Pick::Majority
+    Keyword::plain("majority", "random servers: just more than half", |_| {
+        AgentSelector::Majority
     }),
-    Word {
+    Keyword {
         name: "node_running",
         about: "the client that runs the first running allocation of a job",
-        args: &[Arg::required("job", Type::Job, "which job")],
+        args: &[ArgumentSyntax::required(
+            "job",
+            ArgumentType::Job,
+            "which job",
+        )],
         takes: &[],
-        build: |args| Pick::NodeRunning {
+        build: |args| AgentSelector::NodeRunning {
             job: args.text("job"),
         },
     },
-    Word::plain("each", "the current agent; only inside `for_each`", |_| {
-        Pick::Each
+    Keyword::plain("each", "the current agent; only inside `for_each`", |_| {
+        AgentSelector::Each
     }),
-    Word::plain("last", "the agents that the last step chose", |_| {
-        Pick::Last
+    Keyword::plain("last", "the agents that the last step chose", |_| {
+        AgentSelector::Last
     }),
-    Word::plain(
+    Keyword::plain(
         "consul_leader",
         "Consul's leader, without the Nomad server beside it",
         |_| CompanionPick::Leader.into(),
     ),
-    Word::plain(
+    Keyword::plain(
         "consul_majority",
         "Consul's leader and random other Consul servers: just more than half",
         |_| CompanionPick::Majority.into(),
     ),
-    Word {
+    Keyword {
         name: "consul_beside",
         about: "the Consul agent on the client that `node_running` chooses",
-        args: &[Arg::required("job", Type::Job, "which job")],
+        args: &[ArgumentSyntax::required(
+            "job",
+            ArgumentType::Job,
+            "which job",
+        )],
         takes: &[],
         build: |args| CompanionPick::Beside(&args.text("job")).into(),
     },
-    Word::plain("vault", "the Vault server", |_| CompanionPick::Vault.into()),
+    Keyword::plain("vault", "the Vault server", |_| CompanionPick::Vault.into()),
 ];
 
 /// The internal name for a choice by names, which is written as the names themselves: `"server-1"`, or
 /// `["server-1", "client-2"]`. Its arguments are the names.
 pub const BY_NAME: &str = "named";
 
-fn required_role(args: &Args) -> Role {
+fn required_role(args: &KeywordArguments) -> Role {
     role(args, "role").expect("it is required, and checked before")
 }
 
 /// Returns the role in an argument; `None` if the argument is missing.
-pub(crate) fn role(args: &Args, name: &str) -> Option<Role> {
+pub(crate) fn role(args: &KeywordArguments, name: &str) -> Option<Role> {
     let server = args.opt_text(name)? == "server";
     Some(if server { Role::Server } else { Role::Client })
 }
 
-impl Pick {
+impl AgentSelector {
     /// Returns whose processes it chooses, unless these are Nomad's.
     pub(crate) fn product(&self) -> Option<Product> {
         CompanionPick::of(self).map(CompanionPick::product)
@@ -206,7 +223,7 @@ impl Pick {
     /// # Panics
     /// If the word is unknown. The parser makes sure that this cannot happen.
     #[must_use]
-    pub fn of((word, args): (&str, &Args)) -> Self {
+    pub fn of((word, args): (&str, &KeywordArguments)) -> Self {
         if word == BY_NAME {
             let names = args.texts("names").into_values().map(AgentName);
             return Self::Named(names.collect());
@@ -216,7 +233,7 @@ impl Pick {
     }
 }
 
-impl fmt::Display for Pick {
+impl fmt::Display for AgentSelector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(pick) = CompanionPick::of(self) {
             return pick.fmt(f);
@@ -267,14 +284,14 @@ pub enum PickError {
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(50);
 
-impl Pick {
+impl AgentSelector {
     /// Chooses among these agents.
     ///
     /// # Errors
     /// [`PickError`].
     pub async fn choose(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         rng: &mut StdRng,
     ) -> Result<Vec<AgentName>, PickError> {
         let chosen = match self {
@@ -328,7 +345,7 @@ pub(crate) fn has_role(name: &AgentName, role: Role) -> bool {
     stem.is_some_and(|stem| stem.rsplit('-').next() == Some(&role.to_string()))
 }
 
-pub(crate) fn agent_names(agents: &Directory, role: Role) -> Vec<AgentName> {
+pub(crate) fn agent_names(agents: &AgentDirectory, role: Role) -> Vec<AgentName> {
     agents
         .of_role(role)
         .map(|entry| entry.info.name.clone())
@@ -354,20 +371,20 @@ fn choose_some(
     from
 }
 
-async fn find_leader(agents: &Directory) -> Result<AgentName, PickError> {
+async fn find_leader(agents: &AgentDirectory) -> Result<AgentName, PickError> {
     let what = "all servers report the same leader";
     let leader = poll::eventually(LEADER_WITHIN, INTERVAL, what, || leader::look(agents));
     leader.await.map_err(PickError::NoLeader)
 }
 
-async fn followers(agents: &Directory) -> Result<Vec<AgentName>, PickError> {
+async fn followers(agents: &AgentDirectory) -> Result<Vec<AgentName>, PickError> {
     let leader = find_leader(agents).await?;
     let mut followers = agent_names(agents, Role::Server);
     followers.retain(|name| *name != leader);
     Ok(followers)
 }
 
-async fn first_node_running(agents: &Directory, job: &str) -> Result<AgentName, PickError> {
+async fn first_node_running(agents: &AgentDirectory, job: &str) -> Result<AgentName, PickError> {
     let nowhere = |seen: String| PickError::RunsNowhere {
         job: job.to_owned(),
         seen,

@@ -4,24 +4,24 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use serde::{Deserialize, Serialize};
 
 use super::evidence::Grounds;
 use super::{Condition, client_tasks, log, node, placement, settled};
-use crate::grammar::Word;
+use crate::grammar::Keyword;
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
-use crate::step::Scene;
+use crate::pick::AgentSelector;
+use crate::step::StepContext;
 
 /// What `expect` checks. `Display` completes the sentence "expect ...".
 #[async_trait]
 pub(crate) trait Probe: fmt::Display + Sync {
     /// Checks it once. `agents` are those that are expected to work.
-    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String>;
+    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String>;
     /// Returns what the answer rests on, after `look` has found it true. It counts only if that is new enough.
-    async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds;
+    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
     /// Returns the jobs that it refers to.
     fn jobs(&self) -> Vec<&str>;
     fn needs(&self) -> Vec<ClusterNeed>;
@@ -34,7 +34,7 @@ pub(crate) trait Probe: fmt::Display + Sync {
         Duration::ZERO
     }
     /// Returns its choice of agents, which the step replaces by their names.
-    fn agents_mut(&mut self) -> Option<&mut Pick> {
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         None
     }
     /// Returns the job that it is about, which the step replaces by the bare ID.
@@ -49,7 +49,7 @@ pub(crate) trait Probe: fmt::Display + Sync {
 
 macro_rules! added_probes {
     ($($(#[$cfg:meta])? $name:ident($data:ty) as $word:path,)+) => {
-        pub(crate) const ADDED_PROBES: &[Word<AnyProbe>] = &[$($(#[$cfg])? $word,)+];
+        pub(crate) const ADDED_PROBES: &[Keyword<AnyProbe>] = &[$($(#[$cfg])? $word,)+];
 
         /// A probe of either table.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ macro_rules! added_probes {
         }
 
         impl AnyProbe {
-            pub(crate) fn agents_mut(&mut self) -> Option<&mut Pick> {
+            pub(crate) fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
                 match self {
                     Self::Released(_) => None,
                     $($(#[$cfg])? Self::$name(probe) => probe.agents_mut(),)+
@@ -85,10 +85,10 @@ macro_rules! added_probes {
 }
 
 added_probes! {
-    Node(node::Node) as node::WORD,
+    Node(node::NodeStatusProbe) as node::WORD,
     Placement(placement::Placement) as placement::WORD,
     Log(log::Log) as log::WORD,
-    Settled(settled::Settled) as settled::WORD,
+    Settled(settled::SettledProbe) as settled::WORD,
     ClientTasks(client_tasks::ClientTasks) as client_tasks::WORD,
     #[cfg(test)]
     TestLog(crate::fake::words::TestLog) as crate::fake::words::PROBE,

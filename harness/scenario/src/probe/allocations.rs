@@ -4,26 +4,30 @@ use std::fmt;
 
 use rehearse_nomad::client::cause;
 use rehearse_nomad::client::types::{AllocStub, Evaluation};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
-use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
+use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
 use super::{Condition, deployment};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
 use crate::plural::counted;
 use crate::probe::look::answer;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "allocations",
     about: "exactly this many allocations of a job are running, and should be",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("running", Type::Count, "how many"),
-        Arg::optional("nodes", Type::Count, "on how many different nodes"),
-        Arg::optional("per_node", Type::Count, "at most how many on one node"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("running", ArgumentType::Count, "how many"),
+        ArgumentSyntax::optional("nodes", ArgumentType::Count, "on how many different nodes"),
+        ArgumentSyntax::optional(
+            "per_node",
+            ArgumentType::Count,
+            "at most how many on one node",
+        ),
     ],
     takes: &[],
     build: |args| Condition::Allocations {
@@ -37,12 +41,12 @@ pub const WORD: Word<Condition> = Word {
 /// Checks that exactly `running` allocations run and should run. If given, they must be on exactly `nodes`
 /// nodes, with at most `per_node` on each.
 pub async fn look(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     running: usize,
     nodes: Option<usize>,
     per_node: Option<usize>,
-) -> Look<String> {
+) -> PollOutcome<String> {
     let allocations = answer!(agents.job_allocations(job).await);
     let running_now = allocations.iter().filter(|alloc| alloc.is_running());
     let by_node = tally(running_now.map(|alloc| &alloc.node_id));
@@ -56,22 +60,22 @@ pub async fn look(
         && nodes.is_none_or(|nodes| nodes == by_node.len())
         && per_node.is_none_or(|limit| most_on_one_node <= limit)
     {
-        return Look::Done(seen);
+        return PollOutcome::Done(seen);
     }
     if let Some(why) = deployment::waits_for_promotion(agents, job).await {
         seen.push_str(&format!("; {why}"));
     }
-    Look::NotYet(seen)
+    PollOutcome::NotYet(seen)
 }
 
 /// An allocation that is told to stop does not count as running, although its tasks may take a while to exit.
 pub(super) async fn evidence(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     job: &str,
     running: usize,
 ) -> Grounds {
-    let mut evidence = of_running(scene, agents, job, IfOld::Wait).await?;
+    let mut evidence = of_running(scene, agents, job, OnStaleEvidence::Wait).await?;
     if running == 0 {
         let all = agents
             .job_allocations(job)
@@ -81,11 +85,11 @@ pub(super) async fn evidence(
             .iter()
             .find(|alloc| alloc.client_status == "running" && alloc.is_told_to_stop())
         {
-            evidence.push(Evidence {
-                about: About::Job(job.to_owned()),
+            evidence.push(ProbeEvidence {
+                about: EvidenceSubject::Job(job.to_owned()),
                 time: None,
                 doubt: format!("`{}` is still stopping", alloc.name),
-                if_old: IfOld::Warn,
+                if_old: OnStaleEvidence::Warn,
             });
         }
     }

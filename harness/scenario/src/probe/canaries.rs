@@ -1,20 +1,20 @@
 //! Checks whether a job's canaries wait for a promotion.
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::{Condition, deployment};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::probe::look::answer;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "canaries",
     about: "exactly this many canaries of the job's newest version are healthy, and the deployment \
             waits to be promoted",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("healthy", Type::Count, "how many"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("healthy", ArgumentType::Count, "how many"),
     ],
     takes: &[],
     build: |args| Condition::Canaries {
@@ -24,7 +24,7 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that the running deployment of the current version has exactly `healthy` healthy canaries.
-pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, job: &str, healthy: usize) -> PollOutcome<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
     let deployment = answer!(latest.await);
@@ -32,7 +32,7 @@ pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String>
     let Some(deployment) =
         deployment.filter(|deployment| deployment.job_version == registered.version)
     else {
-        return Look::NotYet(format!(
+        return PollOutcome::NotYet(format!(
             "no deployment of version {} yet",
             registered.version
         ));
@@ -53,11 +53,11 @@ pub async fn look(agents: &Directory, job: &str, healthy: usize) -> Look<String>
     );
     match deployment.status.as_str() {
         "running" if !deployment::needs_promotion(&deployment) => {
-            Look::Never(format!("{seen}; it needs no promotion"))
+            PollOutcome::Never(format!("{seen}; it needs no promotion"))
         }
-        "running" if count == healthy => Look::Done(seen),
-        "failed" | "cancelled" | "successful" => Look::Never(seen),
-        _ => Look::NotYet(seen),
+        "running" if count == healthy => PollOutcome::Done(seen),
+        "failed" | "cancelled" | "successful" => PollOutcome::Never(seen),
+        _ => PollOutcome::NotYet(seen),
     }
 }
 

@@ -8,8 +8,8 @@ use async_trait::async_trait;
 use regex::{Regex, escape};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::cause;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{Capability, ClientTask};
 use serde::{Deserialize, Serialize};
@@ -17,11 +17,11 @@ use serde::{Deserialize, Serialize};
 use super::evidence::{Grounds, first_hand};
 use super::look::done_if;
 use super::{AnyProbe, Probe, log};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::plural::counted;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// Each check starts Nomad's program once on each client.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -34,29 +34,29 @@ const ACCESS_TO_CLIENTS: ClusterNeed = ClusterNeed::Added {
     is_met_by: |target| target.can_list_client_tasks(),
 };
 
-pub(super) const WORD: Word<AnyProbe> = Word {
+pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "client_tasks",
     about: "exactly this many tasks of the job have a process or a container on these clients. It asks no server, so it \
             also works in an outage, and on a client that is cut off. It needs a local cluster of real Nomad",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("on", Type::Agents, "which clients"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which clients"),
+        ArgumentSyntax::optional(
             "task",
-            Type::Text,
+            ArgumentType::Text,
             "only the tasks with this name, of which the clients must know one",
         ),
-        Arg::required("running", Type::Count, "how many run"),
-        Arg::optional(
+        ArgumentSyntax::required("running", ArgumentType::Count, "how many run"),
+        ArgumentSyntax::optional(
             "starts",
-            Type::Count,
+            ArgumentType::Count,
             "how often each has started on its client, including the starts in allocations that it has replaced there",
         ),
     ],
     takes: &[],
     build: |args| {
         AnyProbe::ClientTasks(ClientTasks {
-            on: Pick::of(args.word("on")),
+            on: AgentSelector::of(args.word("on")),
             job: args.text("job"),
             task: args.opt_text("task"),
             running: args.opt_size("running").unwrap_or_default(),
@@ -67,7 +67,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ClientTasks {
-    on: Pick,
+    on: AgentSelector,
     pub(crate) job: String,
     task: Option<String>,
     running: usize,
@@ -103,7 +103,7 @@ impl fmt::Display for ClientTasks {
 
 impl ClientTasks {
     /// The error says why the answer is unknown.
-    async fn tally(&self, scene: &Scene<'_>, client: &AgentName) -> Result<Tallies, String> {
+    async fn tally(&self, scene: &StepContext<'_>, client: &AgentName) -> Result<Tallies, String> {
         if !scene.target.runs_tasks(client) {
             return Err(format!("`{client}` is not a client"));
         }
@@ -159,7 +159,7 @@ impl ClientTasks {
         selected
     }
 
-    fn judge(&self, tallies: &Tallies) -> Look<String> {
+    fn judge(&self, tallies: &Tallies) -> PollOutcome<String> {
         if tallies.is_empty() {
             let is_about_a_task = self.task.is_some() || self.starts.unwrap_or(0) > 0;
             let seen = "there is no such task".to_owned();
@@ -202,7 +202,11 @@ fn why_not_running(task: &ClientTask) -> Option<String> {
 }
 
 /// Nomad's own counter of restarts misses the start after a reboot, and includes attempts that have failed.
-async fn count_starts(scene: &Scene<'_>, client: &AgentName, task: &ClientTask) -> Option<usize> {
+async fn count_starts(
+    scene: &StepContext<'_>,
+    client: &AgentName,
+    task: &ClientTask,
+) -> Option<usize> {
     let first_event = task.events.first();
     if first_event.is_none_or(|event| event.event_type == "Received") {
         return Some(starts_in_events(task));
@@ -236,18 +240,18 @@ fn starts_in_log(task: &ClientTask, log: &str) -> Option<usize> {
 
 #[async_trait]
 impl Probe for ClientTasks {
-    async fn look(&self, scene: &Scene<'_>, _: &Directory) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         let mut tallies = Tallies::new();
         for client in self.on.names() {
             match self.tally(scene, client).await {
                 Ok(of_client) => tallies.extend(of_client),
-                Err(why) => return Look::Silent(why),
+                Err(why) => return PollOutcome::Silent(why),
             }
         }
         self.judge(&tallies)
     }
 
-    async fn evidence(&self, _: &Scene<'_>, _: &Directory) -> Grounds {
+    async fn evidence(&self, _: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         first_hand()
     }
 
@@ -271,7 +275,7 @@ impl Probe for ClientTasks {
         Some(&mut self.job)
     }
 
-    fn agents_mut(&mut self) -> Option<&mut Pick> {
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         Some(&mut self.on)
     }
 }
@@ -284,7 +288,7 @@ mod tests {
 
     fn probe(running: usize, starts: Option<usize>, task: Option<&str>) -> ClientTasks {
         ClientTasks {
-            on: Pick::Last,
+            on: AgentSelector::Last,
             job: "web".to_owned(),
             task: task.map(str::to_owned),
             running,
@@ -319,7 +323,8 @@ mod tests {
 
     #[test]
     fn nothing_is_true_of_a_task_that_is_not_there() {
-        let is_true = |probe: ClientTasks| matches!(probe.judge(&Tallies::new()), Look::Done(_));
+        let is_true =
+            |probe: ClientTasks| matches!(probe.judge(&Tallies::new()), PollOutcome::Done(_));
         assert!(is_true(probe(0, None, None)));
         assert!(!is_true(probe(0, Some(1), None)));
         assert!(!is_true(probe(0, None, Some("misspelt"))));

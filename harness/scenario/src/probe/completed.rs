@@ -4,27 +4,27 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
-use super::health::{self, Checks, Health};
+use super::health::{self, AllocationCheckStatus, AllocationHealth};
 use super::{Condition, allocations};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::probe::look::answer;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "completed",
     about: "exactly this many allocations of a job, and of the jobs it dispatched or launched, ended \
             successfully; none failed, and no other is left. One whose task was killed, e.g. by a drain, does not \
             count, and must have run again",
     args: &[
-        Arg::required(
+        ArgumentSyntax::required(
             "job",
-            Type::Job,
+            ArgumentType::Job,
             "the job, or the parameterized or periodic one",
         ),
-        Arg::required("allocations", Type::Count, "how many"),
+        ArgumentSyntax::required("allocations", ArgumentType::Count, "how many"),
     ],
     takes: &[],
     build: |args| Condition::Completed {
@@ -34,7 +34,7 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that exactly `wanted` allocations have succeeded, and that no work is left.
-pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, job: &str, wanted: usize) -> PollOutcome<String> {
     let (all, known) = tokio::join!(
         agents.ask(|api| async move { api.all_allocations().await }),
         agents.ask(|api| async move { api.job(job).await }),
@@ -42,13 +42,13 @@ pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> 
     let (all, known) = match (all, known) {
         (Ok(all), Ok(known)) => (all, known),
         (_, Err(error)) if error.status() == Some(404) => {
-            return Look::NotYet(format!("there is no job `{job}`"));
+            return PollOutcome::NotYet(format!("there is no job `{job}`"));
         }
-        (Err(error), _) | (_, Err(error)) => return Look::failed(&error),
+        (Err(error), _) | (_, Err(error)) => return PollOutcome::failed(&error),
     };
     let all = allocations_of_job(all, job, known.create_index);
     let seen = match evaluate(&all, wanted) {
-        Look::Done(seen) => seen,
+        PollOutcome::Done(seen) => seen,
         other => return other,
     };
     let prefix = &format!("{job}/");
@@ -57,8 +57,8 @@ pub async fn look(agents: &Directory, job: &str, wanted: usize) -> Look<String> 
     let placed: BTreeSet<&str> = all.iter().map(|alloc| alloc.job_id.as_str()).collect();
     let mut waiting = children.iter().filter(|id| !placed.contains(id.as_str()));
     match waiting.next() {
-        Some(id) => Look::NotYet(format!("{seen}, and `{id}` has no allocation yet")),
-        None => Look::Done(seen),
+        Some(id) => PollOutcome::NotYet(format!("{seen}, and `{id}` has no allocation yet")),
+        None => PollOutcome::Done(seen),
     }
 }
 
@@ -74,7 +74,7 @@ fn allocations_of_job(mut all: Vec<AllocStub>, job: &str, created_after: u64) ->
     all
 }
 
-fn evaluate(all: &[AllocStub], wanted: usize) -> Look<String> {
+fn evaluate(all: &[AllocStub], wanted: usize) -> PollOutcome<String> {
     let complete = all.iter().filter(|alloc| alloc.client_status == "complete");
     let (succeeded, killed): (Vec<_>, Vec<_>) = complete.partition(|alloc| has_succeeded(alloc));
     let names: BTreeSet<&str> = succeeded.iter().map(|alloc| alloc.name.as_str()).collect();
@@ -92,19 +92,19 @@ fn evaluate(all: &[AllocStub], wanted: usize) -> Look<String> {
     }
     let has_failed = all.iter().any(|alloc| alloc.client_status == "failed");
     if has_failed || succeeded.len() > wanted {
-        Look::Never(seen)
+        PollOutcome::Never(seen)
     } else if succeeded.len() == wanted
         && all.len() == wanted + killed.len()
         && unfinished.is_none()
     {
-        Look::Done(seen)
+        PollOutcome::Done(seen)
     } else {
-        Look::NotYet(seen)
+        PollOutcome::NotYet(seen)
     }
 }
 
 fn has_succeeded(alloc: &AllocStub) -> bool {
-    health::judge(alloc, |_| true, true, &Checks::Pass) == Health::Works
+    health::judge(alloc, |_| true, true, &AllocationCheckStatus::Pass) == AllocationHealth::Works
 }
 
 #[cfg(test)]
@@ -159,7 +159,7 @@ mod tests {
         for (tasks, succeeded) in cases {
             let look = evaluate(&[with_events("complete", tasks)], 1);
             assert_eq!(
-                matches!(look, Look::Done(_)),
+                matches!(look, PollOutcome::Done(_)),
                 succeeded,
                 "{tasks:?}: {look:?}"
             );
@@ -176,9 +176,12 @@ mod tests {
         };
         assert!(matches!(
             evaluate(&[killed.clone(), again], 1),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
-        assert!(matches!(evaluate(&[killed, other], 1), Look::NotYet(_)));
+        assert!(matches!(
+            evaluate(&[killed, other], 1),
+            PollOutcome::NotYet(_)
+        ));
     }
 
     #[test]
@@ -207,21 +210,21 @@ mod tests {
         let complete = "complete";
         assert!(matches!(
             evaluate(&allocations_with_states(&[complete; 3]), 3),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
         assert!(matches!(
             evaluate(&allocations_with_states(&[complete, complete]), 3),
-            Look::NotYet(_)
+            PollOutcome::NotYet(_)
         ));
         let running = allocations_with_states(&[complete, complete, complete, "running"]);
-        assert!(matches!(evaluate(&running, 3), Look::NotYet(_)));
+        assert!(matches!(evaluate(&running, 3), PollOutcome::NotYet(_)));
         assert!(matches!(
             evaluate(&allocations_with_states(&[complete; 4]), 3),
-            Look::Never(_)
+            PollOutcome::Never(_)
         ));
         assert!(matches!(
             evaluate(&allocations_with_states(&[complete, "failed"]), 2),
-            Look::Never(_)
+            PollOutcome::Never(_)
         ));
     }
 }

@@ -2,19 +2,23 @@
 
 use rehearse_nomad::client::{ApiError, segment};
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use serde_json::Value;
 
 use super::Condition;
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 
-pub(super) const WORD: Word<Condition> = Word {
+pub(super) const WORD: Keyword<Condition> = Keyword {
     name: "consul_services",
     about: "Consul lists the services of each running instance of a job as healthy, and none of an instance that has ended",
-    args: &[Arg::required("job", Type::Job, "the job")],
+    args: &[ArgumentSyntax::required(
+        "job",
+        ArgumentType::Job,
+        "the job",
+    )],
     takes: &[],
     build: |args| Condition::ConsulServices {
         job: args.text("job"),
@@ -35,13 +39,13 @@ pub(crate) fn of_job(job: &Value) -> Vec<(&str, &str)> {
     of_groups.filter(|(_, name)| !name.contains("${")).collect()
 }
 
-pub(super) async fn look(agents: &Directory, job: &str) -> Look<String> {
+pub(super) async fn look(agents: &AgentDirectory, job: &str) -> PollOutcome<String> {
     compare(agents, job)
         .await
-        .unwrap_or_else(|error| Look::Silent(error.to_string()))
+        .unwrap_or_else(|error| PollOutcome::Silent(error.to_string()))
 }
 
-async fn compare(agents: &Directory, job: &str) -> Result<Look<String>, ApiError> {
+async fn compare(agents: &AgentDirectory, job: &str) -> Result<PollOutcome<String>, ApiError> {
     let consul = agents
         .companions()
         .iter()
@@ -72,7 +76,7 @@ async fn compare(agents: &Directory, job: &str) -> Result<Look<String>, ApiError
                 } else {
                     "runs, but is not"
                 };
-                return Ok(Look::NotYet(format!(
+                return Ok(PollOutcome::NotYet(format!(
                     "`{}` on `{}` {problem} a healthy `{name}` in Consul",
                     alloc.name, alloc.node_name
                 )));
@@ -80,7 +84,7 @@ async fn compare(agents: &Directory, job: &str) -> Result<Look<String>, ApiError
         }
     }
     Ok(match healthy {
-        0 => Look::NotYet(format!("`{job}` runs no instance with a Consul service")),
-        _ => Look::Done(counted(healthy, "healthy instance")),
+        0 => PollOutcome::NotYet(format!("`{job}` runs no instance with a Consul service")),
+        _ => PollOutcome::Done(counted(healthy, "healthy instance")),
     })
 }

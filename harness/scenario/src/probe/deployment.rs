@@ -1,23 +1,23 @@
 //! Checks the state of a job's latest deployment.
 
 use rehearse_nomad::client::types::Deployment;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
 use crate::probe::look::answer;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "deployment",
     about: "the deployment of the job's current version has ended",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::optional(
             "status",
-            Type::Choice(&[SUCCESSFUL, FAILED]),
+            ArgumentType::Choice(&[SUCCESSFUL, FAILED]),
             "how it ended; default: `\"successful\"`",
         ),
     ],
@@ -35,15 +35,15 @@ pub(crate) const FAILED: &str = "failed";
 
 /// Checks that the deployment of the job's current version ended with this status. If it ended with another
 /// one, the condition can never become true.
-pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, job: &str, wanted: &str) -> PollOutcome<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let latest = agents.ask(|api| async move { api.latest_deployment(job).await });
     let Some(deployment) = answer!(latest.await) else {
-        return Look::NotYet(format!("`{job}` has no deployment yet"));
+        return PollOutcome::NotYet(format!("`{job}` has no deployment yet"));
     };
     let seen = in_words(&deployment);
     if deployment.job_version < registered.version {
-        return Look::NotYet(format!(
+        return PollOutcome::NotYet(format!(
             "no deployment of version {} yet, only {seen}",
             registered.version
         ));
@@ -52,14 +52,14 @@ pub async fn look(agents: &Directory, job: &str, wanted: &str) -> Look<String> {
 }
 
 /// Checks that this deployment ended with the wanted status.
-pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> Look<String> {
+pub(crate) fn judge(deployment: &Deployment, wanted: &str) -> PollOutcome<String> {
     let seen = in_words(deployment);
     if deployment.status == wanted {
-        return Look::Done(seen);
+        return PollOutcome::Done(seen);
     }
     match deployment.status.as_str() {
-        SUCCESSFUL | FAILED | "cancelled" => Look::Never(seen),
-        _ => Look::NotYet(seen),
+        SUCCESSFUL | FAILED | "cancelled" => PollOutcome::Never(seen),
+        _ => PollOutcome::NotYet(seen),
     }
 }
 
@@ -83,7 +83,7 @@ pub fn in_words(deployment: &Deployment) -> String {
 
 /// Returns a text if the newest version of a job does not run everywhere because its canaries are not
 /// promoted.
-pub(super) async fn waits_for_promotion(agents: &Directory, job: &str) -> Option<String> {
+pub(super) async fn waits_for_promotion(agents: &AgentDirectory, job: &str) -> Option<String> {
     let deployment = agents
         .ask(|api| async move { api.latest_deployment(job).await })
         .await;

@@ -1,21 +1,25 @@
 //! Checks how many nodes are completely drained.
 
 use rehearse_nomad::client::Query;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use serde::Deserialize;
 
 use super::Condition;
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::{answer, done_if};
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "drained",
     about: "exactly this many nodes are drained: they get no new work, and their tasks have ended, except those of \
             system jobs that may stay",
-    args: &[Arg::required("nodes", Type::Count, "how many")],
+    args: &[ArgumentSyntax::required(
+        "nodes",
+        ArgumentType::Count,
+        "how many",
+    )],
     takes: &[],
     build: |args| Condition::Drained {
         nodes: args.opt_size("nodes").unwrap_or_default(),
@@ -47,13 +51,17 @@ impl Placed {
 
 /// Checks that exactly `wanted` nodes are ineligible, no longer draining, and empty. Nomad ends a drain when it has
 /// asked the last task to stop, and an ineligible node may never have been drained.
-pub async fn look(agents: &Directory, wanted: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, wanted: usize) -> PollOutcome<String> {
     look_at(agents, None, wanted).await
 }
 
 /// Like [`look`], for the node with this name, or for all.
 #[doc(hidden)]
-pub async fn look_at(agents: &Directory, name: Option<&str>, wanted: usize) -> Look<String> {
+pub async fn look_at(
+    agents: &AgentDirectory,
+    name: Option<&str>,
+    wanted: usize,
+) -> PollOutcome<String> {
     let answers = agents.ask(|api| async move {
         let nodes = api.nodes().await?;
         let query = Query::default().param("namespace", "*");

@@ -4,11 +4,11 @@ use std::time::{Duration, Instant, SystemTime};
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::spec::AgentName;
 
 use crate::fault::Fault;
-use crate::step::{Scene, fresh, last_heartbeat};
+use crate::step::{StepContext, fresh, last_heartbeat};
 
 /// How long a server with a fault may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
@@ -18,7 +18,7 @@ const CHANGES_OF_JOBS: [&str; 3] = ["job-register", "job-scaling", "job-deregist
 
 /// Something that a step can change.
 #[derive(Clone, Debug)]
-pub(crate) enum About {
+pub(crate) enum EvidenceSubject {
     Agent(AgentName),
     /// The contact of a client with the servers. It changes with the client, and with each server.
     Node(AgentName),
@@ -29,7 +29,7 @@ pub(crate) enum About {
 
 /// What happens if evidence is older than the last change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum IfOld {
+pub(crate) enum OnStaleEvidence {
     /// The step waits for newer evidence, within its limit.
     Wait,
     /// The step waits, also beyond its limit, because a client sends a heartbeat only every 10 to 20 s.
@@ -42,17 +42,17 @@ pub(crate) enum IfOld {
 
 /// Something that the servers have heard or worked out earlier.
 #[derive(Clone, Debug)]
-pub(crate) struct Evidence {
-    pub(crate) about: About,
+pub(crate) struct ProbeEvidence {
+    pub(crate) about: EvidenceSubject,
     /// When it was true; `None` if there is none, or its age is unknown.
     pub(crate) time: Option<Instant>,
     /// What is wrong if it is too old.
     pub(crate) doubt: String,
-    pub(crate) if_old: IfOld,
+    pub(crate) if_old: OnStaleEvidence,
 }
 
 /// Everything that an answer rests on, or why that cannot be read.
-pub(crate) type Grounds = Result<Vec<Evidence>, String>;
+pub(crate) type Grounds = Result<Vec<ProbeEvidence>, String>;
 
 /// For an answer that the agents or tasks concerned have just given themselves, or that is the leader's own decision.
 pub(crate) fn first_hand() -> Grounds {
@@ -65,7 +65,7 @@ pub(super) fn instant_of(time: SystemTime) -> Option<Instant> {
 }
 
 /// For an answer about a job's allocations. They look as before a change until the scheduler has seen it.
-pub(super) async fn of_scheduler(agents: &Directory, job: &str) -> Grounds {
+pub(super) async fn of_scheduler(agents: &AgentDirectory, job: &str) -> Grounds {
     let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
     let is_unseen = match evaluations.await {
         Ok(all) => all.iter().any(|evaluation| {
@@ -74,21 +74,21 @@ pub(super) async fn of_scheduler(agents: &Directory, job: &str) -> Grounds {
         }),
         Err(error) => error.is_of_this_server(),
     };
-    Ok(vec![Evidence {
-        about: About::Job(job.to_owned()),
+    Ok(vec![ProbeEvidence {
+        about: EvidenceSubject::Job(job.to_owned()),
         time: (!is_unseen).then(Instant::now),
         doubt: format!("the scheduler has not seen the last change of `{job}` yet"),
-        if_old: IfOld::Wait,
+        if_old: OnStaleEvidence::Wait,
     }])
 }
 
 /// For an answer that counts a job's running allocations. One on a client with an active fault counts only if that client
 /// has sent a heartbeat since, and one of a service does not count on a node that is being drained.
 pub(super) async fn of_running(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     job: &str,
-    if_old: IfOld,
+    if_old: OnStaleEvidence,
 ) -> Grounds {
     let mut evidence = of_scheduler(agents, job).await?;
     let out_of_contact = scene.clients_out_of_contact();
@@ -110,14 +110,14 @@ pub(super) async fn of_running(
         else {
             continue;
         };
-        let mut part = Evidence {
-            about: About::Agent(name.clone()),
+        let mut part = ProbeEvidence {
+            about: EvidenceSubject::Agent(name.clone()),
             time: None,
             doubt: format!("`{}` is on `{name}`, which has an active fault", alloc.name),
             if_old,
         };
         if out_of_contact.contains(name) {
-            if if_old != IfOld::Warn {
+            if if_old != OnStaleEvidence::Warn {
                 let heartbeat = of_heartbeat(scene, client).await;
                 (part.time, part.if_old) = (heartbeat.time, heartbeat.if_old);
             }
@@ -133,23 +133,26 @@ pub(super) async fn of_running(
 }
 
 /// For an answer that the nodes of these clients are ready. That is as old as their last heartbeats.
-pub(super) async fn of_heartbeats(scene: &Scene<'_>, mut clients: Vec<&Entry>) -> Vec<Evidence> {
+pub(super) async fn of_heartbeats(
+    scene: &StepContext<'_>,
+    mut clients: Vec<&AgentWithApi>,
+) -> Vec<ProbeEvidence> {
     clients.retain(|client| {
-        let node = About::Node(client.info.name.clone());
+        let node = EvidenceSubject::Node(client.info.name.clone());
         scene.last_change_of(&node).is_some()
     });
     let heartbeats = clients.iter().map(|client| of_heartbeat(scene, client));
     join_all(heartbeats).await
 }
 
-async fn of_heartbeat(scene: &Scene<'_>, client: &Entry) -> Evidence {
+async fn of_heartbeat(scene: &StepContext<'_>, client: &AgentWithApi) -> ProbeEvidence {
     let (name, asked) = (&client.info.name, Instant::now());
     if scene.is_out_of_reach(name) {
-        return Evidence {
-            about: About::Node(name.clone()),
+        return ProbeEvidence {
+            about: EvidenceSubject::Node(name.clone()),
             time: None,
             doubt: format!("this machine cannot ask `{name}` for its last heartbeat"),
-            if_old: IfOld::Warn,
+            if_old: OnStaleEvidence::Warn,
         };
     }
     let age = if scene.ledger.is_halted(name) {
@@ -163,22 +166,28 @@ async fn of_heartbeat(scene: &Scene<'_>, client: &Entry) -> Evidence {
         Err(why) => (None, format!("does not respond: {why}")),
     };
     // After its own fault, a client must at least be back within the step's limit.
-    let is_away = time.is_none() && scene.last_change_of(&About::Agent(name.clone())).is_some();
-    Evidence {
-        about: About::Node(name.clone()),
+    let is_away = time.is_none()
+        && scene
+            .last_change_of(&EvidenceSubject::Agent(name.clone()))
+            .is_some();
+    ProbeEvidence {
+        about: EvidenceSubject::Node(name.clone()),
         time,
         doubt: format!("`{name}` {doubt}"),
         if_old: if is_away {
-            IfOld::Wait
+            OnStaleEvidence::Wait
         } else {
-            IfOld::WaitForHeartbeat
+            OnStaleEvidence::WaitForHeartbeat
         },
     }
 }
 
 /// For an answer that these servers work, although they have a fault. That is as old as their last contact with the
 /// leader.
-pub(super) async fn of_contacts(scene: &Scene<'_>, servers: Vec<&Entry>) -> Vec<Evidence> {
+pub(super) async fn of_contacts(
+    scene: &StepContext<'_>,
+    servers: Vec<&AgentWithApi>,
+) -> Vec<ProbeEvidence> {
     let servers = servers.into_iter().filter(|server| !server.api.is_shared());
     let contacts = servers.map(|server| async move {
         let name = &server.info.name;
@@ -187,17 +196,20 @@ pub(super) async fn of_contacts(scene: &Scene<'_>, servers: Vec<&Entry>) -> Vec<
             Err(error) if error.certificate_problem().is_some() => return None,
             time => time.ok().flatten(),
         };
-        Some(Evidence {
-            about: About::Agent(name.clone()),
+        Some(ProbeEvidence {
+            about: EvidenceSubject::Agent(name.clone()),
             time,
             doubt: format!("`{name}` has not heard from the leader since its fault"),
-            if_old: IfOld::Wait,
+            if_old: OnStaleEvidence::Wait,
         })
     });
     join_all(contacts).await.into_iter().flatten().collect()
 }
 
-async fn last_contact(scene: &Scene<'_>, server: &Entry) -> Result<Option<Instant>, ApiError> {
+async fn last_contact(
+    scene: &StepContext<'_>,
+    server: &AgentWithApi,
+) -> Result<Option<Instant>, ApiError> {
     let api = server.api.stale().timeout(scene.allowed(ANSWER_WITHIN));
     let asked = Instant::now();
     let own = api.agent_self().await?;
@@ -211,13 +223,13 @@ async fn last_contact(scene: &Scene<'_>, server: &Entry) -> Result<Option<Instan
 }
 
 /// For a word that counts an agent with an active fault until the servers notice that.
-pub(super) fn of_unnoticed_fault(agent: &Entry) -> Evidence {
+pub(super) fn of_unnoticed_fault(agent: &AgentWithApi) -> ProbeEvidence {
     let name = &agent.info.name;
-    Evidence {
-        about: About::Agent(name.clone()),
+    ProbeEvidence {
+        about: EvidenceSubject::Agent(name.clone()),
         time: None,
         doubt: format!("the servers may not have noticed the fault of `{name}` yet"),
-        if_old: IfOld::Warn,
+        if_old: OnStaleEvidence::Warn,
     }
 }
 
@@ -232,7 +244,7 @@ mod tests {
             refuses_token_at: Some(("job/web/evaluations", u32::MAX)),
             ..Defects::default()
         };
-        let agents = Directory::of(&FakeTarget::start(Duration::ZERO, defects).await);
+        let agents = AgentDirectory::of(&FakeTarget::start(Duration::ZERO, defects).await);
         assert_eq!(of_scheduler(&agents, "web").await.unwrap()[0].time, None);
         assert_ne!(of_scheduler(&agents, "other").await.unwrap()[0].time, None);
     }

@@ -5,7 +5,7 @@ use rehearse_nomad::client::types::{AllocStub, TaskState};
 
 /// What is known about the health checks of an allocation.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub enum Checks {
+pub enum AllocationCheckStatus {
     /// Also if it has none.
     #[default]
     Pass,
@@ -17,7 +17,7 @@ pub enum Checks {
     OutOfReach,
 }
 
-impl Checks {
+impl AllocationCheckStatus {
     /// Returns what a deployment has found. It checks each of its allocations once.
     pub(crate) fn of_deployment(alloc: &AllocStub) -> Self {
         if alloc.is_healthy() {
@@ -29,7 +29,7 @@ impl Checks {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub enum Health {
+pub enum AllocationHealth {
     Works,
     /// The reason follows the allocation's name in a sentence.
     Fails(String),
@@ -42,29 +42,31 @@ pub fn judge(
     alloc: &AllocStub,
     is_main: impl Fn(&str) -> bool,
     is_batch: bool,
-    checks: &Checks,
-) -> Health {
+    checks: &AllocationCheckStatus,
+) -> AllocationHealth {
     let is_complete = is_batch && alloc.client_status == "complete";
     if !alloc.is_running() && !is_complete || is_complete && alloc.task_states.is_empty() {
         let (client, desired) = (&alloc.client_status, &alloc.desired_status);
-        return Health::Fails(format!("is {client}, with desired status {desired}"));
+        return AllocationHealth::Fails(format!("is {client}, with desired status {desired}"));
     }
     for (name, task) in alloc.task_states.iter().filter(|(name, _)| is_main(name)) {
         if is_complete && !has_finished(task) {
-            return Health::Fails("was killed before it had finished".to_owned());
+            return AllocationHealth::Fails("was killed before it had finished".to_owned());
         }
         let has_done_its_work = is_batch && has_finished(task);
         if task.state != "running" && !has_done_its_work {
-            return Health::Fails(format!(
+            return AllocationHealth::Fails(format!(
                 "does not run its task `{name}`, which is {}",
                 task.state
             ));
         }
     }
     match checks {
-        Checks::Pass | Checks::OutOfReach => Health::Works,
-        Checks::Fail(why) => Health::Fails(why.clone()),
-        Checks::Unknown(why) => Health::Unknown(format!("has checks that cannot be read: {why}")),
+        AllocationCheckStatus::Pass | AllocationCheckStatus::OutOfReach => AllocationHealth::Works,
+        AllocationCheckStatus::Fail(why) => AllocationHealth::Fails(why.clone()),
+        AllocationCheckStatus::Unknown(why) => {
+            AllocationHealth::Unknown(format!("has checks that cannot be read: {why}"))
+        }
     }
 }
 

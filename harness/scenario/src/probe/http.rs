@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use http_body_util::BodyExt as _;
 use hyper_util::rt::TokioIo;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::relay::Relay;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 
 use super::any_certificate;
 use super::service::shortened;
-use crate::job::request::{Question, Request};
+use crate::job::request::{HttpCheck, PortCheck};
 
 /// The maximum number of bytes that are read from an answer.
 const BODY_LIMIT: usize = 4 << 20;
@@ -48,7 +48,7 @@ pub enum GetError {
 /// # Errors
 /// [`GetError`].
 pub async fn get(at: (Ipv4Addr, u16), within: Duration) -> Result<String, GetError> {
-    Port { at, relay: None }.get(within).await
+    TaskPort { at, relay: None }.get(within).await
 }
 
 /// Checks a service of the user like its own health check does. With a path, sends an HTTP request and
@@ -61,24 +61,26 @@ pub async fn check_health(
     path: Option<&str>,
     within: Duration,
 ) -> Result<String, GetError> {
-    let question = path.map_or(Question::Open, |path| Question::Http(Request::get(path)));
-    let answer = Port { at, relay: None }.ask(&question, within).await;
+    let question = path.map_or(PortCheck::Open, |path| {
+        PortCheck::Http(HttpCheck::get(path))
+    });
+    let answer = TaskPort { at, relay: None }.ask(&question, within).await;
     answer.map_err(|refusal| match refusal {
-        Refusal::Error(error) => error,
-        lacks @ Refusal::Lacks { .. } => GetError::Broken(lacks.to_string()),
+        HttpProbeFailure::Error(error) => error,
+        lacks @ HttpProbeFailure::Lacks { .. } => GetError::Broken(lacks.to_string()),
     })
 }
 
 /// Why a question did not get the right answer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
-pub(crate) enum Refusal {
+pub(crate) enum HttpProbeFailure {
     #[error(transparent)]
     Error(#[from] GetError),
     #[error("the response does not contain `{expected}`: {body}")]
     Lacks { expected: String, body: String },
 }
 
-impl Refusal {
+impl HttpProbeFailure {
     /// Returns the HTTP status, if there was an answer.
     pub(crate) fn status(&self) -> Option<u16> {
         match self {
@@ -91,14 +93,14 @@ impl Refusal {
 
 /// A port of a task, and the way to it.
 #[derive(Clone)]
-pub(crate) struct Port {
+pub(crate) struct TaskPort {
     at: (Ipv4Addr, u16),
     relay: Option<Relay>,
 }
 
-impl Port {
+impl TaskPort {
     /// `at` is the address that Nomad reports.
-    pub(crate) fn of(agents: &Directory, at: (Ipv4Addr, u16)) -> Self {
+    pub(crate) fn of(agents: &AgentDirectory, at: (Ipv4Addr, u16)) -> Self {
         Self {
             at: agents.way_to(at),
             relay: agents.relay_to(at.0).cloned(),
@@ -115,9 +117,9 @@ impl Port {
     /// Returns the body of the answer.
     pub(crate) async fn ask(
         &self,
-        question: &Question,
+        question: &PortCheck,
         within: Duration,
-    ) -> Result<String, Refusal> {
+    ) -> Result<String, HttpProbeFailure> {
         let answer = async { self.ask_on(self.connect().await?, question).await };
         let answer = tokio::time::timeout(within, answer).await;
         answer.unwrap_or(Err(GetError::TimedOut(within).into()))
@@ -127,12 +129,12 @@ impl Port {
     pub(crate) async fn ask_on(
         &self,
         stream: TcpStream,
-        question: &Question,
-    ) -> Result<String, Refusal> {
+        question: &PortCheck,
+    ) -> Result<String, HttpProbeFailure> {
         let request = match question {
-            Question::Open => return Ok(String::new()),
-            Question::Sample => return Ok(self.sample_page(stream).await?),
-            Question::Http(request) => request,
+            PortCheck::Open => return Ok(String::new()),
+            PortCheck::Sample => return Ok(self.sample_page(stream).await?),
+            PortCheck::Http(request) => request,
         };
         let (status, body) = self.send(stream, request).await?;
         match &request.expect {
@@ -141,7 +143,7 @@ impl Port {
                 body: shortened(&body),
             }
             .into()),
-            Some(text) if !body.contains(text) => Err(Refusal::Lacks {
+            Some(text) if !body.contains(text) => Err(HttpProbeFailure::Lacks {
                 expected: text.clone(),
                 body: shortened(&body),
             }),
@@ -150,7 +152,7 @@ impl Port {
     }
 
     async fn sample_page(&self, stream: TcpStream) -> Result<String, GetError> {
-        match self.send(stream, &Request::get("/")).await? {
+        match self.send(stream, &HttpCheck::get("/")).await? {
             (200, body) => Ok(body),
             (status, body) => Err(GetError::Status { status, body }),
         }
@@ -164,7 +166,11 @@ impl Port {
         stream.map_err(|error| GetError::Connect(error.to_string()))
     }
 
-    async fn send(&self, stream: TcpStream, request: &Request) -> Result<(u16, String), GetError> {
+    async fn send(
+        &self,
+        stream: TcpStream,
+        request: &HttpCheck,
+    ) -> Result<(u16, String), GetError> {
         let address = SocketAddr::from(self.at).to_string();
         if !request.tls {
             return exchange(stream, request, &address).await;
@@ -178,7 +184,7 @@ impl Port {
 /// Returns the status and the body of the answer.
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Unpin,
-    request: &Request,
+    request: &HttpCheck,
     address: &str,
 ) -> Result<(u16, String), GetError> {
     let broken = |error: hyper::Error| GetError::Broken(error.to_string());

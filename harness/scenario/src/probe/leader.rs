@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 
 use super::Condition;
-use crate::grammar::Word;
+use crate::grammar::Keyword;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word::plain(
+pub const WORD: Keyword<Condition> = Keyword::plain(
     "leader",
     "all servers without an active fault agree on a leader, which is one of them. If they are not a \
             majority, it must also commit a write that changes nothing",
@@ -24,25 +24,25 @@ pub const WORD: Word<Condition> = Word::plain(
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// Like [`look`], but returns a description of the leader.
-pub(super) async fn look_and_describe(agents: &Directory) -> Look<String> {
+pub(super) async fn look_and_describe(agents: &AgentDirectory) -> PollOutcome<String> {
     match look(agents).await {
-        Look::Done(name) => match prove_majority(agents, &name).await {
-            Ok(()) => Look::Done(format!("`{name}` is the leader")),
-            Err(error) => Look::NotYet(format!(
+        PollOutcome::Done(name) => match prove_majority(agents, &name).await {
+            Ok(()) => PollOutcome::Done(format!("`{name}` is the leader")),
+            Err(error) => PollOutcome::NotYet(format!(
                 "`{name}` reports itself as leader, but cannot write: {error}"
             )),
         },
-        Look::NotYet(seen) => Look::NotYet(seen),
-        Look::Silent(seen) => Look::Silent(seen),
-        Look::Never(seen) => Look::Never(seen),
+        PollOutcome::NotYet(seen) => PollOutcome::NotYet(seen),
+        PollOutcome::Silent(seen) => PollOutcome::Silent(seen),
+        PollOutcome::Never(seen) => PollOutcome::Never(seen),
     }
 }
 
 /// A leader that has lost its majority still reports itself for up to a second. So if most servers have a fault, it has
 /// to commit something.
-async fn prove_majority(agents: &Directory, leader: &AgentName) -> Result<(), ApiError> {
+async fn prove_majority(agents: &AgentDirectory, leader: &AgentName) -> Result<(), ApiError> {
     let is_majority = agents.servers().count() > agents.left_out().servers().count();
-    let Some(Entry { api, .. }) = agents.get(leader).filter(|_| !is_majority) else {
+    let Some(AgentWithApi { api, .. }) = agents.get(leader).filter(|_| !is_majority) else {
         return Ok(());
     };
     api.commit_nothing().await
@@ -50,7 +50,7 @@ async fn prove_majority(agents: &Directory, leader: &AgentName) -> Result<(), Ap
 
 /// Asks each server for the address of the leader.
 pub(super) async fn opinions(
-    agents: &Directory,
+    agents: &AgentDirectory,
 ) -> Vec<(&AgentName, Result<Option<String>, ApiError>)> {
     join_all(agents.servers().map(|entry| async move {
         let api = entry.api.stale().timeout(ANSWER_WITHIN);
@@ -60,7 +60,7 @@ pub(super) async fn opinions(
 }
 
 /// Says that a server reports the leader at this address.
-pub(super) fn in_words(agents: &Directory, server: &AgentName, address: &str) -> String {
+pub(super) fn in_words(agents: &AgentDirectory, server: &AgentName, address: &str) -> String {
     match agents.at(address) {
         Some(leader) => format!("`{server}` reports `{}` as leader", leader.info.name),
         None => format!("`{server}` reports {address} as leader, which should be down"),
@@ -68,7 +68,7 @@ pub(super) fn in_words(agents: &Directory, server: &AgentName, address: &str) ->
 }
 
 /// Checks that all servers report the same leader, and that it is one of them.
-pub async fn look(agents: &Directory) -> Look<AgentName> {
+pub async fn look(agents: &AgentDirectory) -> PollOutcome<AgentName> {
     let opinions = opinions(agents).await;
     let mut reported = Vec::new();
     let mut seen = Vec::new();
@@ -90,10 +90,10 @@ pub async fn look(agents: &Directory) -> Look<AgentName> {
     let agreed = reported.first().copied().flatten();
     let agreed = agreed.filter(|leader| reported.iter().all(|other| *other == Some(*leader)));
     match agreed {
-        _ if opinions.is_empty() => Look::Never("there is no server to ask".to_owned()),
-        Some(leader) if reported.len() == opinions.len() => Look::Done(leader.clone()),
-        None if !reported.is_empty() => Look::NotYet(seen.join(", ")),
+        _ if opinions.is_empty() => PollOutcome::Never("there is no server to ask".to_owned()),
+        Some(leader) if reported.len() == opinions.len() => PollOutcome::Done(leader.clone()),
+        None if !reported.is_empty() => PollOutcome::NotYet(seen.join(", ")),
         // Only missing answers speak against it.
-        _ => Look::Silent(seen.join(", ")),
+        _ => PollOutcome::Silent(seen.join(", ")),
     }
 }

@@ -7,19 +7,19 @@ use std::time::SystemTime;
 use async_trait::async_trait;
 use regex::Regex;
 use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::evidence::{About, Evidence, Grounds, IfOld, instant_of};
+use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, instant_of};
 use super::{AnyProbe, Probe};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
-use crate::step::Scene;
+use crate::pick::AgentSelector;
+use crate::step::StepContext;
 
 pub(super) const LINES: usize = 10_000;
 
@@ -31,19 +31,19 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&pattern).expect("it is valid")
 });
 
-pub(super) const WORD: Word<AnyProbe> = Word {
+pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "log",
     about: "one of these agents of real Nomad has the text in the last 10,000 lines of its log. The scenario gets a new \
             cluster; on an existing one, older lines count, too. A line from before the agent's last change gives a \
             warning",
     args: &[
-        Arg::required("on", Type::Agents, "which agents"),
-        Arg::required("contains", Type::Text, "the text"),
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
+        ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
     ],
     takes: &[],
     build: |args| {
         AnyProbe::Log(Log {
-            on: Pick::of(args.word("on")),
+            on: AgentSelector::of(args.word("on")),
             text: args.text("contains"),
         })
     },
@@ -51,7 +51,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Log {
-    on: Pick,
+    on: AgentSelector,
     text: String,
 }
 
@@ -63,20 +63,20 @@ impl fmt::Display for Log {
 
 #[async_trait]
 impl Probe for Log {
-    async fn look(&self, scene: &Scene<'_>, _: &Directory) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         for agent in self.on.names() {
             match scene.target.logs(agent, LINES).await {
                 Ok(log) if log.contains(&self.text) => {
-                    return Look::Done(format!("`{agent}` has logged it"));
+                    return PollOutcome::Done(format!("`{agent}` has logged it"));
                 }
                 Ok(_) => {}
-                Err(error) => return Look::Silent(with_causes(&error)),
+                Err(error) => return PollOutcome::Silent(with_causes(&error)),
             }
         }
-        Look::NotYet("it was not logged".to_owned())
+        PollOutcome::NotYet("it was not logged".to_owned())
     }
 
-    async fn evidence(&self, scene: &Scene<'_>, _: &Directory) -> Grounds {
+    async fn evidence(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         let mut matches = Vec::new();
         for agent in self.on.names() {
             // Another of these agents may have the text.
@@ -84,11 +84,11 @@ impl Probe for Log {
             let Some(position) = log.rfind(&self.text) else {
                 continue;
             };
-            matches.push(Evidence {
-                about: About::Past(agent.clone()),
+            matches.push(ProbeEvidence {
+                about: EvidenceSubject::Past(agent.clone()),
                 time: instant_of(time_at(&log, position)),
                 doubt: format!("`{agent}` logged that before its last change"),
-                if_old: IfOld::Warn,
+                if_old: OnStaleEvidence::Warn,
             });
         }
         Ok(Vec::from_iter(
@@ -108,7 +108,7 @@ impl Probe for Log {
         self.on.asks_servers()
     }
 
-    fn agents_mut(&mut self) -> Option<&mut Pick> {
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         Some(&mut self.on)
     }
 }

@@ -2,23 +2,23 @@
 
 use futures::future::join_all;
 use rehearse_nomad::client::types::{Member, Members};
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
 use super::evidence::{Grounds, first_hand, of_unnoticed_fault};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined;
 use crate::plural::counted;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "members",
     about: "every server sees this many servers of its region alive in gossip; gossip notices a dead \
             server only after 30 to 40 s",
-    args: &[Arg::optional(
+    args: &[ArgumentSyntax::optional(
         "alive",
-        Type::Count,
+        ArgumentType::Count,
         "how many; default: all servers without an active fault",
     )],
     takes: &[],
@@ -28,7 +28,7 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that every server sees exactly `alive` members alive.
-pub async fn look(agents: &Directory, alive: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, alive: usize) -> PollOutcome<String> {
     let result = check_each_view(agents, |members| {
         let alive_members = members.own().filter(|member| member.status == "alive");
         if alive_members.count() == alive {
@@ -45,9 +45,9 @@ pub async fn look(agents: &Directory, alive: usize) -> Look<String> {
 /// Checks each server's view of the gossip members with `check`. `check` returns a description of the view,
 /// as `Ok` if it is as expected and as `Err` if not.
 pub(super) async fn check_each_view(
-    agents: &Directory,
+    agents: &AgentDirectory,
     check: impl Fn(&Members) -> Result<String, String>,
-) -> Look<String> {
+) -> PollOutcome<String> {
     let views = join_all(agents.servers().map(|entry| async move {
         let members = entry.api.members().await;
         (&entry.info.name, members)
@@ -62,15 +62,17 @@ pub(super) async fn check_each_view(
         }
     }
     match expected {
-        _ if !unexpected.is_empty() => Look::NotYet([unexpected, errors].concat().join("; ")),
-        _ if !errors.is_empty() => Look::Silent(errors.join("; ")),
-        Some(seen) => Look::Done(seen),
-        None => Look::Never("there is no server to ask".to_owned()),
+        _ if !unexpected.is_empty() => {
+            PollOutcome::NotYet([unexpected, errors].concat().join("; "))
+        }
+        _ if !errors.is_empty() => PollOutcome::Silent(errors.join("; ")),
+        Some(seen) => PollOutcome::Done(seen),
+        None => PollOutcome::Never("there is no server to ask".to_owned()),
     }
 }
 
 /// Returns the servers with a fault that count as alive.
-pub(super) async fn evidence(agents: &Directory) -> Grounds {
+pub(super) async fn evidence(agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();
@@ -81,13 +83,16 @@ pub(super) async fn evidence(agents: &Directory) -> Grounds {
 }
 
 /// Returns the servers of this region that count as alive.
-pub(super) async fn alive(agents: &Directory) -> Result<Vec<Member>, String> {
+pub(super) async fn alive(agents: &AgentDirectory) -> Result<Vec<Member>, String> {
     let members = agents.ask(|api| async move { api.members().await }).await;
     let members = members.map_err(|error| error.to_string())?;
     let alive = members.own().filter(|member| member.status == "alive");
     Ok(alive.cloned().collect())
 }
 
-pub(super) fn server_of<'a>(agents: &'a Directory, member: &Member) -> Option<&'a Entry> {
+pub(super) fn server_of<'a>(
+    agents: &'a AgentDirectory,
+    member: &Member,
+) -> Option<&'a AgentWithApi> {
     agents.at(&format!("{}:{}", member.addr, member.port))
 }

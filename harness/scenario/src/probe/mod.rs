@@ -34,24 +34,25 @@ pub mod voters;
 
 use std::fmt;
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use self::evidence::{Grounds, IfOld, first_hand, of_running, of_scheduler};
-use crate::grammar::Word;
-use crate::job::{Endpoint, Expected, OwnService};
+use self::evidence::{Grounds, OnStaleEvidence, first_hand, of_running, of_scheduler};
+use crate::grammar::Keyword;
+use crate::job::{ExpectedAllocations, OwnService, ServiceEndpoint};
 use crate::need::ClusterNeed;
 use crate::plural::counted;
-use crate::step::{Scene, fresh};
+use crate::step::{StepContext, fresh};
 
 pub(crate) use self::added::{ADDED_PROBES, AnyProbe, Probe};
 pub(crate) use self::allocations::evaluation_details;
 #[doc(hidden)]
 pub use self::settled::wait_until_whole;
-pub use crate::job::request::Request;
+pub use crate::compat::in_probe::*;
+pub use crate::job::request::HttpCheck;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
 /// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.
@@ -61,7 +62,7 @@ macro_rules! probes {
         $(by $module:ident)? $(as $word:path)?, $(job: $job:ident,)? looks: $look:expr, rests_on: $grounds:expr, says: $says:expr;
     )+) => {
         /// The syntax of the probes that are a [`Condition`].
-        pub const PROBES: &[Word<Condition>] = &[$($($module::WORD,)? $($word,)?)+];
+        pub const PROBES: &[Keyword<Condition>] = &[$($($module::WORD,)? $($word,)?)+];
 
         /// A condition that can be true or false.
         #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -72,14 +73,14 @@ macro_rules! probes {
 
         impl Condition {
             /// Checks the condition once. `agents` are those that are expected to work.
-            pub async fn look(&self, $agents: &Directory) -> Look<String> {
+            pub async fn look(&self, $agents: &AgentDirectory) -> PollOutcome<String> {
                 match self {
                     $(Self::$name $({ $($field,)+ })? => $look,)+
                 }
             }
 
             #[allow(unused_variables, reason = "the evidence depends on only some fields")]
-            async fn grounds(&self, $scene: &Scene<'_>, $agents: &Directory) -> Grounds {
+            async fn grounds(&self, $scene: &StepContext<'_>, $agents: &AgentDirectory) -> Grounds {
                 match self {
                     $(Self::$name $({ $($field,)+ })? => $grounds,)+
                 }
@@ -243,7 +244,7 @@ probes! {
     } by canaries,
     job: job,
     looks: canaries::look(agents, job, *healthy).await,
-    rests_on: of_running(scene, agents, job, IfOld::Wait).await,
+    rests_on: of_running(scene, agents, job, OnStaleEvidence::Wait).await,
     says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
 
     /// The job has this version.
@@ -271,7 +272,7 @@ probes! {
     } by service,
     job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_running(scene, agents, job, IfOld::Warn).await,
+    rests_on: of_running(scene, agents, job, OnStaleEvidence::Warn).await,
     says: match version {
         Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
         None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
@@ -337,7 +338,7 @@ probes! {
     } by consul_services,
     job: job,
     looks: consul_services::look(agents, job).await,
-    rests_on: of_running(scene, agents, job, IfOld::Wait).await,
+    rests_on: of_running(scene, agents, job, OnStaleEvidence::Wait).await,
     says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
@@ -360,7 +361,7 @@ probes! {
         /// The job.
         job: String,
         /// What must run.
-        expected: Expected,
+        expected: ExpectedAllocations,
     },
     job: job,
     looks: own_services::look_at_job(agents, job, expected).await,
@@ -374,9 +375,9 @@ probes! {
     /// All instances of a service of the user answer a request. It cannot be written in scripts.
     Answers {
         /// The service.
-        endpoint: Box<Endpoint>,
+        endpoint: Box<ServiceEndpoint>,
         /// The request.
-        request: Request,
+        request: HttpCheck,
     },
     looks: own_services::look_at_answers(agents, endpoint, request).await,
     rests_on: first_hand(),
@@ -385,11 +386,11 @@ probes! {
 
 #[async_trait::async_trait]
 impl Probe for Condition {
-    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         fresh::look(scene, self, agents).await
     }
 
-    async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds {
+    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         self.grounds(scene, agents).await
     }
 
@@ -420,14 +421,14 @@ impl Probe for Condition {
 
 /// Returns the name, the description and the arguments of each probe.
 #[doc(hidden)]
-pub fn probe_words() -> impl Iterator<Item = Word<()>> + Clone {
-    let added = ADDED_PROBES.iter().map(Word::syntax);
-    PROBES.iter().map(Word::syntax).chain(added)
+pub fn probe_words() -> impl Iterator<Item = Keyword<()>> + Clone {
+    let added = ADDED_PROBES.iter().map(Keyword::syntax);
+    PROBES.iter().map(Keyword::syntax).chain(added)
 }
 
 /// Returns the wanted number; default: the number of agents with this role. `agents` contains only those
 /// without an active fault.
-fn or_all_agents(wanted: Option<usize>, agents: &Directory, role: Role) -> usize {
+fn or_all_agents(wanted: Option<usize>, agents: &AgentDirectory, role: Role) -> usize {
     wanted.unwrap_or_else(|| agents.of_role(role).count())
 }
 

@@ -1,23 +1,23 @@
 //! Checks that no server reports a leader.
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::{Condition, leader};
-use crate::grammar::Word;
+use crate::grammar::Keyword;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word::plain(
+pub const WORD: Keyword<Condition> = Keyword::plain(
     "no_leader",
     "no server without an active fault reports a leader",
     |_| Condition::NoLeader,
 );
 
 /// Checks that all servers answer and none knows a leader. A server that does not answer proves nothing.
-pub async fn look(agents: &Directory) -> Look<String> {
+pub async fn look(agents: &AgentDirectory) -> PollOutcome<String> {
     let opinions = leader::opinions(agents).await;
     if opinions.is_empty() {
-        return Look::Never("there is no server to ask".to_owned());
+        return PollOutcome::Never("there is no server to ask".to_owned());
     }
     let mut others = Vec::new();
     for (name, opinion) in &opinions {
@@ -28,13 +28,13 @@ pub async fn look(agents: &Directory) -> Look<String> {
         }
     }
     if others.is_empty() {
-        Look::Done("no server reports a leader".to_owned())
+        PollOutcome::Done("no server reports a leader".to_owned())
     } else if opinions
         .iter()
         .any(|(_, opinion)| matches!(opinion, Ok(Some(_))))
     {
-        Look::NotYet(others.join(", "))
+        PollOutcome::NotYet(others.join(", "))
     } else {
-        Look::Silent(others.join(", "))
+        PollOutcome::Silent(others.join(", "))
     }
 }

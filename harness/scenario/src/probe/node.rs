@@ -3,8 +3,8 @@
 use std::fmt;
 
 use async_trait::async_trait;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
@@ -12,32 +12,32 @@ use super::evidence::{Grounds, first_hand, of_heartbeats};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
-use crate::step::Scene;
+use crate::pick::AgentSelector;
+use crate::step::StepContext;
 
-pub(super) const WORD: Word<AnyProbe> = Word {
+pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "node",
     about: "the servers of real Nomad list the node of each of these clients like this. To count as ready, a client \
             must send a new heartbeat, as for `nodes`",
     args: &[
-        Arg::required("on", Type::Agents, "which clients"),
-        Arg::optional(
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which clients"),
+        ArgumentSyntax::optional(
             "status",
-            Type::Choice(&["ready", "down", "disconnected", "initializing"]),
+            ArgumentType::Choice(&["ready", "down", "disconnected", "initializing"]),
             "default: `\"ready\"`",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "eligible",
-            Type::Flag,
+            ArgumentType::Flag,
             "whether it takes new work; default: either",
         ),
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Node(Node {
-            on: Pick::of(args.word("on")),
+        AnyProbe::Node(NodeStatusProbe {
+            on: AgentSelector::of(args.word("on")),
             status: args.opt_text("status").unwrap_or("ready".to_owned()),
             eligible: args.opt_flag("eligible"),
         })
@@ -45,13 +45,13 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Node {
-    on: Pick,
+pub(crate) struct NodeStatusProbe {
+    on: AgentSelector,
     status: String,
     eligible: Option<bool>,
 }
 
-impl fmt::Display for Node {
+impl fmt::Display for NodeStatusProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let more = match self.eligible {
             Some(true) => " and eligible",
@@ -63,8 +63,8 @@ impl fmt::Display for Node {
 }
 
 #[async_trait]
-impl Probe for Node {
-    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+impl Probe for NodeStatusProbe {
+    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
         // A client that has lost its data also has an old node, which is down.
         nodes.sort_by_key(|node| node.status == "down");
@@ -75,10 +75,10 @@ impl Probe for Node {
                 .clients()
                 .find(|client| client.info.name == *name)
             else {
-                return Look::Silent(format!("`{name}` is not a client of this region"));
+                return PollOutcome::Silent(format!("`{name}` is not a client of this region"));
             };
             let Some(node) = nodes.iter().find(|node| is_node_of(node, client)) else {
-                return Look::NotYet(format!("`{name}` has no node"));
+                return PollOutcome::NotYet(format!("`{name}` has no node"));
             };
             let (status, eligibility) = (&node.status, &node.scheduling_eligibility);
             is_true &= *status == self.status
@@ -90,7 +90,7 @@ impl Probe for Node {
         done_if(is_true, seen.join(", "))
     }
 
-    async fn evidence(&self, scene: &Scene<'_>, _: &Directory) -> Grounds {
+    async fn evidence(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         // The other states are the servers' own decisions.
         if self.status != "ready" {
             return first_hand();
@@ -108,7 +108,7 @@ impl Probe for Node {
         vec![Capability::RealNomad.into()]
     }
 
-    fn agents_mut(&mut self) -> Option<&mut Pick> {
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         Some(&mut self.on)
     }
 }

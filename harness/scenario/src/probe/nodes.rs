@@ -1,26 +1,26 @@
 //! Checks how many nodes can get new allocations.
 
 use rehearse_nomad::client::types::NodeStub;
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
 use super::evidence::{Grounds, of_heartbeats, of_unnoticed_fault};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
 use crate::probe::look::answer;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "nodes",
     about: "exactly this many nodes are ready and eligible for work. After a fault, a restart or a restore, each of their \
             clients without an active fault must also send a heartbeat. It may come up to 50 s later than `within` or \
             `throughout`, because a client sends one only every 10 to 20 s",
-    args: &[Arg::optional(
+    args: &[ArgumentSyntax::optional(
         "ready",
-        Type::Count,
+        ArgumentType::Count,
         "how many; default: all clients without an active fault",
     )],
     takes: &[],
@@ -30,7 +30,7 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that exactly `ready` nodes are ready and eligible, as the servers report it.
-pub async fn look(agents: &Directory, ready: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, ready: usize) -> PollOutcome<String> {
     check(agents, |nodes| {
         nodes.iter().filter(|node| is_ready(node)).count() == ready
     })
@@ -39,7 +39,7 @@ pub async fn look(agents: &Directory, ready: usize) -> Look<String> {
 
 /// Checks that the nodes of exactly these clients are ready and eligible. Their number alone could be right because one
 /// of them is down, while the servers have not noticed yet that another client is.
-pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
+pub(super) async fn look_at_all(agents: &AgentDirectory) -> PollOutcome<String> {
     check(agents, |nodes| {
         nodes.iter().filter(|node| is_ready(node)).count() == agents.clients().count()
             && agents
@@ -50,7 +50,7 @@ pub(super) async fn look_at_all(agents: &Directory) -> Look<String> {
 }
 
 /// Returns whether a client has a ready node, or no node at all.
-fn is_ready_or_unknown(nodes: &[NodeStub], client: &Entry) -> bool {
+fn is_ready_or_unknown(nodes: &[NodeStub], client: &AgentWithApi) -> bool {
     let mut own = nodes
         .iter()
         .filter(|node| is_node_of(node, client))
@@ -59,11 +59,11 @@ fn is_ready_or_unknown(nodes: &[NodeStub], client: &Entry) -> bool {
 }
 
 /// Returns the heartbeats of the clients whose nodes the servers list as ready and eligible.
-pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory) -> Grounds {
+pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let nodes = agents.ask(|api| async move { api.nodes().await }).await;
     let mut nodes = nodes.map_err(|error| error.to_string())?;
     nodes.retain(is_ready);
-    let counts = |client: &&Entry| nodes.iter().any(|node| is_node_of(node, client));
+    let counts = |client: &&AgentWithApi| nodes.iter().any(|node| is_node_of(node, client));
     let mut evidence = of_heartbeats(scene, agents.clients().filter(counts).collect()).await;
     let faulty = agents.left_out();
     evidence.extend(faulty.clients().filter(counts).map(of_unnoticed_fault));
@@ -75,15 +75,18 @@ fn is_ready(node: &NodeStub) -> bool {
 }
 
 /// On AWS, a node is named after its machine, so only the address is the same.
-pub(super) fn is_node_of(node: &NodeStub, client: &Entry) -> bool {
+pub(super) fn is_node_of(node: &NodeStub, client: &AgentWithApi) -> bool {
     node.name == client.info.name.as_str() || node.address == client.info.address.to_string()
 }
 
-async fn check(agents: &Directory, is_expected: impl Fn(&[NodeStub]) -> bool) -> Look<String> {
+async fn check(
+    agents: &AgentDirectory,
+    is_expected: impl Fn(&[NodeStub]) -> bool,
+) -> PollOutcome<String> {
     let nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
     if is_expected(&nodes) {
         let ready = nodes.iter().filter(|node| is_ready(node)).count();
-        return Look::Done(format!("{} ready", counted(ready, "node")));
+        return PollOutcome::Done(format!("{} ready", counted(ready, "node")));
     }
     let words = nodes.iter().map(|node| {
         format!(
@@ -91,5 +94,5 @@ async fn check(agents: &Directory, is_expected: impl Fn(&[NodeStub]) -> bool) ->
             node.name, node.status, node.scheduling_eligibility
         )
     });
-    Look::NotYet(joined_if_any(words).unwrap_or("no node has registered".to_owned()))
+    PollOutcome::NotYet(joined_if_any(words).unwrap_or("no node has registered".to_owned()))
 }

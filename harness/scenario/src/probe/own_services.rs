@@ -6,16 +6,16 @@ use std::time::Duration;
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::{AllocStub, Evaluation};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 
 use super::allocations::in_words;
-use super::health::Health;
-use super::http::{Port, Refusal};
-use super::service::{Placed, place};
-use crate::job::request::{Question, Request};
-use crate::job::{Endpoint, Expected, JobKind, OwnService};
+use super::health::AllocationHealth;
+use super::http::{HttpProbeFailure, TaskPort};
+use super::service::{VersionedAllocation, place};
+use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::{ExpectedAllocations, JobKind, OwnService, ServiceEndpoint};
 use crate::probe::look::{answer, done_if};
 
 /// How long a program of the user may take to answer.
@@ -23,29 +23,29 @@ pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 
 /// Checks that exactly `instances` instances run, and that all services of each answer.
 pub async fn look(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     instances: usize,
     services: &[OwnService],
-) -> Look<String> {
+) -> PollOutcome<String> {
     let all = answer!(agents.job_allocations(job).await);
     let running: Vec<&AllocStub> = all.iter().filter(|alloc| alloc.is_running()).collect();
     if running.len() != instances {
-        return Look::NotYet(format!(
+        return PollOutcome::NotYet(format!(
             "{} of {instances} instances are running",
             running.len()
         ));
     }
-    let endpoints: Vec<_> = services.iter().map(Endpoint::of_service).collect();
+    let endpoints: Vec<_> = services.iter().map(ServiceEndpoint::of_service).collect();
     pass_checks(agents, &running, &endpoints).await
 }
 
 /// Checks that a job runs as its file says, as far as the clients without a fault allow it.
 pub(super) async fn look_at_job(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
-    expected: &Expected,
-) -> Look<String> {
+    expected: &ExpectedAllocations,
+) -> PollOutcome<String> {
     let answers = async {
         // These come first, so that the allocations show their consequences.
         let evaluations = agents.ask(|api| async move { api.job_evaluations(job).await });
@@ -64,7 +64,7 @@ pub(super) async fn look_at_job(
         .iter()
         .any(|alloc| alloc.client_status == "pending" && !alloc.is_told_to_stop());
     if !expected.has_deployments && running.iter().any(|alloc| alloc.job_version < version) {
-        return Look::NotYet(format!("not all instances have version {version} yet"));
+        return PollOutcome::NotYet(format!("not all instances have version {version} yet"));
     }
     let most = expected.counts.iter().map(|(_, count)| *count).max();
     match expected.kind {
@@ -80,10 +80,12 @@ pub(super) async fn look_at_job(
                 match found {
                     _ if found == *count => {}
                     0 if cannot_grow => {
-                        return Look::Never(format!("no remaining client can run `{job}.{group}`"));
+                        return PollOutcome::Never(format!(
+                            "no remaining client can run `{job}.{group}`"
+                        ));
                     }
                     _ if found < *count && cannot_grow => {}
-                    _ => return Look::NotYet(in_words(&all)),
+                    _ => return PollOutcome::NotYet(in_words(&all)),
                 }
             }
         }
@@ -92,7 +94,7 @@ pub(super) async fn look_at_job(
                 .iter()
                 .any(|evaluation| evaluation.status == "pending");
             if is_unseen || is_busy || running.is_empty() {
-                return Look::NotYet(in_words(&all));
+                return PollOutcome::NotYet(in_words(&all));
             }
         }
         JobKind::Batch | JobKind::Periodic | JobKind::Parameterized | JobKind::Dispatched => {
@@ -121,7 +123,7 @@ fn age(alloc: &AllocStub) -> Duration {
 }
 
 /// Returns whether a service runs, and all its instances answer.
-pub(crate) async fn is_open(agents: &Directory, endpoint: &Endpoint) -> bool {
+pub(crate) async fn is_open(agents: &AgentDirectory, endpoint: &ServiceEndpoint) -> bool {
     let instances = addresses(agents, endpoint).await.unwrap_or_default();
     for (_, at) in &instances {
         if ask(agents, *at, &endpoint.check).await.is_err() {
@@ -131,17 +133,21 @@ pub(crate) async fn is_open(agents: &Directory, endpoint: &Endpoint) -> bool {
     !instances.is_empty()
 }
 
-async fn ask(agents: &Directory, at: (Ipv4Addr, u16), what: &Question) -> Result<String, Refusal> {
-    Port::of(agents, at).ask(what, ANSWER_WITHIN).await
+async fn ask(
+    agents: &AgentDirectory,
+    at: (Ipv4Addr, u16),
+    what: &PortCheck,
+) -> Result<String, HttpProbeFailure> {
+    TaskPort::of(agents, at).ask(what, ANSWER_WITHIN).await
 }
 
-fn has_client(agents: &Directory, alloc: &AllocStub) -> bool {
+fn has_client(agents: &AgentDirectory, alloc: &AllocStub) -> bool {
     agents.get(&AgentName(alloc.node_name.clone())).is_some()
 }
 
 /// Returns the allocations of a job, or of the jobs that it has started.
 async fn allocations(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     kind: JobKind,
 ) -> Result<Vec<AllocStub>, ApiError> {
@@ -161,7 +167,7 @@ async fn allocations(
 
 /// Returns whether Nomad will start nothing more of a job, or of the jobs that it has started.
 pub(crate) async fn is_dead(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     kind: JobKind,
 ) -> Result<bool, ApiError> {
@@ -193,10 +199,10 @@ fn is_blocked(evaluations: &[Evaluation], group: &str) -> bool {
 }
 
 async fn pass_checks(
-    agents: &Directory,
+    agents: &AgentDirectory,
     running: &[&AllocStub],
-    endpoints: &[Endpoint],
-) -> Look<String> {
+    endpoints: &[ServiceEndpoint],
+) -> PollOutcome<String> {
     let checks = running.iter().flat_map(|alloc| {
         let own = endpoints
             .iter()
@@ -205,9 +211,9 @@ async fn pass_checks(
     });
     let problems: Vec<String> = join_all(checks).await.into_iter().flatten().collect();
     match (problems.is_empty(), endpoints.is_empty()) {
-        (true, true) => Look::Done(instances_that("run", running.len())),
-        (true, false) => Look::Done(instances_that("answer", running.len())),
-        (false, _) => Look::NotYet(problems.join("; ")),
+        (true, true) => PollOutcome::Done(instances_that("run", running.len())),
+        (true, false) => PollOutcome::Done(instances_that("answer", running.len())),
+        (false, _) => PollOutcome::NotYet(problems.join("; ")),
     }
 }
 
@@ -220,14 +226,18 @@ pub(super) fn instances_that(verb: &str, count: usize) -> String {
 }
 
 /// Returns why a service of an instance does not count as healthy.
-async fn check(agents: &Directory, alloc: &AllocStub, endpoint: &Endpoint) -> Option<String> {
+async fn check(
+    agents: &AgentDirectory,
+    alloc: &AllocStub,
+    endpoint: &ServiceEndpoint,
+) -> Option<String> {
     let (name, port) = (&alloc.name, &endpoint.check_port);
-    let placed = match Placed::read(agents, &alloc.id).await {
+    let placed = match VersionedAllocation::read(agents, &alloc.id).await {
         Ok(placed) => placed,
         Err(error) => return Some(error.to_string()),
     };
     let at = placed.address(port).at?;
-    if let Health::Fails(why) | Health::Unknown(why) = placed.health(alloc) {
+    if let AllocationHealth::Fails(why) | AllocationHealth::Unknown(why) = placed.health(alloc) {
         return Some(format!("`{name}` {why}"));
     }
     let answer = ask(agents, at, &endpoint.check).await;
@@ -236,26 +246,26 @@ async fn check(agents: &Directory, alloc: &AllocStub, endpoint: &Endpoint) -> Op
 
 /// Checks that every instance of a service answers a request.
 pub(super) async fn look_at_answers(
-    agents: &Directory,
-    endpoint: &Endpoint,
-    request: &Request,
-) -> Look<String> {
+    agents: &AgentDirectory,
+    endpoint: &ServiceEndpoint,
+    request: &HttpCheck,
+) -> PollOutcome<String> {
     let answers = answer!(ask_all(agents, endpoint, request).await);
     let mut refused = answers.iter();
     match refused.find_map(|(alloc, refusal)| Some((alloc, refusal.as_ref()?))) {
-        Some((alloc, refusal)) => Look::NotYet(format!("`{}`: {refusal}", alloc.name)),
-        None if answers.is_empty() => Look::NotYet("no instance is running".to_owned()),
-        None => Look::Done(instances_that("answer", answers.len())),
+        Some((alloc, refusal)) => PollOutcome::NotYet(format!("`{}`: {refusal}", alloc.name)),
+        None if answers.is_empty() => PollOutcome::NotYet("no instance is running".to_owned()),
+        None => PollOutcome::Done(instances_that("answer", answers.len())),
     }
 }
 
 /// Sends a request to each running instance of a service.
 pub(crate) async fn ask_all(
-    agents: &Directory,
-    endpoint: &Endpoint,
-    request: &Request,
-) -> Result<Vec<(AllocStub, Option<Refusal>)>, ApiError> {
-    let question = &Question::Http(request.clone());
+    agents: &AgentDirectory,
+    endpoint: &ServiceEndpoint,
+    request: &HttpCheck,
+) -> Result<Vec<(AllocStub, Option<HttpProbeFailure>)>, ApiError> {
+    let question = &PortCheck::Http(request.clone());
     let instances = addresses(agents, endpoint).await?.into_iter();
     let answers =
         instances.map(|(alloc, at)| async move { (alloc, ask(agents, at, question).await.err()) });
@@ -265,29 +275,29 @@ pub(crate) async fn ask_all(
 /// Finds a running instance of a job, on the clients among `agents`, that accepts connections at this port.
 #[doc(hidden)]
 pub async fn open_port(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     label: &str,
-) -> Result<Look<(Ipv4Addr, u16)>, ApiError> {
+) -> Result<PollOutcome<(Ipv4Addr, u16)>, ApiError> {
     let mut seen = "no instance with this port runs".to_owned();
     for alloc in agents.job_allocations(job).await? {
         if alloc.is_running()
             && has_client(agents, &alloc)
             && let Some(at) = place(agents, &alloc.id, label).await?.at
         {
-            match ask(agents, at, &Question::Open).await {
-                Ok(_) => return Ok(Look::Done(at)),
+            match ask(agents, at, &PortCheck::Open).await {
+                Ok(_) => return Ok(PollOutcome::Done(at)),
                 Err(refusal) => seen = format!("`{}`: {refusal}", alloc.name),
             }
         }
     }
-    Ok(Look::NotYet(seen))
+    Ok(PollOutcome::NotYet(seen))
 }
 
 /// Returns the running instances of a service, on the clients among `agents`.
 pub(crate) async fn addresses(
-    agents: &Directory,
-    endpoint: &Endpoint,
+    agents: &AgentDirectory,
+    endpoint: &ServiceEndpoint,
 ) -> Result<Vec<(AllocStub, (Ipv4Addr, u16))>, ApiError> {
     let mut found = Vec::new();
     for alloc in agents.job_allocations(&endpoint.service.job).await? {

@@ -3,34 +3,38 @@
 use std::fmt;
 
 use async_trait::async_trait;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Capability;
 use serde::{Deserialize, Serialize};
 
-use super::evidence::{Grounds, IfOld, of_running};
+use super::evidence::{Grounds, OnStaleEvidence, of_running};
 use super::look::{answer, done_if};
 use super::nodes::is_node_of;
 use super::{AnyProbe, Probe};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::quoted;
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
-use crate::step::{Scene, fresh};
+use crate::pick::AgentSelector;
+use crate::step::{StepContext, fresh};
 
-pub(super) const WORD: Word<AnyProbe> = Word {
+pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "placement",
     about: "on real Nomad, each of these clients runs an allocation of the job",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("on", Type::Agents, "which clients"),
-        Arg::optional("only", Type::Flag, "`true`: no other client runs one"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which clients"),
+        ArgumentSyntax::optional(
+            "only",
+            ArgumentType::Flag,
+            "`true`: no other client runs one",
+        ),
     ],
     takes: &[],
     build: |args| {
         AnyProbe::Placement(Placement {
-            on: Pick::of(args.word("on")),
+            on: AgentSelector::of(args.word("on")),
             job: args.text("job"),
             only: args.is_on("only"),
         })
@@ -39,7 +43,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Placement {
-    on: Pick,
+    on: AgentSelector,
     job: String,
     only: bool,
 }
@@ -53,15 +57,16 @@ impl fmt::Display for Placement {
 
 impl Placement {
     /// Returns its job, if it is about every client of the cluster.
-    pub(crate) fn job_on_all_clients(&self, scene: &Scene<'_>) -> Option<&str> {
-        let is_all = self.on == Pick::All(Role::Client) || scene.agents.clients().count() == 1;
+    pub(crate) fn job_on_all_clients(&self, scene: &StepContext<'_>) -> Option<&str> {
+        let is_all =
+            self.on == AgentSelector::All(Role::Client) || scene.agents.clients().count() == 1;
         is_all.then_some(&self.job)
     }
 }
 
 #[async_trait]
 impl Probe for Placement {
-    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let agents = fresh::with_ended_tasks(scene, agents).await;
         let allocations = answer!(agents.job_allocations(&self.job).await);
         let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
@@ -71,7 +76,7 @@ impl Probe for Placement {
                 .any(|alloc| alloc.is_running() && alloc.node_id == node.id)
         });
         if nodes.is_empty() {
-            return Look::NotYet("it runs nowhere".to_owned());
+            return PollOutcome::NotYet("it runs nowhere".to_owned());
         }
         let wanted = self.on.names();
         let clients = wanted.iter().filter_map(|name| scene.agents.get(name));
@@ -86,8 +91,8 @@ impl Probe for Placement {
         )
     }
 
-    async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds {
-        of_running(scene, agents, &self.job, IfOld::Wait).await
+    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_running(scene, agents, &self.job, OnStaleEvidence::Wait).await
     }
 
     fn jobs(&self) -> Vec<&str> {
@@ -106,7 +111,7 @@ impl Probe for Placement {
         Some(&mut self.job)
     }
 
-    fn agents_mut(&mut self) -> Option<&mut Pick> {
+    fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         Some(&mut self.on)
     }
 }

@@ -4,28 +4,28 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
-use super::evidence::{About, Evidence, Grounds, IfOld, of_running};
-use crate::grammar::{Arg, Type, Word};
+use super::evidence::{EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, of_running};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::plural::counted;
 use crate::probe::look::answer;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "same_allocations",
     about: "the first allocations of a job's newest version still run: none was stopped, replaced or \
             restarted. If the last change was a `submit` that has replaced allocations, it warns. It fails if that \
             version had only other affinities, spreads or counts",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("running", Type::Count, "how many"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("running", ArgumentType::Count, "how many"),
+        ArgumentSyntax::optional(
             "restarts",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: their tasks may have been restarted on the same node, as by a restart of the \
              client's machine; default: `false`",
         ),
@@ -39,7 +39,12 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that exactly `running` allocations run, and that each is the first with its name.
-pub async fn look(agents: &Directory, job: &str, running: usize, restarts: bool) -> Look<String> {
+pub async fn look(
+    agents: &AgentDirectory,
+    job: &str,
+    running: usize,
+    restarts: bool,
+) -> PollOutcome<String> {
     let registered = answer!(agents.ask(|api| async move { api.job(job).await }).await);
     let allocations = answer!(agents.job_allocations(job).await);
     evaluate(&allocations, registered.version, running, restarts)
@@ -47,21 +52,25 @@ pub async fn look(agents: &Directory, job: &str, running: usize, restarts: bool)
 
 /// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
 /// earlier ones. Scripts also use this word to watch a version that was meant to replace them.
-pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory, job: &str) -> Grounds {
-    let mut evidence = of_running(scene, agents, job, IfOld::Wait).await?;
+pub(super) async fn evidence(
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
+    job: &str,
+) -> Grounds {
+    let mut evidence = of_running(scene, agents, job, OnStaleEvidence::Wait).await?;
     let Some(update) = scene.update_as_last_change(job) else {
         return Ok(evidence);
     };
     let all = agents.job_allocations(job).await;
     if let Some(name) = replaced_since(&all.map_err(|error| error.to_string())?, update.index) {
-        evidence.push(Evidence {
-            about: About::Job(job.to_owned()),
+        evidence.push(ProbeEvidence {
+            about: EvidenceSubject::Job(job.to_owned()),
             time: None,
             doubt: format!("the last `submit` has replaced `{name}`"),
             if_old: if update.asks_for_new_tasks {
-                IfOld::Warn
+                OnStaleEvidence::Warn
             } else {
-                IfOld::Fail
+                OnStaleEvidence::Fail
             },
         });
     }
@@ -78,13 +87,18 @@ fn replaced_since(all: &[AllocStub], index: u64) -> Option<&str> {
         .find(|name| new.contains(name))
 }
 
-fn evaluate(all: &[AllocStub], version: u64, running: usize, restarts: bool) -> Look<String> {
+fn evaluate(
+    all: &[AllocStub],
+    version: u64,
+    running: usize,
+    restarts: bool,
+) -> PollOutcome<String> {
     let newest: Vec<&AllocStub> = all
         .iter()
         .filter(|alloc| alloc.job_version == version)
         .collect();
     if running > 0 && newest.is_empty() {
-        return Look::NotYet(format!("version {version} has no allocation"));
+        return PollOutcome::NotYet(format!("version {version} has no allocation"));
     }
     let mut first_index: BTreeMap<&str, u64> = BTreeMap::new();
     for alloc in &newest {
@@ -99,14 +113,14 @@ fn evaluate(all: &[AllocStub], version: u64, running: usize, restarts: bool) -> 
         .filter_map(|alloc| describe_change(alloc, restarts));
     let changes: Vec<String> = changes.collect();
     if !changes.is_empty() {
-        return Look::Never(changes.join(", "));
+        return PollOutcome::Never(changes.join(", "));
     }
     let running_firsts = firsts.iter().filter(|alloc| alloc.is_running()).count();
     let running_replacements = later.iter().filter(|alloc| alloc.is_running()).count();
     if running_firsts == running && firsts.len() == running && running_replacements == 0 {
         let verb = if running == 1 { "is" } else { "are" };
         let same = counted(running, "allocation");
-        return Look::Done(format!("the same {same} {verb} running"));
+        return PollOutcome::Done(format!("the same {same} {verb} running"));
     }
     let mut seen = format!(
         "{running_firsts} of the original {} allocations are running",
@@ -117,7 +131,7 @@ fn evaluate(all: &[AllocStub], version: u64, running: usize, restarts: bool) -> 
             ", plus {running_replacements} started to replace them"
         ));
     }
-    Look::NotYet(seen)
+    PollOutcome::NotYet(seen)
 }
 
 /// Returns how an allocation has changed, if it has.
@@ -146,7 +160,7 @@ mod tests {
 
     use super::*;
 
-    fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> Look<String> {
+    fn evaluate(all: &[AllocStub], running: usize, restarts: bool) -> PollOutcome<String> {
         super::evaluate(all, 0, running, restarts)
     }
 
@@ -180,9 +194,9 @@ mod tests {
     #[test]
     fn the_first_allocation_of_each_name_must_run() {
         let same = [alloc(0, 5), alloc(1, 5)];
-        assert!(matches!(evaluate(&same, 2, false), Look::Done(_)));
-        assert!(matches!(evaluate(&same, 3, false), Look::NotYet(_)));
-        assert!(matches!(evaluate(&[], 2, false), Look::NotYet(_)));
+        assert!(matches!(evaluate(&same, 2, false), PollOutcome::Done(_)));
+        assert!(matches!(evaluate(&same, 3, false), PollOutcome::NotYet(_)));
+        assert!(matches!(evaluate(&[], 2, false), PollOutcome::NotYet(_)));
     }
 
     #[test]
@@ -199,7 +213,10 @@ mod tests {
                 ..alloc(0, 5)
             };
             let look = evaluate(&[ended, alloc(0, 9), alloc(1, 5)], 2, true);
-            assert!(matches!(look, Look::Never(_)), "{client_status}: {look:?}");
+            assert!(
+                matches!(look, PollOutcome::Never(_)),
+                "{client_status}: {look:?}"
+            );
         }
     }
 
@@ -207,19 +224,19 @@ mod tests {
     fn a_restarted_task_fails_the_condition_unless_restarts_are_allowed() {
         for task in [started(2, 0), started(1, 1)] {
             let all = [task];
-            assert!(matches!(evaluate(&all, 1, false), Look::Never(_)));
-            assert!(matches!(evaluate(&all, 1, true), Look::Done(_)));
+            assert!(matches!(evaluate(&all, 1, false), PollOutcome::Never(_)));
+            assert!(matches!(evaluate(&all, 1, true), PollOutcome::Done(_)));
         }
         assert!(matches!(
             evaluate(&[started(1, 0)], 1, false),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
     }
 
     #[test]
     fn a_replacement_must_stop_when_the_first_allocation_is_back() {
         let there = [alloc(0, 5), alloc(0, 9)];
-        assert!(matches!(evaluate(&there, 1, false), Look::NotYet(_)));
+        assert!(matches!(evaluate(&there, 1, false), PollOutcome::NotYet(_)));
         let gone = AllocStub {
             client_status: "complete".to_owned(),
             desired_status: "stop".to_owned(),
@@ -227,13 +244,16 @@ mod tests {
         };
         assert!(matches!(
             evaluate(&[alloc(0, 5), gone], 1, false),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
         let unseen = AllocStub {
             client_status: "unknown".to_owned(),
             ..alloc(0, 5)
         };
-        assert!(matches!(evaluate(&[unseen], 1, false), Look::NotYet(_)));
+        assert!(matches!(
+            evaluate(&[unseen], 1, false),
+            PollOutcome::NotYet(_)
+        ));
     }
 
     #[test]
@@ -266,7 +286,7 @@ mod tests {
         };
         assert!(matches!(
             super::evaluate(&[older, newer], 1, 1, false),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
     }
 
@@ -275,7 +295,7 @@ mod tests {
         let seen = "version 1 has no allocation".to_owned();
         assert_eq!(
             super::evaluate(&[alloc(0, 5)], 1, 1, false),
-            Look::NotYet(seen)
+            PollOutcome::NotYet(seen)
         );
     }
 }

@@ -6,14 +6,14 @@ use std::time::Duration;
 use futures::future::join_all;
 use rehearse_nomad::client::types::{AllocStub, Allocation};
 use rehearse_nomad::client::{ApiError, Query, segment};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use serde_json::Value;
 
-use super::health::{self, Checks, Health};
+use super::health::{self, AllocationCheckStatus, AllocationHealth};
 use super::own_services::instances_that;
 use super::{Condition, deployment, http};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::{list, text};
 use crate::plural::counted;
 use crate::probe::look::answer;
@@ -21,16 +21,16 @@ use crate::probe::look::answer;
 pub use crate::compat::in_probe_service::*;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "service",
     about: "exactly this many instances of a job are healthy, and each responds to HTTP requests",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("port", Type::Port, "the label of the port"),
-        Arg::required("instances", Type::Count, "how many"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("port", ArgumentType::Port, "the label of the port"),
+        ArgumentSyntax::required("instances", ArgumentType::Count, "how many"),
+        ArgumentSyntax::optional(
             "version",
-            Type::Text,
+            ArgumentType::Text,
             "the value of `version` that each must have in its JSON response",
         ),
     ],
@@ -49,12 +49,12 @@ pub const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// Checks that exactly `instances` instances are healthy and that each answers, with `version` if it is
 /// given.
 pub async fn look(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     port: &str,
     instances: usize,
     version: Option<&str>,
-) -> Look<String> {
+) -> PollOutcome<String> {
     let allocations = answer!(agents.job_allocations(job).await);
     let running = allocations.iter().filter(|alloc| alloc.is_running());
     let answers = join_all(running.map(|alloc| check_instance(agents, alloc, port, version))).await;
@@ -62,7 +62,7 @@ pub async fn look(
     let healthy = answers.len();
     let wrong: Vec<_> = answers.into_iter().filter_map(Result::err).collect();
     if healthy == instances && wrong.is_empty() {
-        return Look::Done(instances_that("answer", instances));
+        return PollOutcome::Done(instances_that("answer", instances));
     }
     let mut seen = format!("{} of {instances}", counted(healthy, "healthy instance"));
     if !wrong.is_empty() {
@@ -71,43 +71,45 @@ pub async fn look(
     if let Some(why) = deployment::waits_for_promotion(agents, job).await {
         seen.push_str(&format!("; {why}"));
     }
-    Look::NotYet(seen)
+    PollOutcome::NotYet(seen)
 }
 
 /// Returns the result for one instance; `None` if it does not count as healthy.
 async fn check_instance(
-    agents: &Directory,
+    agents: &AgentDirectory,
     alloc: &AllocStub,
     port: &str,
     version: Option<&str>,
 ) -> Option<Result<(), String>> {
     let name = &alloc.name;
-    let placed = match Placed::read(agents, &alloc.id).await {
+    let placed = match VersionedAllocation::read(agents, &alloc.id).await {
         Ok(placed) => placed,
         Err(error) => return Some(Err(error.to_string())),
     };
-    if placed.health(alloc) != Health::Works {
+    if placed.health(alloc) != AllocationHealth::Works {
         return None;
     }
     let Some(at) = placed.address(port).at else {
         return Some(Err(format!("`{name}` has no port `{port}`")));
     };
-    Some(match http::Port::of(agents, at).get(ANSWER_WITHIN).await {
-        Err(error) => Err(format!("`{name}` at {}:{}: {error}", at.0, at.1)),
-        // A port that has become free may already belong to another allocation.
-        Ok(body) if said(&body, "alloc").is_some_and(|other| other != alloc.id) => Err(format!(
-            "another allocation responds at the port of `{name}`"
-        )),
-        Ok(body) => match version {
-            Some(version) if !reports_version(&body, version) => {
-                Err(match said(&body, "version") {
-                    Some(other) => format!("`{name}` responds as version `{other}`"),
-                    None => format!("`{name}` reports no version: {}", shortened(&body)),
-                })
-            }
-            _ => Ok(()),
+    Some(
+        match http::TaskPort::of(agents, at).get(ANSWER_WITHIN).await {
+            Err(error) => Err(format!("`{name}` at {}:{}: {error}", at.0, at.1)),
+            // A port that has become free may already belong to another allocation.
+            Ok(body) if said(&body, "alloc").is_some_and(|other| other != alloc.id) => Err(
+                format!("another allocation responds at the port of `{name}`"),
+            ),
+            Ok(body) => match version {
+                Some(version) if !reports_version(&body, version) => {
+                    Err(match said(&body, "version") {
+                        Some(other) => format!("`{name}` responds as version `{other}`"),
+                        None => format!("`{name}` reports no version: {}", shortened(&body)),
+                    })
+                }
+                _ => Ok(()),
+            },
         },
-    })
+    )
 }
 
 /// The address of an allocation, and how its health is determined.
@@ -125,22 +127,28 @@ pub struct AllocAddress {
 ///
 /// # Errors
 /// If no server answers, or the API returns an error.
-pub async fn place(agents: &Directory, alloc: &str, port: &str) -> Result<AllocAddress, ApiError> {
-    Ok(Placed::read(agents, alloc).await?.address(port))
+pub async fn place(
+    agents: &AgentDirectory,
+    alloc: &str,
+    port: &str,
+) -> Result<AllocAddress, ApiError> {
+    Ok(VersionedAllocation::read(agents, alloc)
+        .await?
+        .address(port))
 }
 
 /// An allocation with its version of the job.
 #[derive(serde::Deserialize)]
-pub(crate) struct Placed {
+pub(crate) struct VersionedAllocation {
     #[serde(flatten)]
     allocation: Allocation,
     #[serde(rename = "Job", default)]
     pub job: Value,
 }
 
-impl Placed {
+impl VersionedAllocation {
     /// A stale response is good enough, because the address does not change.
-    pub(crate) async fn read(agents: &Directory, alloc: &str) -> Result<Self, ApiError> {
+    pub(crate) async fn read(agents: &AgentDirectory, alloc: &str) -> Result<Self, ApiError> {
         let (path, query) = (&format!("allocation/{}", segment(alloc)), &Query::default());
         let read = agents.read_or_stale(
             ANSWER_WITHIN,
@@ -167,11 +175,11 @@ impl Placed {
     }
 
     /// Judges it for a caller that sends its own request, which is the only check outside of a deployment.
-    pub(crate) fn health(&self, alloc: &AllocStub) -> Health {
+    pub(crate) fn health(&self, alloc: &AllocStub) -> AllocationHealth {
         let checks = if self.is_in_deployment() {
-            Checks::of_deployment(alloc)
+            AllocationCheckStatus::of_deployment(alloc)
         } else {
-            Checks::Pass
+            AllocationCheckStatus::Pass
         };
         let tasks = list(self.group(), "Tasks");
         let is_main = |name: &str| {

@@ -6,29 +6,31 @@ use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use rehearse_nomad::client::types::{AllocStub, TaskEvent};
 use rehearse_nomad::client::{Api, ApiError, Query, Stream, segment};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use serde_json::Value;
 
 use super::Condition;
-use super::evidence::{About, Evidence, Grounds, IfOld, instant_of, of_running};
-use crate::grammar::{Arg, Type, Word};
+use super::evidence::{
+    EvidenceSubject, Grounds, OnStaleEvidence, ProbeEvidence, instant_of, of_running,
+};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::job::adapt::json::text;
 use crate::lists::quoted;
 use crate::probe::look::done_if;
-use crate::step::{OutputMark, Scene, fresh};
+use crate::step::{OutputMark, StepContext, fresh};
 
-const JOB: Arg = Arg::required("job", Type::Job, "the job");
+const JOB: ArgumentSyntax = ArgumentSyntax::required("job", ArgumentType::Job, "the job");
 
-pub(super) const EVENT: Word<Condition> = Word {
+pub(super) const EVENT: Keyword<Condition> = Keyword {
     name: "task_event",
     about: "a task of the job has had such an event, at any time. Nomad keeps the last ten of each task",
     args: &[
         JOB,
-        Arg::required(
+        ArgumentSyntax::required(
             "contains",
-            Type::Text,
+            ArgumentType::Text,
             "a part of `TYPE: DESCRIPTION`, as `nomad alloc status` shows them",
         ),
     ],
@@ -39,10 +41,13 @@ pub(super) const EVENT: Word<Condition> = Word {
     },
 };
 
-pub(super) const FAILED: Word<Condition> = Word {
+pub(super) const FAILED: Keyword<Condition> = Keyword {
     name: "failed_allocations",
     about: "exactly this many allocations of the job have failed",
-    args: &[JOB, Arg::required("count", Type::Count, "how many")],
+    args: &[
+        JOB,
+        ArgumentSyntax::required("count", ArgumentType::Count, "how many"),
+    ],
     takes: &[],
     build: |args| Condition::FailedAllocations {
         job: args.text("job"),
@@ -50,10 +55,13 @@ pub(super) const FAILED: Word<Condition> = Word {
     },
 };
 
-pub(super) const OUTPUT: Word<Condition> = Word {
+pub(super) const OUTPUT: Keyword<Condition> = Keyword {
     name: "task_output",
     about: "a task of the job has written this text, to standard output or standard error",
-    args: &[JOB, Arg::required("contains", Type::Text, "the text")],
+    args: &[
+        JOB,
+        ArgumentSyntax::required("contains", ArgumentType::Text, "the text"),
+    ],
     takes: &[],
     build: |args| Condition::TaskOutput {
         job: args.text("job"),
@@ -61,12 +69,12 @@ pub(super) const OUTPUT: Word<Condition> = Word {
     },
 };
 
-pub(super) const REGISTERED: Word<Condition> = Word {
+pub(super) const REGISTERED: Keyword<Condition> = Keyword {
     name: "registered",
     about: "Nomad's service discovery lists exactly this many instances of a service",
     args: &[
-        Arg::required("service", Type::Text, "its name"),
-        Arg::required("instances", Type::Count, "how many"),
+        ArgumentSyntax::required("service", ArgumentType::Text, "its name"),
+        ArgumentSyntax::required("instances", ArgumentType::Count, "how many"),
     ],
     takes: &[],
     build: |args| Condition::Registered {
@@ -75,9 +83,9 @@ pub(super) const REGISTERED: Word<Condition> = Word {
     },
 };
 
-type Seen = Result<Look<String>, ApiError>;
+type Seen = Result<PollOutcome<String>, ApiError>;
 
-pub(super) async fn event(agents: &Directory, job: &str, contains: &str) -> Seen {
+pub(super) async fn event(agents: &AgentDirectory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
     let mut events: Vec<_> = all
         .iter()
@@ -87,9 +95,9 @@ pub(super) async fn event(agents: &Directory, job: &str, contains: &str) -> Seen
     events.sort_by_key(|event| Reverse(event.time));
     let texts: Vec<String> = events.into_iter().map(text_of).collect();
     Ok(match texts.iter().find(|text| text.contains(contains)) {
-        Some(text) => Look::Done(text.clone()),
-        None if texts.is_empty() => Look::NotYet("no events".to_owned()),
-        None => Look::NotYet(format!(
+        Some(text) => PollOutcome::Done(text.clone()),
+        None if texts.is_empty() => PollOutcome::NotYet("no events".to_owned()),
+        None => PollOutcome::NotYet(format!(
             "the newest events are {}",
             quoted(texts.iter().take(3))
         )),
@@ -100,23 +108,23 @@ fn text_of(event: &TaskEvent) -> String {
     format!("{}: {}", event.event_type, event.display_message)
 }
 
-pub(super) async fn failed(agents: &Directory, job: &str, count: usize) -> Seen {
+pub(super) async fn failed(agents: &AgentDirectory, job: &str, count: usize) -> Seen {
     let all = agents.job_allocations(job).await?;
     if all.is_empty() {
-        return Ok(Look::NotYet("it has no allocations".to_owned()));
+        return Ok(PollOutcome::NotYet("it has no allocations".to_owned()));
     }
     let failed = all.iter().filter(|alloc| alloc.client_status == "failed");
     let found = failed.count();
     Ok(done_if(found == count, format!("{found} failed")))
 }
 
-pub(super) async fn output(agents: &Directory, job: &str, contains: &str) -> Seen {
+pub(super) async fn output(agents: &AgentDirectory, job: &str, contains: &str) -> Seen {
     let all = agents.job_allocations(job).await?;
     Ok(
         match newest_with_output(agents, &all, contains, None).await {
-            Ok(Some(alloc)) => Look::Done(format!("`{}` has written it", alloc.name)),
-            Ok(None) => Look::NotYet("no task has written it".to_owned()),
-            Err(error) => Look::Silent(error.to_string()),
+            Ok(Some(alloc)) => PollOutcome::Done(format!("`{}` has written it", alloc.name)),
+            Ok(None) => PollOutcome::NotYet("no task has written it".to_owned()),
+            Err(error) => PollOutcome::Silent(error.to_string()),
         },
     )
 }
@@ -124,7 +132,7 @@ pub(super) async fn output(agents: &Directory, job: &str, contains: &str) -> See
 /// Returns the newest allocation in which a task has written a text, after the mark if there is one.
 /// An error counts only if there is none.
 async fn newest_with_output<'a>(
-    agents: &Directory,
+    agents: &AgentDirectory,
     all: &'a [AllocStub],
     contains: &str,
     mark: Option<&OutputMark>,
@@ -156,12 +164,12 @@ async fn newest_with_output<'a>(
     outcome
 }
 
-pub(super) async fn registered(agents: &Directory, service: &str, instances: usize) -> Seen {
+pub(super) async fn registered(agents: &AgentDirectory, service: &str, instances: usize) -> Seen {
     let found = registrations(agents, service).await?.len();
     Ok(done_if(found == instances, format!("{found} registered")))
 }
 
-async fn registrations(agents: &Directory, service: &str) -> Result<Vec<Value>, ApiError> {
+async fn registrations(agents: &AgentDirectory, service: &str) -> Result<Vec<Value>, ApiError> {
     let path = &format!("service/{}", segment(service));
     let listed = agents
         .ask(|api| async move { api.get_value(path, &Query::default()).await })
@@ -170,7 +178,11 @@ async fn registrations(agents: &Directory, service: &str) -> Result<Vec<Value>, 
 }
 
 /// Returns the time of the newest event with this text.
-pub(super) async fn evidence_of_event(agents: &Directory, job: &str, contains: &str) -> Grounds {
+pub(super) async fn evidence_of_event(
+    agents: &AgentDirectory,
+    job: &str,
+    contains: &str,
+) -> Grounds {
     let all = agents.job_allocations(job).await;
     let all = all.map_err(|error| error.to_string())?;
     let (time, alloc) = all
@@ -187,8 +199,8 @@ pub(super) async fn evidence_of_event(agents: &Directory, job: &str, contains: &
 
 /// Output is no older than its allocation, and no older than the mark that it follows.
 pub(super) async fn evidence_of_output(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     job: &str,
     contains: &str,
 ) -> Grounds {
@@ -207,7 +219,7 @@ pub(super) async fn evidence_of_output(
     if mark.is_some_and(|mark| mark.is_new_configuration) {
         let of_job = &mut evidence[0];
         of_job.doubt = format!("not since the variable of `{job}` was written");
-        of_job.if_old = IfOld::Wait;
+        of_job.if_old = OnStaleEvidence::Wait;
     }
     Ok(evidence)
 }
@@ -218,24 +230,24 @@ fn at_nanos(nanos: i64) -> Option<Instant> {
 }
 
 /// For something that has happened in an allocation. The first part is about its job.
-fn of_the_past(alloc: &AllocStub, time: Option<Instant>, subject: &str) -> Vec<Evidence> {
+fn of_the_past(alloc: &AllocStub, time: Option<Instant>, subject: &str) -> Vec<ProbeEvidence> {
     let (job, client) = (&alloc.job_id, &alloc.node_name);
-    let evidence = |about, name| Evidence {
+    let evidence = |about, name| ProbeEvidence {
         about,
         time,
         doubt: format!("{subject} older than the last change of `{name}`"),
-        if_old: IfOld::Warn,
+        if_old: OnStaleEvidence::Warn,
     };
     vec![
-        evidence(About::Job(job.clone()), job),
-        evidence(About::Past(AgentName(client.clone())), client),
+        evidence(EvidenceSubject::Job(job.clone()), job),
+        evidence(EvidenceSubject::Past(AgentName(client.clone())), client),
     ]
 }
 
 /// An instance stays registered until its client removes it, or its node is down.
 pub(super) async fn evidence_of_registered(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     service: &str,
 ) -> Grounds {
     let listed = registrations(agents, service).await;
@@ -245,20 +257,20 @@ pub(super) async fn evidence_of_registered(
     let agents = fresh::with_ended_tasks(scene, agents).await;
     let mut evidence = Vec::new();
     for job in jobs {
-        evidence.extend(of_running(scene, &agents, job, IfOld::Wait).await?);
+        evidence.extend(of_running(scene, &agents, job, OnStaleEvidence::Wait).await?);
         let all = agents.job_allocations(job).await;
         for alloc in all.map_err(|error| error.to_string())? {
-            let client = About::Agent(AgentName(alloc.node_name.clone()));
+            let client = EvidenceSubject::Agent(AgentName(alloc.node_name.clone()));
             let may_run = ["pending", "running", "unknown"].contains(&alloc.client_status.as_str());
             if ids.contains(alloc.id.as_str())
                 && !may_run
                 && scene.last_change_of(&client).is_some()
             {
-                evidence.push(Evidence {
+                evidence.push(ProbeEvidence {
                     about: client,
                     time: None,
                     doubt: format!("`{}` no longer runs on `{}`", alloc.name, alloc.node_name),
-                    if_old: IfOld::Wait,
+                    if_old: OnStaleEvidence::Wait,
                 });
             }
         }

@@ -1,19 +1,19 @@
 //! Checks the current version of a job.
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::probe::look::answer;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "version",
     about: "the job has this version number; the first one is 0, and a revert makes a new one",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("number", Type::Count, "the version number"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("number", ArgumentType::Count, "the version number"),
     ],
     takes: &[],
     build: |args| Condition::Version {
@@ -24,14 +24,14 @@ pub const WORD: Word<Condition> = Word {
 
 /// Checks that the job has this version. If its version is already higher, the condition can never become
 /// true.
-pub async fn look(agents: &Directory, job: &str, number: u64) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, job: &str, number: u64) -> PollOutcome<String> {
     let version = answer!(agents.ask(|api| async move { api.job(job).await }).await).version;
     let seen = format!("`{job}` is at version {version}");
     if version == number {
-        Look::Done(seen)
+        PollOutcome::Done(seen)
     } else if version > number {
-        Look::Never(seen)
+        PollOutcome::Never(seen)
     } else {
-        Look::NotYet(seen)
+        PollOutcome::NotYet(seen)
     }
 }

@@ -1,21 +1,25 @@
 //! Checks how many versions of Nomad the servers run, from each server's point of view in gossip.
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::Condition;
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::members::{alive, check_each_view, server_of};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::{joined, tally};
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "versions",
     about: "the live servers run exactly this many different versions: 2 in the middle of an \
             upgrade, 1 before and after",
-    args: &[Arg::required("different", Type::Rate, "how many")],
+    args: &[ArgumentSyntax::required(
+        "different",
+        ArgumentType::Rate,
+        "how many",
+    )],
     takes: &[],
     build: |args| Condition::Versions {
         different: args.opt_size("different").unwrap_or(1),
@@ -23,7 +27,7 @@ pub const WORD: Word<Condition> = Word {
 };
 
 /// Checks that every server sees exactly this many versions among the servers that are alive.
-pub async fn look(agents: &Directory, different: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, different: usize) -> PollOutcome<String> {
     let result = check_each_view(agents, |members| {
         let alive = members.own().filter(|member| member.status == "alive");
         let count = tally(alive.map(|member| member.tags.get("build").map_or("", String::as_str)));
@@ -41,7 +45,7 @@ pub async fn look(agents: &Directory, different: usize) -> Look<String> {
 }
 
 /// Returns the last contact of the servers with a fault whose version no other server runs.
-pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory) -> Grounds {
+pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();

@@ -6,28 +6,28 @@ use std::time::Duration;
 use futures::future::join_all;
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::client::types::{Member, RaftServer};
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::PollOutcome;
 
 use super::evidence::{Grounds, first_hand, of_contacts};
 use super::{Condition, leader};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::joined_if_any;
 use crate::plural::counted;
 use crate::probe::look::answer;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// How long one server may take to answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 
 /// The syntax in scripts.
-pub const WORD: Word<Condition> = Word {
+pub const WORD: Keyword<Condition> = Keyword {
     name: "voters",
     about: "exactly this many servers vote in Raft, autopilot reports each of them as healthy, and each \
             knows the leader",
-    args: &[Arg::optional(
+    args: &[ArgumentSyntax::optional(
         "healthy",
-        Type::Count,
+        ArgumentType::Count,
         "how many; default: all servers without an active fault",
     )],
     takes: &[],
@@ -38,7 +38,7 @@ pub const WORD: Word<Condition> = Word {
 
 /// Checks that exactly `healthy` servers vote, that autopilot considers each of them healthy, and that each
 /// reports the leader.
-pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
+pub async fn look(agents: &AgentDirectory, healthy: usize) -> PollOutcome<String> {
     let configuration = agents.ask(|api| async move { api.raft_configuration().await });
     let configuration = answer!(configuration.await);
     let health = agents.ask(|api| async move { api.autopilot_health().await });
@@ -63,17 +63,17 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
         // Autopilot checks the servers every 2 s, so it does not notice if a server was restarted in between.
         // A server that reports a leader has joined the cluster again.
         return match leader::look(agents).await {
-            Look::Done(_) => match contradiction(agents, &voters).await {
-                Ok(None) => Look::Done(format!("{count}, all healthy")),
-                Ok(Some(seen)) => Look::NotYet(format!("{count}, but {seen}")),
-                Err(error) => Look::Silent(format!("{count}, but {error}")),
+            PollOutcome::Done(_) => match contradiction(agents, &voters).await {
+                Ok(None) => PollOutcome::Done(format!("{count}, all healthy")),
+                Ok(Some(seen)) => PollOutcome::NotYet(format!("{count}, but {seen}")),
+                Err(error) => PollOutcome::Silent(format!("{count}, but {error}")),
             },
-            Look::NotYet(seen) => Look::NotYet(format!("{count}, but {seen}")),
-            Look::Silent(seen) => Look::Silent(format!("{count}, but {seen}")),
-            Look::Never(why) => Look::Never(why),
+            PollOutcome::NotYet(seen) => PollOutcome::NotYet(format!("{count}, but {seen}")),
+            PollOutcome::Silent(seen) => PollOutcome::Silent(format!("{count}, but {seen}")),
+            PollOutcome::Never(why) => PollOutcome::Never(why),
         };
     }
-    Look::NotYet(match joined_if_any(unhealthy) {
+    PollOutcome::NotYet(match joined_if_any(unhealthy) {
         Some(names) => format!("{count}, not healthy: {names}"),
         None if health.healthy => format!("{count}, autopilot healthy"),
         None => format!("{count}, autopilot unhealthy"),
@@ -81,7 +81,7 @@ pub async fn look(agents: &Directory, healthy: usize) -> Look<String> {
 }
 
 /// Returns the last contact of the voters with a fault. One that is cut off still names its leader for a second.
-pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory) -> Grounds {
+pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();
@@ -96,10 +96,10 @@ pub(super) async fn evidence(scene: &Scene<'_>, agents: &Directory) -> Grounds {
 /// Asks the servers themselves, and returns the first answer that contradicts autopilot. It still considers a server
 /// healthy that has just been killed, or replaced by one without a vote.
 async fn contradiction(
-    agents: &Directory,
+    agents: &AgentDirectory,
     voters: &[&RaftServer],
 ) -> Result<Option<String>, ApiError> {
-    let quick = |entry: &Entry| entry.api.stale().timeout(ANSWER_WITHIN);
+    let quick = |entry: &AgentWithApi| entry.api.stale().timeout(ANSWER_WITHIN);
     let answers = join_all(
         agents
             .servers()

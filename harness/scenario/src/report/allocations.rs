@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 /// An allocation. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Allocation {
+pub(crate) struct ReportedAllocation {
     pub(crate) id: String,
     /// `job.group[0]`.
     pub(crate) name: String,
@@ -26,21 +26,21 @@ pub(crate) struct Allocation {
     pub(crate) is_unhealthy: bool,
     /// When Nomad decided to stop it.
     pub(crate) stop_ms: Option<f64>,
-    pub(crate) tasks: BTreeMap<String, Task>,
+    pub(crate) tasks: BTreeMap<String, ReportedTask>,
     /// Files that its tasks have written into its own folder.
     pub(crate) files: Vec<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Task {
+pub(crate) struct ReportedTask {
     /// The oldest first.
-    pub(crate) events: Vec<TaskEvent>,
+    pub(crate) events: Vec<ReportedTaskEvent>,
     /// Its last lines when it first failed, or else at the end of a failed run.
     pub(crate) output: Option<Vec<String>>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct TaskEvent {
+pub(crate) struct ReportedTaskEvent {
     pub(crate) at_ms: f64,
     /// Nomad's type of the event.
     pub(crate) kind: String,
@@ -62,22 +62,22 @@ const RESTART_SIGNALED: &str = "Restart Signaled";
 
 /// One start of a task's program.
 #[derive(Clone, Copy)]
-pub(crate) struct Life<'t> {
-    pub(crate) start: &'t TaskEvent,
+pub(crate) struct TaskAttempt<'t> {
+    pub(crate) start: &'t ReportedTaskEvent,
     /// The event with which Nomad asked it to end.
-    pub(crate) request: Option<&'t TaskEvent>,
-    pub(crate) end: Option<&'t TaskEvent>,
+    pub(crate) request: Option<&'t ReportedTaskEvent>,
+    pub(crate) end: Option<&'t ReportedTaskEvent>,
     /// Whether it ended by itself, and should not have.
     pub(crate) has_crashed: bool,
 }
 
-impl Life<'_> {
+impl TaskAttempt<'_> {
     pub(crate) fn length_ms(&self, now_ms: f64) -> f64 {
         self.end.map_or(now_ms, |end| end.at_ms) - self.start.at_ms
     }
 }
 
-impl TaskEvent {
+impl ReportedTaskEvent {
     pub(crate) fn detail(&self, name: &str) -> &str {
         self.details.get(name).map_or("", String::as_str)
     }
@@ -95,12 +95,12 @@ impl TaskEvent {
     }
 }
 
-impl Task {
+impl ReportedTask {
     pub(crate) fn is_running(&self) -> bool {
         self.last_life().is_some_and(|life| life.end.is_none())
     }
 
-    pub(crate) fn last_life(&self) -> Option<Life<'_>> {
+    pub(crate) fn last_life(&self) -> Option<TaskAttempt<'_>> {
         self.lives().pop()
     }
 
@@ -109,7 +109,7 @@ impl Task {
     }
 
     /// Returns the events since its last start, the newest first.
-    pub(crate) fn recent_events(&self) -> impl Iterator<Item = &TaskEvent> {
+    pub(crate) fn recent_events(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
         self.events
             .iter()
             .rev()
@@ -117,7 +117,7 @@ impl Task {
     }
 
     /// Returns why its client could not start it, or had to end it.
-    pub(crate) fn start_error(&self) -> Option<&TaskEvent> {
+    pub(crate) fn start_error(&self) -> Option<&ReportedTaskEvent> {
         const ERRORS: [&str; 5] = [
             "Driver Failure",
             "Failed Artifact Download",
@@ -134,16 +134,16 @@ impl Task {
     }
 
     /// Returns the event that says what its templates still wait for.
-    pub(crate) fn missing_data(&self) -> Option<&TaskEvent> {
+    pub(crate) fn missing_data(&self) -> Option<&ReportedTaskEvent> {
         self.recent_events()
             .find(|event| event.kind == "Template" && self.lives().is_empty())
     }
 
-    pub(crate) fn lives(&self) -> Vec<Life<'_>> {
-        let mut lives: Vec<Life<'_>> = Vec::new();
+    pub(crate) fn lives(&self) -> Vec<TaskAttempt<'_>> {
+        let mut lives: Vec<TaskAttempt<'_>> = Vec::new();
         for event in &self.events {
             match (event.kind.as_str(), lives.last_mut()) {
-                (STARTED, _) => lives.push(Life {
+                (STARTED, _) => lives.push(TaskAttempt {
                     start: event,
                     request: None,
                     end: None,
@@ -168,14 +168,14 @@ impl Task {
     }
 }
 
-impl Allocation {
+impl ReportedAllocation {
     /// Returns the events of all its tasks.
-    pub(crate) fn events(&self) -> impl Iterator<Item = &TaskEvent> {
+    pub(crate) fn events(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
         self.tasks.values().flat_map(|task| &task.events)
     }
 
     pub(crate) fn has_crashed(&self) -> bool {
-        self.tasks.values().any(Task::has_crashed)
+        self.tasks.values().any(ReportedTask::has_crashed)
     }
 
     pub(crate) fn has_event(&self, kind: &str) -> bool {
@@ -183,25 +183,25 @@ impl Allocation {
     }
 
     /// Returns the starts of all its tasks.
-    pub(crate) fn lives(&self) -> impl Iterator<Item = Life<'_>> {
-        self.tasks.values().flat_map(Task::lives)
+    pub(crate) fn lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
+        self.tasks.values().flat_map(ReportedTask::lives)
     }
 
     /// Returns the last start of each of its tasks.
-    pub(crate) fn last_lives(&self) -> impl Iterator<Item = Life<'_>> {
-        self.tasks.values().filter_map(Task::last_life)
+    pub(crate) fn last_lives(&self) -> impl Iterator<Item = TaskAttempt<'_>> {
+        self.tasks.values().filter_map(ReportedTask::last_life)
     }
 
-    pub(crate) fn start_errors(&self) -> impl Iterator<Item = &TaskEvent> {
-        self.tasks.values().filter_map(Task::start_error)
+    pub(crate) fn start_errors(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
+        self.tasks.values().filter_map(ReportedTask::start_error)
     }
 
-    pub(crate) fn missing_data(&self) -> impl Iterator<Item = &TaskEvent> {
-        self.tasks.values().filter_map(Task::missing_data)
+    pub(crate) fn missing_data(&self) -> impl Iterator<Item = &ReportedTaskEvent> {
+        self.tasks.values().filter_map(ReportedTask::missing_data)
     }
 
     pub(crate) fn runs(&self, task: &str) -> bool {
-        self.tasks.get(task).is_some_and(Task::is_running)
+        self.tasks.get(task).is_some_and(ReportedTask::is_running)
     }
 
     /// Returns whether it was created later than another one, in its place.
@@ -229,7 +229,7 @@ impl Allocation {
     }
 }
 
-pub(crate) fn hide_secrets(secrets: &RunSecrets, allocations: &mut [Allocation]) {
+pub(crate) fn hide_secrets(secrets: &RunSecrets, allocations: &mut [ReportedAllocation]) {
     for task in allocations
         .iter_mut()
         .flat_map(|alloc| alloc.tasks.values_mut())

@@ -1,14 +1,14 @@
 //! Sums up many assumptions by their kinds.
 
-use rehearse_nomad::finding::{Finding, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
 
 /// How many jobs a line names.
 const NAMED_MAX: usize = 3;
 const WIDTH: usize = 100;
 
 /// Returns a sentence about each kind, with its assumptions.
-pub(crate) fn grouped<'f>(all: &[&'f Finding]) -> Vec<(String, Vec<&'f Finding>)> {
-    let mut groups: Vec<(String, Vec<&Finding>)> = Vec::new();
+pub(crate) fn grouped<'f>(all: &[&'f RunFinding]) -> Vec<(String, Vec<&'f RunFinding>)> {
+    let mut groups: Vec<(String, Vec<&RunFinding>)> = Vec::new();
     for finding in all {
         let topic = topic(finding).unwrap_or("other things are true");
         match groups.iter_mut().find(|(known, _)| known == topic) {
@@ -33,18 +33,18 @@ pub(crate) fn grouped<'f>(all: &[&'f Finding]) -> Vec<(String, Vec<&'f Finding>)
     groups
 }
 
-pub(crate) fn topic(finding: &Finding) -> Option<&str> {
+pub(crate) fn topic(finding: &RunFinding) -> Option<&str> {
     finding.subjects.iter().find_map(|subject| match subject {
-        Subject::Topic(topic) => Some(topic.as_str()),
+        RunFindingSubject::Topic(topic) => Some(topic.as_str()),
         _ => None,
     })
 }
 
 /// Returns the lines for `rehearse.hcl` that confirm what no run can test.
-pub(crate) fn answers(all: &[&Finding]) -> Vec<String> {
+pub(crate) fn answers(all: &[&RunFinding]) -> Vec<String> {
     let mut facts = std::collections::BTreeSet::new();
     for subject in all.iter().flat_map(|finding| &finding.subjects) {
-        if let Subject::Fact(fact) = subject {
+        if let RunFindingSubject::Fact(fact) = subject {
             let quoted = serde_json::json!(fact).to_string();
             facts.insert(rehearse_hcl::without_templates(&quoted));
         }
@@ -70,7 +70,7 @@ pub(crate) fn answers(all: &[&Finding]) -> Vec<String> {
 }
 
 /// Returns the lines for a terminal.
-pub(crate) fn lines(all: &[&Finding]) -> Vec<String> {
+pub(crate) fn lines(all: &[&RunFinding]) -> Vec<String> {
     let groups = grouped(all).into_iter();
     groups
         .map(|(sentence, group)| format!("{}{sentence}", group[0].kind.prefix()))

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::ops::{Deref, DerefMut};
 
 use rehearse_nomad::client::types::Evaluation;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
 use super::scheduler::SchedulerReport;
 use super::{Report, notes};
-use crate::job::observed::Observed;
-use crate::report::inventory::Details;
+use crate::job::observed::ObservedJob;
+use crate::report::inventory::InventoryDetails;
 
 /// The content of `result.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -20,14 +20,14 @@ pub struct FullReport {
     #[serde(flatten)]
     pub report: Report,
     /// What the run has found.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<RunFinding>,
     /// By the ID of the job.
     #[serde(skip)]
-    pub observed: BTreeMap<String, Observed>,
+    pub observed: BTreeMap<String, ObservedJob>,
     #[serde(skip_serializing_if = "SchedulerReport::is_empty")]
     pub(crate) scheduler: SchedulerReport,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) inventory: Option<Details>,
+    pub(crate) inventory: Option<InventoryDetails>,
     /// Only after a failure. They have a file of their own.
     #[serde(skip)]
     pub(crate) evaluations: Vec<Evaluation>,
@@ -37,8 +37,8 @@ pub struct FullReport {
 struct Stored {
     #[serde(flatten)]
     report: Report,
-    findings: Option<Vec<Finding>>,
-    inventory: Option<Details>,
+    findings: Option<Vec<RunFinding>>,
+    inventory: Option<InventoryDetails>,
     #[serde(default)]
     scheduler: SchedulerReport,
 }
@@ -91,25 +91,27 @@ impl DerefMut for FullReport {
 
 impl FullReport {
     /// Returns its findings of one kind.
-    pub fn all(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
+    pub fn all(&self, kind: RunFindingKind) -> impl Iterator<Item = &RunFinding> {
         of_kind(&self.findings, kind)
     }
 
     /// Returns its findings of these kinds as notes.
-    pub(crate) fn notes_of(&self, kinds: &[Kind]) -> Vec<String> {
+    pub(crate) fn notes_of(&self, kinds: &[RunFindingKind]) -> Vec<String> {
         let findings = self.findings.iter();
         rehearse_nomad::finding::to_notes(findings.filter(|found| kinds.contains(&found.kind)))
     }
 
     pub(crate) fn add_notes(&mut self, texts: impl IntoIterator<Item = String>) {
         for text in texts {
-            self.findings.push(Kind::Note.with(text));
+            self.findings.push(RunFindingKind::Note.with(text));
         }
     }
 
     /// Returns the user's jobs that the run is about.
     pub fn jobs(&self) -> Vec<&str> {
-        self.all(Kind::Jobs).flat_map(Finding::jobs).collect()
+        self.all(RunFindingKind::Jobs)
+            .flat_map(RunFinding::jobs)
+            .collect()
     }
 
     /// Returns whether it is the first run of `job test` or `app`.
@@ -118,8 +120,12 @@ impl FullReport {
     }
 
     /// Returns why a job has not passed, if the run has found that in the job itself.
-    pub fn cause_in(&self, job: &str) -> Option<&Finding> {
-        let kinds = [Kind::Cause, Kind::Problem, Kind::Doubt];
+    pub fn cause_in(&self, job: &str) -> Option<&RunFinding> {
+        let kinds = [
+            RunFindingKind::Cause,
+            RunFindingKind::Problem,
+            RunFindingKind::Doubt,
+        ];
         kinds
             .into_iter()
             .flat_map(|kind| self.all(kind))
@@ -128,20 +134,21 @@ impl FullReport {
 
     /// Returns whether a job has not started, and a substitute may be the reason.
     pub fn blames_substitute(&self, job: &str) -> bool {
-        self.all(Kind::Substitute).any(|found| found.is_about(job))
+        self.all(RunFindingKind::Substitute)
+            .any(|found| found.is_about(job))
     }
 
     /// Returns whether one of its jobs has passed.
     pub fn has_passed(&self, job: &str) -> bool {
         self.verdict == super::Verdict::Passed
             || self
-                .all(Kind::PassedJobs)
+                .all(RunFindingKind::PassedJobs)
                 .any(|passed| passed.is_about(job))
     }
 
     /// Returns whether a cause of its failure is about a job.
     pub(crate) fn blames_job(&self) -> bool {
-        self.all(Kind::Cause)
+        self.all(RunFindingKind::Cause)
             .any(|cause| cause.jobs().next().is_some())
     }
 
@@ -150,13 +157,14 @@ impl FullReport {
         let mut jobs = Vec::from_iter(self.jobs().into_iter().map(str::to_owned));
         jobs.retain(|job| self.cause_in(job).is_none());
         if !jobs.is_empty() && self.blames_job() {
-            self.findings.push(Kind::PassedJobs.listing(&jobs));
+            self.findings
+                .push(RunFindingKind::PassedJobs.listing(&jobs));
         }
     }
 
     /// Returns the scenario's name, with the user's jobs if it ran any.
     pub(crate) fn title(&self) -> String {
-        match self.all(Kind::Jobs).next() {
+        match self.all(RunFindingKind::Jobs).next() {
             Some(jobs) => format!("{} of {}", self.scenario, jobs.text),
             None => self.scenario.clone(),
         }
@@ -164,7 +172,12 @@ impl FullReport {
 
     /// Returns how much of the user's application took part.
     pub(crate) fn tested(&self) -> Option<String> {
-        let parts = [Kind::Tested, Kind::NoRequests, Kind::OnlyChecks].into_iter();
+        let parts = [
+            RunFindingKind::Tested,
+            RunFindingKind::NoRequests,
+            RunFindingKind::OnlyChecks,
+        ]
+        .into_iter();
         let texts = Vec::from_iter(
             parts
                 .flat_map(|kind| self.all(kind))
@@ -174,15 +187,18 @@ impl FullReport {
     }
 }
 
-pub(super) fn of_kind(findings: &[Finding], kind: Kind) -> impl Iterator<Item = &Finding> {
+pub(super) fn of_kind(
+    findings: &[RunFinding],
+    kind: RunFindingKind,
+) -> impl Iterator<Item = &RunFinding> {
     findings.iter().filter(move |found| found.kind == kind)
 }
 
 /// Returns the findings of one kind in these reports, each once.
 pub fn distinct<'r>(
-    kind: Kind,
+    kind: RunFindingKind,
     reports: impl IntoIterator<Item = &'r FullReport>,
-) -> Vec<&'r Finding> {
+) -> Vec<&'r RunFinding> {
     let mut findings = Vec::new();
     for finding in reports.into_iter().flat_map(|report| report.all(kind)) {
         if !findings.contains(&finding) {

@@ -9,9 +9,9 @@ use super::Configuration;
 
 /// The part of an inventory that the released [`Configuration`] has no place for.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Details {
-    #[serde(default = "Format::first")]
-    pub format: Format,
+pub(crate) struct InventoryDetails {
+    #[serde(default = "InventoryFormat::first")]
+    pub format: InventoryFormat,
     pub cluster: BTreeMap<String, Value>,
     /// Each agent's `version`, the rest of its configuration as `agent.*`, and its `node.*`.
     pub machines: Configuration,
@@ -24,9 +24,9 @@ pub(crate) struct Details {
 
 /// Says which keys an inventory has, so that one that it never stored does not count as not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Format(u32);
+pub(crate) struct InventoryFormat(u32);
 
-impl Format {
+impl InventoryFormat {
     pub const LATEST: Self = Self(2);
 
     pub fn first() -> Self {
@@ -34,7 +34,7 @@ impl Format {
     }
 }
 
-impl Default for Format {
+impl Default for InventoryFormat {
     fn default() -> Self {
         Self::LATEST
     }

@@ -24,11 +24,11 @@ use std::fmt;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::{AgentName, Arch, Role};
-use rehearse_nomad::spent::Spent;
+use rehearse_nomad::spent::TimeSpent;
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use serde::{Deserialize, Serialize};
 
-use crate::scenario::{Incident, Scenario};
+use crate::scenario::{RealIncident, Scenario};
 
 pub use crate::compat::in_report::*;
 pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
@@ -201,7 +201,7 @@ pub struct Report {
     pub description: String,
     /// The real incidents that it would have found.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub incidents: Vec<Incident>,
+    pub incidents: Vec<RealIncident>,
     /// The verdict.
     pub verdict: Verdict,
     /// The reason in one sentence, unless it passed.
@@ -228,7 +228,7 @@ pub struct Report {
     pub took_ms: f64,
     /// How that time was spent.
     #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub spent: Option<Spent>,
+    pub spent: Option<TimeSpent>,
     /// The number of steps in the scenario.
     pub steps_total: usize,
     /// The steps that were run.

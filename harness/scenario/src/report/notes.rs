@@ -1,29 +1,34 @@
 //! Reads the `notes` of a report that has no `findings`, because an earlier version or a user has made it. Nothing else
 //! may read a note.
 
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 use super::Report;
 
-const WITH_PREFIX: [Kind; 9] = [
-    Kind::Problem,
-    Kind::Warning,
-    Kind::Tested,
-    Kind::Assumed,
-    Kind::Changed,
-    Kind::Jobs,
-    Kind::Line,
-    Kind::Seen,
-    Kind::Output,
+const WITH_PREFIX: [RunFindingKind; 9] = [
+    RunFindingKind::Problem,
+    RunFindingKind::Warning,
+    RunFindingKind::Tested,
+    RunFindingKind::Assumed,
+    RunFindingKind::Changed,
+    RunFindingKind::Jobs,
+    RunFindingKind::Line,
+    RunFindingKind::Seen,
+    RunFindingKind::Output,
 ];
 
-pub(super) fn findings_of(report: &Report) -> Vec<Finding> {
-    let mut findings = Vec::from_iter(report.reason.iter().map(|why| Kind::Cause.with(why)));
+pub(super) fn findings_of(report: &Report) -> Vec<RunFinding> {
+    let mut findings = Vec::from_iter(
+        report
+            .reason
+            .iter()
+            .map(|why| RunFindingKind::Cause.with(why)),
+    );
     for note in &report.notes {
-        match note.strip_prefix(Kind::Original.prefix()) {
-            Some(list) => findings.extend(list.split("; ").map(|entry| Finding {
+        match note.strip_prefix(RunFindingKind::Original.prefix()) {
+            Some(list) => findings.extend(list.split("; ").map(|entry| RunFinding {
                 subjects: setting_and_agents(entry, report).unwrap_or_default(),
-                ..Kind::Original.with(entry)
+                ..RunFindingKind::Original.with(entry)
             })),
             None => findings.extend(machines(note).unwrap_or_else(|| read(note))),
         }
@@ -31,23 +36,23 @@ pub(super) fn findings_of(report: &Report) -> Vec<Finding> {
     findings
 }
 
-pub(crate) fn read(note: &str) -> Vec<Finding> {
+pub(crate) fn read(note: &str) -> Vec<RunFinding> {
     let (kind, text) = WITH_PREFIX
         .into_iter()
         .find_map(|kind| Some((kind, note.strip_prefix(kind.prefix())?)))
-        .unwrap_or((Kind::Note, note));
+        .unwrap_or((RunFindingKind::Note, note));
     let mut finding = kind.with(text);
-    if let (Kind::Tested, Some((tasks, requests))) = (kind, text.split_once("; ")) {
+    if let (RunFindingKind::Tested, Some((tasks, requests))) = (kind, text.split_once("; ")) {
         let second = match requests {
-            "only health checks were asked (add `--request URL`)" => Kind::OnlyChecks,
-            _ => Kind::NoRequests,
+            "only health checks were asked (add `--request URL`)" => RunFindingKind::OnlyChecks,
+            _ => RunFindingKind::NoRequests,
         };
         return vec![kind.with(tasks), second.with(requests)];
-    } else if let (Kind::Line, Some((place, line))) = (kind, text.split_once(" | ")) {
+    } else if let (RunFindingKind::Line, Some((place, line))) = (kind, text.split_once(" | ")) {
         finding = kind.with(line).at(place);
-    } else if kind == Kind::Jobs {
+    } else if kind == RunFindingKind::Jobs {
         let jobs = text.split(", ").map(str::to_owned);
-        finding.subjects.extend(jobs.map(Subject::Job));
+        finding.subjects.extend(jobs.map(RunFindingSubject::Job));
     } else if let Some(rest) = text.strip_prefix("job `")
         && let Some((job, rest)) = rest.split_once("`: ")
     {
@@ -57,21 +62,25 @@ pub(crate) fn read(note: &str) -> Vec<Finding> {
 }
 
 /// Reads a note such as ``in Nomad, server-1 is `a`, client-1 is `b` ``.
-fn machines(note: &str) -> Option<Vec<Finding>> {
+fn machines(note: &str) -> Option<Vec<RunFinding>> {
     let mut findings = Vec::new();
-    for entry in note.strip_prefix(Kind::Machine.prefix())?.split([',', ';']) {
+    for entry in note
+        .strip_prefix(RunFindingKind::Machine.prefix())?
+        .split([',', ';'])
+    {
         let (agent, rest) = entry.trim().split_once(" is `")?;
-        let names = [agent, rest.split('`').next()?].map(|name| Subject::Machine(name.to_owned()));
-        findings.push(Finding {
+        let names = [agent, rest.split('`').next()?]
+            .map(|name| RunFindingSubject::Machine(name.to_owned()));
+        findings.push(RunFinding {
             subjects: names.into(),
-            ..Kind::Machine.with(entry.trim())
+            ..RunFindingKind::Machine.with(entry.trim())
         });
     }
     Some(findings)
 }
 
 /// Reads an entry such as `acl.enabled was false on all servers`.
-fn setting_and_agents(entry: &str, report: &Report) -> Option<Vec<Subject>> {
+fn setting_and_agents(entry: &str, report: &Report) -> Option<Vec<RunFindingSubject>> {
     let (key, rest) = entry.split_once(" was ")?;
     let (value, names) = rest.rsplit_once(" on ")?;
     let value = match value {
@@ -79,12 +88,12 @@ fn setting_and_agents(entry: &str, report: &Report) -> Option<Vec<Subject>> {
         json => Some(serde_json::from_str(json).ok()?),
     };
     let key = key.to_owned();
-    let mut subjects = vec![Subject::Setting { key, value }];
+    let mut subjects = vec![RunFindingSubject::Setting { key, value }];
     for agents in &report.configuration.as_ref()?.agents {
         let has_all = names == "all agents" || names == format!("all {}s", agents.role);
         for agent in &agents.names {
             if has_all || names.split(", ").any(|name| name == agent.as_str()) {
-                subjects.push(Subject::Machine(agent.to_string()));
+                subjects.push(RunFindingSubject::Machine(agent.to_string()));
             }
         }
     }

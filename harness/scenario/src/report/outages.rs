@@ -11,7 +11,7 @@ const QUESTION: &str = "Would your cluster have survived?";
 const LIMITS: &str = "Not proved by any run: the effects of your cluster's size and load, and of jobs that did not run here.";
 
 /// The result of a scenario for one incident.
-struct Answer<'a> {
+struct IncidentResult<'a> {
     verdict: Verdict,
     scenario: &'a str,
     what: &'a str,
@@ -20,7 +20,7 @@ struct Answer<'a> {
     reason: Option<&'a str>,
 }
 
-impl Answer<'_> {
+impl IncidentResult<'_> {
     fn word(&self) -> &'static str {
         match self.verdict {
             Verdict::Passed => "yes",
@@ -31,11 +31,11 @@ impl Answer<'_> {
 }
 
 /// Returns an answer for each incident. The worst run of a scenario counts.
-fn answers<'a>(reports: &[&'a FullReport]) -> Vec<Answer<'a>> {
-    let mut found: Vec<Answer<'a>> = Vec::new();
+fn answers<'a>(reports: &[&'a FullReport]) -> Vec<IncidentResult<'a>> {
+    let mut found: Vec<IncidentResult<'a>> = Vec::new();
     for report in reports {
         for incident in &report.incidents {
-            let answer = Answer {
+            let answer = IncidentResult {
                 verdict: report.verdict,
                 scenario: &report.scenario,
                 what: &incident.what,
@@ -155,13 +155,12 @@ fn address(link: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::report::Report;
     use crate::report::tests::report;
-    use crate::report::{summary, to_index, to_markdown};
-    use crate::scenario::Incident;
+    use crate::report::{Report, summary, to_index, to_markdown};
+    use crate::scenario::RealIncident;
 
     fn report_with_incident(scenario: &str, verdict: Verdict) -> Report {
-        let incident = Incident {
+        let incident = RealIncident {
             what: format!("what <{scenario}> is about"),
             link: "https://example.org/a?b=1&c=2".to_owned(),
         };
@@ -182,7 +181,10 @@ mod tests {
         ];
         let full = reports.clone().map(FullReport::from);
         let all: Vec<_> = full.iter().collect();
-        let words = answers(&all).iter().map(Answer::word).collect::<Vec<_>>();
+        let words = answers(&all)
+            .iter()
+            .map(IncidentResult::word)
+            .collect::<Vec<_>>();
         assert_eq!(words, ["yes", "no", "not proved"]);
         let pages: Vec<_> = reports.iter().map(|report| (report, None)).collect();
         let shown = [summary(&reports), to_markdown(&reports), to_index(&pages)];

@@ -13,9 +13,9 @@ use crate::plural::counted;
 use crate::probe::settled::{KnownBug, Violation};
 
 /// How often Nomad has accepted an action, by the fault with the timing, and by the action.
-pub(crate) type Reached = BTreeMap<String, BTreeMap<String, usize>>;
+pub(crate) type ActionCoverage = BTreeMap<String, BTreeMap<String, usize>>;
 
-/// The actions and the faults that a soak can draw, as [`Reached`] names them.
+/// The actions and the faults that a soak can draw, as [`ActionCoverage`] names them.
 pub(crate) const ACTIONS: [&str; 12] = [
     "submit",
     "destructive update",
@@ -51,7 +51,7 @@ pub(crate) fn situations() -> Vec<String> {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SchedulerReport {
     pub violations: Vec<Violation>,
-    pub reached: Reached,
+    pub reached: ActionCoverage,
 }
 
 impl SchedulerReport {

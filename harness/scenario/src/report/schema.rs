@@ -52,7 +52,7 @@ fn unknown_and_invalid_fields_are_found() {
 /// The schema must contain all kinds of events, standings and verdicts.
 #[test]
 fn the_schema_contains_every_verdict_and_standing() {
-    use rehearse_nomad::timeline::Standing;
+    use rehearse_nomad::timeline::ReportedAgentState;
 
     use crate::report::Verdict;
     let schema = include_str!("../../carried/report-schema.json");
@@ -66,13 +66,13 @@ fn the_schema_contains_every_verdict_and_standing() {
         words.push(serde_json::to_value(verdict).expect("a word"));
     }
     for standing in [
-        Standing::Leader,
-        Standing::Follower,
-        Standing::NoLeader,
-        Standing::Silent,
-        Standing::Ready,
-        Standing::Ineligible,
-        Standing::Down,
+        ReportedAgentState::Leader,
+        ReportedAgentState::Follower,
+        ReportedAgentState::NoLeader,
+        ReportedAgentState::Silent,
+        ReportedAgentState::Ready,
+        ReportedAgentState::Ineligible,
+        ReportedAgentState::Down,
     ] {
         words.push(serde_json::to_value(standing).expect("a word"));
     }

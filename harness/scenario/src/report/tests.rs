@@ -2,7 +2,7 @@
 
 use rehearse_nomad::spec::{AgentName, Arch, Role};
 use rehearse_nomad::target::AgentInfo;
-use rehearse_nomad::timeline::{Event, Kind};
+use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
 
 use super::*;
 
@@ -32,7 +32,7 @@ pub(crate) fn report(verdict: Verdict) -> Report {
         seed: 7,
         started_at: "2026-01-02T03:04:05Z".into(),
         took_ms: 20_500.0,
-        spent: Some(Spent {
+        spent: Some(TimeSpent {
             nomad_ms: 16_000.0,
             held_ms: 3_500.0,
             harness_ms: 1_000.0,
@@ -117,11 +117,11 @@ fn the_summary_shows_the_failed_step_and_the_evidence() {
 
 #[test]
 fn every_live_line_names_the_engine() {
-    let event = Event {
+    let event = TimelineEvent {
         at_ms: 1234.5,
         wall: String::new(),
         agent: Some(AgentName::new(Role::Server, 2)),
-        kind: Kind::Injected,
+        kind: TimelineEventKind::Injected,
         detail: "kill".into(),
     };
     assert_eq!(
@@ -145,11 +145,11 @@ fn a_live_line_contains_the_platform_if_any_agent_is_emulated() {
     };
     let agents = [agent(1, Arch::Amd64, false), agent(2, Arch::S390x, true)];
     let line = |number, agents: &[AgentInfo]| {
-        let event = Event {
+        let event = TimelineEvent {
             at_ms: 0.0,
             wall: String::new(),
             agent: Some(AgentName::new(Role::Server, number)),
-            kind: Kind::Injected,
+            kind: TimelineEventKind::Injected,
             detail: "kill".into(),
         };
         live_line(&engine(true), agents, &event).expect("it is worth a line")
@@ -162,7 +162,7 @@ fn a_live_line_contains_the_platform_if_any_agent_is_emulated() {
 #[test]
 fn the_label_of_an_emulated_engine_says_so() {
     let mut engine = engine(false);
-    engine.slowness = rehearse_nomad::slowness::Slowness::of_ratio(5.2);
+    engine.slowness = rehearse_nomad::slowness::EmulationSlowdown::of_ratio(5.2);
     assert_eq!(engine.tag(), "nomad 1.8.3, EMULATED");
     assert!(
         engine.label().ends_with(", EMULATED: timeouts x6"),

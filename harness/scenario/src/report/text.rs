@@ -1,12 +1,12 @@
 //! Reports for a terminal: one line for each event, and a summary.
 
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::spent::Spent;
+use rehearse_nomad::spent::TimeSpent;
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
-use rehearse_nomad::timeline::{Event, Kind as EventKind};
+use rehearse_nomad::timeline::{TimelineEvent, TimelineEventKind};
 
 use super::full::of_kind;
 use super::{FullReport, Verdict, distinct, outages, verdict_counts};
@@ -15,26 +15,30 @@ use super::{FullReport, Verdict, distinct, outages, verdict_counts};
 /// line contains the engine. If some of the `agents` are emulated, it also contains the architecture of the
 /// event's agent.
 #[must_use]
-pub fn live_line(engine: &EngineInfo, agents: &[AgentInfo], event: &Event) -> Option<String> {
+pub fn live_line(
+    engine: &EngineInfo,
+    agents: &[AgentInfo],
+    event: &TimelineEvent,
+) -> Option<String> {
     let mark = match event.kind {
-        EventKind::StepStarted => ">",
-        EventKind::StepPassed => "ok",
-        EventKind::StepFailed => "FAILED",
-        EventKind::StepCut => "CUT",
-        EventKind::AgentDied => "DIED",
-        EventKind::Stalled
-        | EventKind::RunStarted
-        | EventKind::RunEnded
-        | EventKind::Workload
-        | EventKind::Note => "",
-        EventKind::Injected | EventKind::Healed => "!",
-        EventKind::LeaderSeen => "~",
-        EventKind::Injecting
-        | EventKind::Healing
-        | EventKind::Reachability
-        | EventKind::Allocation
-        | EventKind::Deployment
-        | EventKind::Measured => return None,
+        TimelineEventKind::StepStarted => ">",
+        TimelineEventKind::StepPassed => "ok",
+        TimelineEventKind::StepFailed => "FAILED",
+        TimelineEventKind::StepCut => "CUT",
+        TimelineEventKind::AgentDied => "DIED",
+        TimelineEventKind::Stalled
+        | TimelineEventKind::RunStarted
+        | TimelineEventKind::RunEnded
+        | TimelineEventKind::Workload
+        | TimelineEventKind::Note => "",
+        TimelineEventKind::Injected | TimelineEventKind::Healed => "!",
+        TimelineEventKind::LeaderSeen => "~",
+        TimelineEventKind::Injecting
+        | TimelineEventKind::Healing
+        | TimelineEventKind::Reachability
+        | TimelineEventKind::Allocation
+        | TimelineEventKind::Deployment
+        | TimelineEventKind::Measured => return None,
     };
     let mut who = String::new();
     if let Some(agent) = &event.agent {
@@ -42,8 +46,8 @@ pub fn live_line(engine: &EngineInfo, agents: &[AgentInfo], event: &Event) -> Op
         who.extend(platform(agents, agent).map(|platform| format!("on {platform} ")));
     }
     let words = match event.kind {
-        EventKind::Injected => format!("{who}injected: {}", event.detail),
-        EventKind::Healed => format!("{who}healed: {}", event.detail),
+        TimelineEventKind::Injected => format!("{who}injected: {}", event.detail),
+        TimelineEventKind::Healed => format!("{who}healed: {}", event.detail),
         _ => format!("{who}{}", event.detail),
     };
     let seconds = event.at_ms / 1000.0;
@@ -92,18 +96,20 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
         for measure in &report.measures {
             lines.push(format!("    {}", measure_line(measure)));
         }
-        for warning in report.notes_of(&[Kind::Doubt, Kind::Warning]) {
+        for warning in report.notes_of(&[RunFindingKind::Doubt, RunFindingKind::Warning]) {
             let warning = Vec::from_iter(warning.lines().map(str::trim)).join("; ");
             if !lines.contains(&warning) {
                 lines.push(warning);
             }
         }
         // The skipped scenarios of a live cluster would each list its machines.
-        if report.verdict != Verdict::Skipped || report.all(Kind::Machine).next().is_none() {
+        if report.verdict != Verdict::Skipped
+            || report.all(RunFindingKind::Machine).next().is_none()
+        {
             lines.extend(note_lines(report));
         }
         if with_changes {
-            for change in report.all(Kind::Changed) {
+            for change in report.all(RunFindingKind::Changed) {
                 lines.push(format!("    changed here: {}", change.text));
             }
         }
@@ -116,7 +122,7 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
             lines.push(format!("    rerun: {again}"));
         }
     }
-    let assumptions = distinct(Kind::Assumed, reports);
+    let assumptions = distinct(RunFindingKind::Assumed, reports);
     if with_changes
         || assumptions.len() <= MAX_NOTES
         || assumptions
@@ -138,10 +144,12 @@ pub fn terminal_summary(reports: &[FullReport], with_changes: bool) -> String {
 }
 
 /// Returns what stands below the reason of a failure: the marked lines of the file, facts, output, and other reasons.
-pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
+pub(crate) fn details_of_cause(findings: &[RunFinding]) -> Vec<String> {
     let (mut lines, mut shown) = (Vec::new(), Vec::new());
-    for reason in of_kind(findings, Kind::Cause).chain(of_kind(findings, Kind::Problem)) {
-        if reason.kind == Kind::Problem {
+    for reason in
+        of_kind(findings, RunFindingKind::Cause).chain(of_kind(findings, RunFindingKind::Problem))
+    {
+        if reason.kind == RunFindingKind::Problem {
             lines.push(reason.to_string());
         }
         // Reports of earlier versions do not say which job a detail is about.
@@ -155,13 +163,18 @@ pub(crate) fn details_of_cause(findings: &[Finding]) -> Vec<String> {
     lines
 }
 
-pub(crate) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<String> {
+pub(crate) fn details_of_job(findings: &[RunFinding], job: Option<&str>) -> Vec<String> {
     let mut lines = Vec::new();
-    for kind in [Kind::Line, Kind::Seen, Kind::Output, Kind::Substitute] {
+    for kind in [
+        RunFindingKind::Line,
+        RunFindingKind::Seen,
+        RunFindingKind::Output,
+        RunFindingKind::Substitute,
+    ] {
         for finding in of_kind(findings, kind).filter(|finding| finding.jobs().next() == job) {
             match (kind, finding.places.first()) {
-                (Kind::Line, _) if finding.text.is_empty() => {}
-                (Kind::Line, Some(place)) => {
+                (RunFindingKind::Line, _) if finding.text.is_empty() => {}
+                (RunFindingKind::Line, Some(place)) => {
                     let text = crate::probe::service::shortened(&finding.text);
                     let margin = " ".repeat(place.to_string().chars().count());
                     let marks = "^".repeat(text.chars().count());
@@ -177,16 +190,16 @@ pub(crate) fn details_of_job(findings: &[Finding], job: Option<&str>) -> Vec<Str
 }
 
 /// The findings that have no place of their own in a summary or on a page.
-pub(super) const MINOR: [Kind; 9] = [
-    Kind::OtherJobs,
-    Kind::Machine,
-    Kind::PassedJobs,
-    Kind::Pause,
-    Kind::NotTested,
-    Kind::BootAssumed,
-    Kind::BootNotTested,
-    Kind::Original,
-    Kind::Note,
+pub(super) const MINOR: [RunFindingKind; 9] = [
+    RunFindingKind::OtherJobs,
+    RunFindingKind::Machine,
+    RunFindingKind::PassedJobs,
+    RunFindingKind::Pause,
+    RunFindingKind::NotTested,
+    RunFindingKind::BootAssumed,
+    RunFindingKind::BootNotTested,
+    RunFindingKind::Original,
+    RunFindingKind::Note,
 ];
 
 fn note_lines(report: &FullReport) -> Vec<String> {
@@ -258,7 +271,7 @@ const SPENT_FROM_MS: f64 = 10_000.0;
 
 /// Returns how the total time of all runs was spent.
 fn time_spent(reports: &[FullReport]) -> Option<String> {
-    let all: Spent = reports.iter().filter_map(|report| report.spent).sum();
+    let all: TimeSpent = reports.iter().filter_map(|report| report.spent).sum();
     if all.nomad_ms < SPENT_FROM_MS {
         return None;
     }
@@ -276,7 +289,7 @@ pub(crate) fn total_line(reports: &[FullReport]) -> String {
     } else {
         ""
     };
-    let assumed = match distinct(Kind::Assumed, reports).len() {
+    let assumed = match distinct(RunFindingKind::Assumed, reports).len() {
         0 => String::new(),
         count => format!(", with {}", crate::plural::counted(count, "assumption")),
     };

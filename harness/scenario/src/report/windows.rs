@@ -1,7 +1,7 @@
 //! Determines periods of time from a timeline: when each fault was active, and when there was no leader.
 
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Kind, Standing, Stretch, Timeline};
+use rehearse_nomad::timeline::{AgentStatePeriod, ReportedAgentState, Timeline, TimelineEventKind};
 
 /// A fault on an agent, from its injection until it was healed.
 #[derive(Clone, Debug, PartialEq)]
@@ -34,7 +34,7 @@ pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
     for event in &timeline.events {
         let Some(agent) = &event.agent else { continue };
         match event.kind {
-            Kind::Injected => {
+            TimelineEventKind::Injected => {
                 let window = FaultWindow {
                     agent: agent.clone(),
                     fault: event.detail.clone(),
@@ -43,7 +43,7 @@ pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
                 };
                 windows.push((window, false));
             }
-            Kind::Healed => {
+            TimelineEventKind::Healed => {
                 let open = windows.iter_mut().rfind(|(window, is_healed)| {
                     !is_healed && window.agent == *agent && window.fault == event.detail
                 });
@@ -62,10 +62,10 @@ pub fn fault_windows(timeline: &Timeline, end_ms: f64) -> Vec<FaultWindow> {
 /// runner asked the servers.
 #[must_use]
 pub fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
-    let mut leaderships: Vec<&Stretch> = timeline
+    let mut leaderships: Vec<&AgentStatePeriod> = timeline
         .stretches
         .iter()
-        .filter(|stretch| stretch.standing == Standing::Leader)
+        .filter(|stretch| stretch.standing == ReportedAgentState::Leader)
         .collect();
     leaderships.sort_by(|a, b| a.from_ms.total_cmp(&b.from_ms));
     let end_ms = timeline
@@ -97,7 +97,7 @@ pub fn leaderless(timeline: &Timeline) -> Vec<Leaderless> {
 
 fn reported_no_leader(timeline: &Timeline, from_ms: f64, to_ms: f64) -> bool {
     timeline.stretches.iter().any(|stretch| {
-        stretch.standing == Standing::NoLeader
+        stretch.standing == ReportedAgentState::NoLeader
             && stretch.from_ms <= to_ms
             && stretch.to_ms >= from_ms
     })
@@ -105,7 +105,7 @@ fn reported_no_leader(timeline: &Timeline, from_ms: f64, to_ms: f64) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_nomad::timeline::Event;
+    use rehearse_nomad::timeline::TimelineEvent;
 
     use super::*;
 
@@ -113,8 +113,13 @@ mod tests {
         AgentName::new(rehearse_nomad::spec::Role::Server, number)
     }
 
-    fn stretch(number: u16, standing: Standing, from_ms: f64, to_ms: f64) -> Stretch {
-        Stretch {
+    fn stretch(
+        number: u16,
+        standing: ReportedAgentState,
+        from_ms: f64,
+        to_ms: f64,
+    ) -> AgentStatePeriod {
+        AgentStatePeriod {
             agent: server(number),
             standing,
             from_ms,
@@ -122,7 +127,7 @@ mod tests {
         }
     }
 
-    fn leaderless_periods(stretches: Vec<Stretch>) -> Vec<Leaderless> {
+    fn leaderless_periods(stretches: Vec<AgentStatePeriod>) -> Vec<Leaderless> {
         leaderless(&Timeline {
             stretches,
             ..Timeline::default()
@@ -132,10 +137,10 @@ mod tests {
     #[test]
     fn the_time_between_two_leaders_is_leaderless() {
         let found = leaderless_periods(vec![
-            stretch(1, Standing::Leader, 0.0, 1000.0),
-            stretch(1, Standing::Silent, 1000.0, 5000.0),
-            stretch(2, Standing::NoLeader, 2000.0, 3000.0),
-            stretch(2, Standing::Leader, 3000.0, 5000.0),
+            stretch(1, ReportedAgentState::Leader, 0.0, 1000.0),
+            stretch(1, ReportedAgentState::Silent, 1000.0, 5000.0),
+            stretch(2, ReportedAgentState::NoLeader, 2000.0, 3000.0),
+            stretch(2, ReportedAgentState::Leader, 3000.0, 5000.0),
         ]);
         assert_eq!(found.len(), 1);
         assert_eq!(found[0].from_ms, 1000.0);
@@ -145,19 +150,19 @@ mod tests {
     #[test]
     fn a_leader_that_was_only_slow_to_answer_was_not_lost() {
         let slow = vec![
-            stretch(1, Standing::Leader, 0.0, 1000.0),
-            stretch(1, Standing::Silent, 1000.0, 1500.0),
-            stretch(1, Standing::Leader, 1500.0, 5000.0),
+            stretch(1, ReportedAgentState::Leader, 0.0, 1000.0),
+            stretch(1, ReportedAgentState::Silent, 1000.0, 1500.0),
+            stretch(1, ReportedAgentState::Leader, 1500.0, 5000.0),
         ];
         assert_eq!(leaderless_periods(slow.clone()), []);
         let mut given_up = slow;
-        given_up.push(stretch(2, Standing::NoLeader, 1200.0, 1400.0));
+        given_up.push(stretch(2, ReportedAgentState::NoLeader, 1200.0, 1400.0));
         assert_eq!(leaderless_periods(given_up).len(), 1);
     }
 
     #[test]
     fn a_fault_that_was_never_healed_lasts_to_the_end() {
-        let event = |at_ms, kind, number| Event {
+        let event = |at_ms, kind, number| TimelineEvent {
             at_ms,
             wall: String::new(),
             agent: Some(server(number)),
@@ -166,9 +171,9 @@ mod tests {
         };
         let timeline = Timeline {
             events: vec![
-                event(1.0, Kind::Injected, 1),
-                event(2.0, Kind::Injected, 2),
-                event(3.0, Kind::Healed, 1),
+                event(1.0, TimelineEventKind::Injected, 1),
+                event(2.0, TimelineEventKind::Injected, 2),
+                event(3.0, TimelineEventKind::Healed, 1),
             ],
             ..Timeline::default()
         };

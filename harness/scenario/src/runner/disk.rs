@@ -7,7 +7,7 @@ use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::timeline::{Kind, Recorder};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 
 use super::gauge::Gauge;
 
@@ -46,7 +46,7 @@ pub(super) struct Disk(Gauge<DiskProblems>);
 
 impl Disk {
     /// Starts it on the disk with this folder. Returns `None` if no file can be created there.
-    pub(super) fn start(folder: &Path, recorder: Recorder) -> Option<Self> {
+    pub(super) fn start(folder: &Path, recorder: TimelineRecorder) -> Option<Self> {
         // The file has no name, so it disappears even if this process is killed.
         let file = tempfile::tempfile_in(folder).ok()?;
         Some(Self::start_with(INTERVAL, recorder, move || {
@@ -57,7 +57,7 @@ impl Disk {
     /// Starts it with another function that writes a block.
     pub(super) fn start_with(
         every: Duration,
-        recorder: Recorder,
+        recorder: TimelineRecorder,
         mut write_block: impl FnMut() -> io::Result<()> + Send + 'static,
     ) -> Self {
         Self(Gauge::start(every, DiskProblems::default(), move |seen| {
@@ -68,7 +68,7 @@ impl Disk {
             }
             seen.slowest = seen.slowest.max(began.elapsed());
             if let Some(problem) = seen.description().filter(|_| was_fine) {
-                recorder.record(Kind::Stalled, None, problem);
+                recorder.record(TimelineEventKind::Stalled, None, problem);
             }
         }))
     }
@@ -100,7 +100,7 @@ pub(super) mod tests {
     async fn reported_problem(
         write_block: impl FnMut() -> io::Result<()> + Send + 'static,
     ) -> (Option<String>, usize) {
-        let recorder = Recorder::new(None);
+        let recorder = TimelineRecorder::new(None);
         let (looked, mut looks) = tokio::sync::mpsc::unbounded_channel();
         let mut write_block = write_block;
         let disk = Disk::start_with(OFTEN, recorder.clone(), move || {
@@ -114,7 +114,9 @@ pub(super) mod tests {
         }
         let problem = disk.stop().await;
         let events = recorder.timeline().events;
-        let stalls = events.iter().filter(|event| event.kind == Kind::Stalled);
+        let stalls = events
+            .iter()
+            .filter(|event| event.kind == TimelineEventKind::Stalled);
         (problem, stalls.count())
     }
 

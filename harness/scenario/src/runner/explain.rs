@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 
 use super::RunRequest;
-use crate::job_test::diagnosis::{self, Diagnosis, Lookout};
+use crate::job_test::diagnosis::{self, Diagnosis, FailureWatcher};
 use crate::report::text;
-use crate::step::{Scene, Step};
+use crate::step::{Step, StepContext};
 
 /// Explains why the request's jobs are not up, outside of a scenario. They were registered `since` ago. Returns the
 /// cause, and the lines to print below it.
@@ -20,8 +20,8 @@ pub async fn explain_start(
     since: Duration,
 ) -> Option<(String, Vec<String>)> {
     let secrets = request.secrets.with_tokens_of(target);
-    let mut scene = Scene::without_run(target).in_namespace(namespace);
-    scene.recorder = Recorder::hiding(secrets.clone(), None);
+    let mut scene = StepContext::without_run(target).in_namespace(namespace);
+    scene.recorder = TimelineRecorder::hiding(secrets.clone(), None);
     scene.inputs = request.step_inputs();
     let application = request.application.as_ref()?;
     let mut findings = application.mistakes.clone();
@@ -30,7 +30,7 @@ pub async fn explain_start(
             job: application.names().text,
             within: since,
         };
-        let lookout = Lookout::start(&scene, since).await;
+        let lookout = FailureWatcher::start(&scene, since).await;
         let seen = diagnosis::observe(&scene, lookout, Some(&waiting)).await;
         let first = diagnosis::diagnose(&seen)
             .into_iter()
@@ -41,7 +41,7 @@ pub async fn explain_start(
             findings.extend(diagnosis::suspects(&seen, job));
         }
     }
-    findings[0].kind = Kind::Cause;
+    findings[0].kind = RunFindingKind::Cause;
     diagnosis::reporting::add_lines_of_cause(
         &mut findings,
         Some(application),

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::cause_of_end;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentState, Capability, Target};
 
 use crate::lists::joined_if_any;
 use crate::probe::Condition;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// How long a cluster may take to become healthy. Autopilot considers a restarted server healthy after 10 s,
 /// a client needs at most 10 s, and there may be an election first. These are times of Nomad's normal timers.
@@ -43,7 +43,7 @@ pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
 
 /// Waits until, in every region, all servers report the same leader, every server votes and is healthy, and
 /// every client is ready.
-pub(super) async fn wait(scene: &Scene<'_>) -> Result<(), PollError> {
+pub(super) async fn wait(scene: &StepContext<'_>) -> Result<(), PollError> {
     for agents in scene.everywhere().by_region() {
         wait_until(scene, &agents, &Condition::Leader).await?;
         let healthy = Some(agents.servers().count());
@@ -60,7 +60,7 @@ pub(super) async fn wait(scene: &Scene<'_>) -> Result<(), PollError> {
 }
 
 /// Waits until every region has a leader. Servers that the user has stopped are not asked.
-pub(super) async fn wait_for_leaders(scene: &Scene<'_>) -> Result<(), PollError> {
+pub(super) async fn wait_for_leaders(scene: &StepContext<'_>) -> Result<(), PollError> {
     let everywhere = scene.everywhere();
     let mut stopped = BTreeSet::new();
     for server in scene.target.agents() {
@@ -80,8 +80,8 @@ pub(super) async fn wait_for_leaders(scene: &Scene<'_>) -> Result<(), PollError>
 }
 
 async fn wait_until(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     condition: &Condition,
 ) -> Result<(), PollError> {
     let within = scene.allowed(scene.scale_of_limits().allowed(WITHIN));

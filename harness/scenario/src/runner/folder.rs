@@ -9,10 +9,10 @@ use std::path::{Path, PathBuf};
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 
-use crate::files::{FolderError, PAGE, write_whole};
-use crate::report::allocations::Allocation;
+use crate::files::{PAGE, ReportFolderError, write_whole};
+use crate::report::allocations::ReportedAllocation;
 use crate::report::{self, FullReport, Verdict};
 
 /// How many lines of each agent's log are kept.
@@ -22,7 +22,7 @@ static TRIAL_CONTENT: [u8; 256 * 1024] = [0; 256 * 1024];
 
 /// A folder that exists and can be written to.
 #[derive(Debug)]
-pub struct Folder {
+pub struct ReportFolder {
     path: PathBuf,
     fallback: PathBuf,
     again: Option<String>,
@@ -37,18 +37,18 @@ struct EarlierRuns {
     again: Option<String>,
 }
 
-fn add_error(report: &mut FullReport, error: &FolderError) {
+fn add_error(report: &mut FullReport, error: &ReportFolderError) {
     report.add_notes([with_causes(error)]);
     report.notes = rehearse_nomad::finding::to_notes(&report.findings);
 }
 
-impl Folder {
+impl ReportFolder {
     /// Creates `<parent>/<scenario>-<id>` with a unique ID. This is done before the run, so that a folder
     /// that cannot be written to is reported early.
     ///
     /// # Errors
-    /// [`FolderError`].
-    pub fn create(parent: &Path, scenario: &str) -> Result<Self, FolderError> {
+    /// [`ReportFolderError`].
+    pub fn create(parent: &Path, scenario: &str) -> Result<Self, ReportFolderError> {
         let id = uuid::Uuid::new_v4().simple().to_string();
         let name = format!("{scenario}-{}", &id[..6]);
         let path = parent.join(&name);
@@ -60,15 +60,15 @@ impl Folder {
                 again: None,
                 earlier: None,
             }),
-            Err(source) => Err(FolderError { path, source }),
+            Err(source) => Err(ReportFolderError { path, source }),
         }
     }
 
     /// Checks whether folders of runs can be created in a folder, and whether it has space for their files.
     ///
     /// # Errors
-    /// [`FolderError`].
-    pub fn try_out(parent: &Path) -> Result<(), FolderError> {
+    /// [`ReportFolderError`].
+    pub fn try_out(parent: &Path) -> Result<(), ReportFolderError> {
         let name = format!(".trial-{}", uuid::Uuid::new_v4().simple());
         let path = parent.join(name);
         let tried =
@@ -77,7 +77,7 @@ impl Folder {
         let path = parent.to_owned();
         tried
             .and(removed)
-            .map_err(|source| FolderError { path, source })
+            .map_err(|source| ReportFolderError { path, source })
     }
 
     /// Sets the command that repeats the run, for the report.
@@ -115,7 +115,7 @@ impl Folder {
     pub(super) async fn save(
         &self,
         report: &mut FullReport,
-        seen: (&Recorder, &[Allocation]),
+        seen: (&TimelineRecorder, &[ReportedAllocation]),
         target: Option<&dyn Target>,
     ) {
         self.name_earlier_runs(report, seen.0.secrets());
@@ -145,9 +145,9 @@ impl Folder {
         &self,
         folder: &Path,
         report: &FullReport,
-        (recorder, allocations): (&Recorder, &[Allocation]),
+        (recorder, allocations): (&TimelineRecorder, &[ReportedAllocation]),
         target: Option<&dyn Target>,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ReportFolderError> {
         let timeline = &recorder.timeline();
         // The most important files come first.
         write_file(folder, "result.json", &report::to_json(report))?;
@@ -195,7 +195,7 @@ fn display_path(path: &Path) -> String {
     format!("{}/", path.display())
 }
 
-fn write_file(folder: &Path, name: &str, text: &str) -> Result<(), FolderError> {
+fn write_file(folder: &Path, name: &str, text: &str) -> Result<(), ReportFolderError> {
     write_whole(&folder.join(name), text)
 }
 
@@ -206,12 +206,12 @@ mod tests {
     #[test]
     fn an_unwritable_folder_is_reported_before_the_run() {
         let folder = tempfile::tempdir().expect("a folder of our own");
-        Folder::try_out(&folder.path().join("new")).expect("it can be made");
+        ReportFolder::try_out(&folder.path().join("new")).expect("it can be made");
         let left = std::fs::read_dir(folder.path().join("new")).expect("it is there");
         assert_eq!(left.count(), 0, "a trial leaves nothing");
         let file = folder.path().join("a-file");
         std::fs::write(&file, "").expect("it can be written");
-        let error = Folder::try_out(&file.join("below")).expect_err("a file is not a folder");
+        let error = ReportFolder::try_out(&file.join("below")).expect_err("a file is not a folder");
         assert!(error.to_string().contains("a-file/below"), "{error}");
     }
 

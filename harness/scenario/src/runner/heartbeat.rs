@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::timeline::{Kind, Recorder, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
@@ -22,7 +22,7 @@ pub(super) struct Heartbeat {
 }
 
 impl Heartbeat {
-    pub(super) fn start(recorder: Recorder) -> Self {
+    pub(super) fn start(recorder: TimelineRecorder) -> Self {
         let worst = Arc::new(Mutex::new(Duration::ZERO));
         let seen = Arc::clone(&worst);
         let mut task = JoinSet::new();
@@ -37,7 +37,7 @@ impl Heartbeat {
                 last = now;
                 if late >= STALL {
                     let words = format!("not scheduled for {:.0} ms", millis(late));
-                    recorder.record(Kind::Stalled, None, words);
+                    recorder.record(TimelineEventKind::Stalled, None, words);
                 }
                 let mut worst = lock(&seen);
                 *worst = (*worst).max(late);

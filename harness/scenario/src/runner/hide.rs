@@ -1,6 +1,6 @@
 //! Removes a run's secrets from its results, before they are printed or written.
 
-use rehearse_nomad::finding::{Finding, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 use serde_json::Value;
 
@@ -98,18 +98,18 @@ fn in_value(secrets: &RunSecrets, value: &mut Value) {
     }
 }
 
-pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [Finding]) {
+pub(super) fn in_findings(secrets: &RunSecrets, findings: &mut [RunFinding]) {
     for finding in findings {
         for text in finding.remedy.iter_mut().chain([&mut finding.text]) {
             secrets.hide(text);
         }
-        finding
-            .subjects
-            .retain(|subject| !matches!(subject, Subject::Fact(fact) if secrets.are_in(fact)));
+        finding.subjects.retain(
+            |subject| !matches!(subject, RunFindingSubject::Fact(fact) if secrets.are_in(fact)),
+        );
         for subject in &mut finding.subjects {
             match subject {
-                Subject::Job(name) => secrets.hide(name),
-                Subject::Setting {
+                RunFindingSubject::Job(name) => secrets.hide(name),
+                RunFindingSubject::Setting {
                     value: Some(value), ..
                 } => in_value(secrets, value),
                 _ => {}

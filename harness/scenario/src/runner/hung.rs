@@ -9,20 +9,20 @@ use rehearse_nomad::client::ApiError;
 use rehearse_nomad::target::{AgentInfo, AgentState};
 
 use crate::lists::joined_if_any;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// How long an agent with this machine's own architecture may take to report its leader. It answers that
 /// without asking another server.
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns a description of the emulated agents that run, but do not answer.
-pub(super) async fn find_hanging_agents(scene: &Scene<'_>) -> Option<String> {
+pub(super) async fn find_hanging_agents(scene: &StepContext<'_>) -> Option<String> {
     let emulated = scene.target.agents().iter().filter(|agent| agent.emulated);
     let looks = emulated.map(|agent| describe_if_hanging(scene, agent));
     joined_if_any(join_all(looks).await.into_iter().flatten())
 }
 
-async fn describe_if_hanging(scene: &Scene<'_>, agent: &AgentInfo) -> Option<String> {
+async fn describe_if_hanging(scene: &StepContext<'_>, agent: &AgentInfo) -> Option<String> {
     let within = scene.allowed(ANSWER_WITHIN);
     let api = scene.target.api(&agent.name).stale().timeout(within);
     match api.leader().await {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 
 use crate::fault::AnyFault;
-use crate::pick::Pick;
-use crate::step::journal::{Journal, RunChange};
-use crate::step::{Ledger, Scene, StepError, inject_and_check};
+use crate::pick::AgentSelector;
+use crate::step::journal::{RunChange, RunJournal};
+use crate::step::{ActiveFaults, StepContext, StepError, inject_and_check};
 
 /// Injects a fault, records it in the cluster's journal, and checks its effect. Returns the agents.
 ///
@@ -18,20 +18,20 @@ use crate::step::{Ledger, Scene, StepError, inject_and_check};
 pub async fn inject_and_keep(
     target: &dyn Target,
     fault: AnyFault,
-    on: &Pick,
+    on: &AgentSelector,
 ) -> Result<Vec<AgentName>, StepError> {
     let journal = target
         .journal()
-        .map(|path| Journal::open(&path))
+        .map(|path| RunJournal::open(&path))
         .transpose()?;
-    let ledger = Ledger::default();
-    for entry in journal.iter().flat_map(Journal::remaining).rev() {
+    let ledger = ActiveFaults::default();
+    for entry in journal.iter().flat_map(RunJournal::remaining).rev() {
         if let RunChange::Inject { fault, agent } = entry.change {
             ledger.add(fault, &agent);
         }
     }
-    let mut scene = Scene::new(target, Recorder::new(None), ledger, rand::random());
-    if matches!(on, Pick::Named(_)) {
+    let mut scene = StepContext::new(target, TimelineRecorder::new(None), ledger, rand::random());
+    if matches!(on, AgentSelector::Named(_)) {
         scene.agents = scene.everywhere();
     }
     inject_and_check(&scene.journaled(journal.map(Arc::new)), fault, on).await

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _};
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollError, PollOutcome};
 use serde_json::Value;
 
 use super::restore::restore_job;
-use crate::guard::Ownership;
+use crate::guard::JobOwnership;
 use crate::job::adapt;
 use crate::probe::look::answered;
-use crate::step::Scene;
+use crate::step::StepContext;
 use crate::workload::WRITER_JOB_PREFIX;
 
 /// How long a server may take to execute a request. A job's tasks also get this time in addition to their own
@@ -24,7 +24,7 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Stops and purges the jobs that the run submitted, and restores the jobs that they replaced. Returns notes
 /// for the report.
-pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
+pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
     let agents = scene.everywhere().without(&scene.ledger.touched());
     let mut notes = Vec::new();
     for own in &scene.run_jobs() {
@@ -32,8 +32,8 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
         let agents = agents.of_region(left.region.as_deref());
         let (job, agents) = (&left.id, agents.in_namespace(&name.namespace));
         let index = match owner(scene, &agents, job).await {
-            Ok(Ownership::Ours(index)) => index,
-            Ok(Ownership::Theirs(_)) => {
+            Ok(JobOwnership::Ours(index)) => index,
+            Ok(JobOwnership::Theirs(_)) => {
                 scene.mark_job_removed(own).await;
                 continue;
             }
@@ -81,9 +81,13 @@ pub(super) async fn remove(scene: &Scene<'_>) -> Vec<String> {
     notes
 }
 
-async fn owner(scene: &Scene<'_>, agents: &Directory, job: &str) -> Result<Ownership, PollError> {
+async fn owner(
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
+    job: &str,
+) -> Result<JobOwnership, PollError> {
     let Some(guard) = scene.guard() else {
-        return Ok(Ownership::Ours(None));
+        return Ok(JobOwnership::Ours(None));
     };
     poll::eventually(2 * STOPPED_WITHIN, INTERVAL, "reading it", || async {
         let checked = agents.ask(|api| async move { guard.check_job(&api, job, false).await });
@@ -93,7 +97,7 @@ async fn owner(scene: &Scene<'_>, agents: &Directory, job: &str) -> Result<Owner
 }
 
 /// Stops and purges all jobs whose IDs have this prefix. Returns what could not be removed.
-async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
+async fn purge_all(agents: &AgentDirectory, prefix: &str) -> Vec<String> {
     let left = agents.ask(|api| async move { api.jobs_with_prefix(prefix).await });
     let left = match left.await {
         Ok(left) => left,
@@ -110,7 +114,7 @@ async fn purge_all(agents: &Directory, prefix: &str) -> Vec<String> {
 }
 
 /// Removes a job. Returns the problem, if there is one.
-async fn purge(agents: &Directory, job: String) -> Option<String> {
+async fn purge(agents: &AgentDirectory, job: String) -> Option<String> {
     let job = &job;
     let purged = agents.ask(|api| async move { api.purge_job(job, STOPPED_WITHIN).await });
     let error = purged.await.err()?;
@@ -119,7 +123,7 @@ async fn purge(agents: &Directory, job: String) -> Option<String> {
 
 /// Stops a job, waits as long as its tasks may take to end according to the job, and then purges it in any
 /// case. Both results contain notes for the report.
-async fn remove_job(agents: &Directory, job: &str) -> Result<Option<String>, String> {
+async fn remove_job(agents: &AgentDirectory, job: &str) -> Result<Option<String>, String> {
     // If the job no longer exists, it cannot be read, and its tasks need no time.
     let registered_job = agents.ask(|api| async move { api.job_whole(job).await });
     let registered_job = registered_job.await.unwrap_or_default();
@@ -168,7 +172,7 @@ fn duration_of(nanos: &Value) -> Duration {
 }
 
 async fn wait_for_tasks_to_end(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
     within: Duration,
 ) -> Result<(), PollError> {
@@ -176,23 +180,23 @@ async fn wait_for_tasks_to_end(
     poll::eventually(within, INTERVAL, &what, || async {
         let left = match agents.job_allocations(job).await {
             Ok(left) => left,
-            Err(error) if is_absent(&error) => return Look::Done(()),
-            Err(error) => return Look::failed(&error),
+            Err(error) if is_absent(&error) => return PollOutcome::Done(()),
+            Err(error) => return PollOutcome::failed(&error),
         };
         let running = left
             .iter()
             .filter(|alloc| ["pending", "running"].contains(&alloc.client_status.as_str()))
             .count();
         if running == 0 {
-            Look::Done(())
+            PollOutcome::Done(())
         } else {
-            Look::NotYet(format!("{running} still running"))
+            PollOutcome::NotYet(format!("{running} still running"))
         }
     })
     .await
 }
 
-async fn stop_job(agents: &Directory, job: &str, purge: bool) -> Result<(), PollError> {
+async fn stop_job(agents: &AgentDirectory, job: &str, purge: bool) -> Result<(), PollError> {
     let verb = if purge { "purging" } else { "stopping" };
     let what = format!("{verb} `{job}`");
     poll::eventually(2 * STOPPED_WITHIN, INTERVAL, &what, || async {
@@ -204,8 +208,8 @@ async fn stop_job(agents: &Directory, job: &str, purge: bool) -> Result<(), Poll
             }
         });
         match stopped.await {
-            Err(error) if !is_absent(&error) => Look::failed(&error),
-            _ => Look::Done(()),
+            Err(error) if !is_absent(&error) => PollOutcome::failed(&error),
+            _ => PollOutcome::Done(()),
         }
     })
     .await

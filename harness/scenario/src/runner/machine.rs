@@ -1,12 +1,12 @@
 //! Measures during a run whether this machine works well.
 
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 use serde::{Deserialize, Serialize};
 
 use super::disk::Disk;
 use super::heartbeat::Heartbeat;
 use super::strain::{self, Strain};
-use crate::step::Scene;
+use crate::step::StepContext;
 use crate::step::slowdown::LoadHistory;
 
 /// What was wrong with this machine during a run.
@@ -47,7 +47,7 @@ impl BusyWatch {
         Self(match test.load.clone() {
             Some(load) => LoadMeter::Given(load, None),
             None => {
-                let strain = Strain::start(Recorder::new(None), LoadHistory::default());
+                let strain = Strain::start(TimelineRecorder::new(None), LoadHistory::default());
                 LoadMeter::Processors(strain)
             }
         })
@@ -73,14 +73,14 @@ pub(super) enum LoadMeter {
 }
 
 impl LoadMeter {
-    pub(super) fn start(scene: &Scene<'_>, test: &super::TestInputs) -> Self {
+    pub(super) fn start(scene: &StepContext<'_>, test: &super::TestInputs) -> Self {
         let (target, recorder) = (scene.target, &scene.recorder);
         match test.load.clone() {
             Some(load) => {
                 if load.busy.is_some() {
                     scene.load.add(strain::LIMIT);
                 }
-                let measure = || Strain::start(Recorder::new(None), scene.load.clone());
+                let measure = || Strain::start(TimelineRecorder::new(None), scene.load.clone());
                 Self::Given(load, test.is_patient.then(measure))
             }
             None => Self::Measuring {

@@ -39,29 +39,29 @@ use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::{Capability, Target};
-use rehearse_nomad::timeline::{Kind, Listener, Recorder, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
 
 use crate::inventory::{self, Inventory};
-use crate::job_test::diagnosis::{self, Lookout, reporting};
-use crate::report::allocations::Allocation;
+use crate::job_test::diagnosis::{self, FailureWatcher, reporting};
+use crate::report::allocations::ReportedAllocation;
 use crate::report::{AgentReport, FullReport, Report, Verdict};
 use crate::scenario::Scenario;
-use crate::step::journal::Journal;
-use crate::step::{Ledger, Scene, Step, heal_all, last_check};
+use crate::step::journal::RunJournal;
+use crate::step::{ActiveFaults, Step, StepContext, heal_all, last_check};
 use crate::workload::StopReason;
 
 pub use crate::compat::in_runner::*;
-pub use crate::files::{FolderError, PAGE, write_whole};
+pub use crate::files::{PAGE, ReportFolderError, write_whole};
 #[doc(hidden)]
 pub use crate::job_test::diagnosis::SUSPECTED;
 #[doc(hidden)]
-pub use crate::step::inputs::AgentFiles;
+pub use crate::step::inputs::UserAgentConfig;
 #[doc(hidden)]
 pub use crate::step::upgrade_check::PROGRESS;
 #[doc(hidden)]
 pub use explain::explain_start;
-pub use folder::Folder;
+pub use folder::ReportFolder;
 #[doc(hidden)]
 pub use inject::inject_and_keep;
 #[doc(hidden)]
@@ -85,13 +85,13 @@ pub struct Options {
     /// The seed for all random choices.
     pub seed: u64,
     /// The folder for the run's files; with `None`, no files are written.
-    pub folder: Option<Folder>,
+    pub folder: Option<ReportFolder>,
     /// Whether to keep the jobs if the run does not pass.
     pub keep_failed: bool,
     /// Ends the run early. All faults are healed then, too.
     pub interrupt: rehearse_nomad::interrupt::Interrupt,
     /// Is called for every event when it happens.
-    pub listener: Option<Listener>,
+    pub listener: Option<TimelineListener>,
     /// When this time is over and no fault is active, all steps from the next fault up to the last `stop` are
     /// skipped. So a soak test ends in time with any schedule.
     pub until: Option<Duration>,
@@ -136,7 +136,7 @@ pub async fn skip(
     request: RunRequest,
     why: String,
 ) -> FullReport {
-    let recorder = Recorder::hiding(request.secrets, request.listener);
+    let recorder = TimelineRecorder::hiding(request.secrets, request.listener);
     let empty = match target {
         Some(target) => new_report(scenario, target, request.seed, &recorder),
         None => Report {
@@ -148,7 +148,7 @@ pub async fn skip(
     let report = Report {
         verdict: Verdict::Skipped,
         reason: Some(why),
-        evidence: request.folder.as_ref().map(Folder::display_path),
+        evidence: request.folder.as_ref().map(ReportFolder::display_path),
         ..empty
     };
     let mut report = FullReport::from(report);
@@ -164,10 +164,10 @@ pub async fn store_inventory(
     inventory: Inventory,
     reports: &Path,
     mut secrets: RunSecrets,
-) -> Result<inventory::Summary, FolderError> {
+) -> Result<inventory::InventorySummary, ReportFolderError> {
     let outline = &inventory.outline;
     secrets.add_all(&outline.secrets);
-    let recorder = Recorder::hiding(secrets, None);
+    let recorder = TimelineRecorder::hiding(secrets, None);
     let scenario = Scenario::new(inventory::WITHOUT_RUN, "how the cluster is set up");
     let mut report = FullReport::from(Report {
         reason: Some("the cluster was only read".to_owned()),
@@ -181,7 +181,7 @@ pub async fn store_inventory(
     let report = finish(report, (&recorder, &[]), None, None).await;
     let file = reports.join(inventory::FILE);
     write_whole(&file, &crate::report::to_json(&report))?;
-    Ok(inventory::Summary::of(&report, &file))
+    Ok(inventory::InventorySummary::of(&report, &file))
 }
 
 async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target: &dyn Target) {
@@ -197,14 +197,14 @@ async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target
 pub async fn wait_until_healthy(
     target: &dyn Target,
 ) -> Result<(), rehearse_nomad::poll::PollError> {
-    fitness::wait(&Scene::without_run(target)).await
+    fitness::wait(&StepContext::without_run(target)).await
 }
 
 async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest) -> FullReport {
     request.secrets.add_all(&scenario.secrets());
     let inputs = request.step_inputs();
     let (seed, folder, listener) = (request.seed, request.folder.take(), request.listener.take());
-    let recorder = Recorder::hiding(request.secrets.with_tokens_of(target), listener);
+    let recorder = TimelineRecorder::hiding(request.secrets.with_tokens_of(target), listener);
     let mut report = FullReport::from(new_report(scenario, target, seed, &recorder));
     report.findings = target.findings();
     report.findings.append(&mut request.findings);
@@ -234,8 +234,8 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         target.name(),
         report.engine_label
     );
-    recorder.record(Kind::RunStarted, None, words);
-    let scene = Scene::new(target, recorder.clone(), Ledger::default(), seed);
+    recorder.record(TimelineEventKind::RunStarted, None, words);
+    let scene = StepContext::new(target, recorder.clone(), ActiveFaults::default(), seed);
     let mut scene = scene.journaled(journal.clone());
     scene.inputs = inputs;
     scene.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
@@ -244,7 +244,7 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let everywhere = scene.everywhere();
     let observed = scene.in_all_namespaces(&everywhere);
     let observer = Observer::start(&observed, &recorder, !target.has_snapshot());
-    let mut lookout = Lookout::start(&scene, Duration::ZERO).await;
+    let mut lookout = FailureWatcher::start(&scene, Duration::ZERO).await;
     let (result, before) =
         run_and_heal(scenario, &request, &scene, &mut lookout, &mut report).await;
     let allocations = judge(
@@ -275,12 +275,12 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
 async fn judge(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &Scene<'_>,
-    lookout: Lookout,
+    scene: &StepContext<'_>,
+    lookout: FailureWatcher,
     meter: LoadMeter,
     steps: StepsResult,
     report: &mut FullReport,
-) -> Vec<Allocation> {
+) -> Vec<ReportedAllocation> {
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
@@ -296,7 +296,7 @@ async fn judge(
     if request.ignores_jobs {
         report
             .findings
-            .push(finding::Kind::Tested.with("your jobs did not run"));
+            .push(finding::RunFindingKind::Tested.with("your jobs did not run"));
     } else if let Some(application) = application {
         report
             .findings
@@ -333,11 +333,11 @@ async fn judge(
 fn begin_journal(
     scenario: &Scenario,
     target: &dyn Target,
-) -> Result<Option<Arc<Journal>>, JournalError> {
+) -> Result<Option<Arc<RunJournal>>, JournalError> {
     let Some(path) = target.journal() else {
         return Ok(None);
     };
-    let journal = Journal::open(&path)?;
+    let journal = RunJournal::open(&path)?;
     journal.begin(&scenario.name)?;
     Ok(Some(Arc::new(journal)))
 }
@@ -374,8 +374,8 @@ async fn why_skipped(
 async fn run_and_heal(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &Scene<'_>,
-    lookout: &mut Lookout,
+    scene: &StepContext<'_>,
+    lookout: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> (StepsResult, States) {
     if let Some(dead) = fitness::not_running(scene.target).await {
@@ -429,7 +429,7 @@ async fn run_and_heal(
 }
 
 /// Returns what the run has done to the cluster that healing does not undo.
-fn lasting_changes(request: &RunRequest, scene: &Scene<'_>) -> Vec<String> {
+fn lasting_changes(request: &RunRequest, scene: &StepContext<'_>) -> Vec<String> {
     let mut changes = Vec::new();
     if let Some(version) = scene.upgraded() {
         changes.push(format!("agents were upgraded to {version}"));
@@ -446,7 +446,7 @@ fn lasting_changes(request: &RunRequest, scene: &Scene<'_>) -> Vec<String> {
 /// before.
 async fn clean_up(
     request: &RunRequest,
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     keeps_jobs: bool,
     before: States,
     report: &mut FullReport,
@@ -500,7 +500,12 @@ async fn clean_up(
     }
 }
 
-fn new_report(scenario: &Scenario, target: &dyn Target, seed: u64, recorder: &Recorder) -> Report {
+fn new_report(
+    scenario: &Scenario,
+    target: &dyn Target,
+    seed: u64,
+    recorder: &TimelineRecorder,
+) -> Report {
     Report {
         verdict: Verdict::Inconclusive,
         reason: None,
@@ -517,8 +522,8 @@ fn new_report(scenario: &Scenario, target: &dyn Target, seed: u64, recorder: &Re
 async fn run_and_check(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &Scene<'_>,
-    lookout: &mut Lookout,
+    scene: &StepContext<'_>,
+    lookout: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> StepsResult {
     last_check::prepare(scene).await;
@@ -546,7 +551,7 @@ async fn run_and_check(
 /// the run failed, the faults are healed first, because workloads that read their data back need a cluster
 /// that answers.
 async fn stop_and_heal(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     mut result: StepsResult,
     report: &mut FullReport,
 ) -> StepsResult {
@@ -603,7 +608,7 @@ async fn stop_and_heal(
 
 /// Heals the active faults. Returns the agent that ended unexpectedly before, and the faults that could not
 /// be healed.
-async fn heal(scene: &Scene<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
+async fn heal(scene: &StepContext<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
     // This must be checked before healing, which starts the agents again.
     let died = watch::find_dead_agent(scene).await;
     let unhealed = heal_all(scene).await;
@@ -613,8 +618,8 @@ async fn heal(scene: &Scene<'_>, report: &mut FullReport) -> (Option<Death>, Vec
 
 async fn finish(
     mut report: FullReport,
-    (recorder, allocations): (&Recorder, &[Allocation]),
-    folder: Option<Folder>,
+    (recorder, allocations): (&TimelineRecorder, &[ReportedAllocation]),
+    folder: Option<ReportFolder>,
     target: Option<&dyn Target>,
 ) -> FullReport {
     report.took_ms = millis(recorder.elapsed());
@@ -625,12 +630,14 @@ async fn finish(
         Some(reason) => format!("`{}` {}: {reason}", report.scenario, report.verdict),
         None => format!("`{}` {}", report.scenario, report.verdict),
     };
-    recorder.record(Kind::RunEnded, None, words);
-    report.again = folder.as_ref().and_then(Folder::repeat_command);
+    recorder.record(TimelineEventKind::RunEnded, None, words);
+    report.again = folder.as_ref().and_then(ReportFolder::repeat_command);
     if let Some(reason) = report.reason.clone()
-        && report.all(finding::Kind::Cause).next().is_none()
+        && report.all(finding::RunFindingKind::Cause).next().is_none()
     {
-        report.findings.insert(0, finding::Kind::Cause.with(reason));
+        report
+            .findings
+            .insert(0, finding::RunFindingKind::Cause.with(reason));
     }
     hide::in_report(recorder.secrets(), &mut report);
     report.notes = finding::to_notes(&report.findings);

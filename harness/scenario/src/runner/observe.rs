@@ -9,10 +9,12 @@ use std::time::Duration;
 use futures::future::{join_all, join3};
 use rehearse_nomad::client::types::{Deployment, NodeStub};
 use rehearse_nomad::client::{Api, Query};
-use rehearse_nomad::directory::{Directory, Entry, Read};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi, MaybeStale};
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Kind, Recorder, Standing, Stretches, millis};
+use rehearse_nomad::timeline::{
+    AgentStatePeriods, ReportedAgentState, TimelineEventKind, TimelineRecorder, millis,
+};
 use tokio::task::JoinSet;
 
 use crate::job::{InNamespace, JobName};
@@ -32,7 +34,11 @@ pub(super) struct Observer {
 }
 
 impl Observer {
-    pub(super) fn start(agents: &Directory, recorder: &Recorder, with_nodes: bool) -> Self {
+    pub(super) fn start(
+        agents: &AgentDirectory,
+        recorder: &TimelineRecorder,
+        with_nodes: bool,
+    ) -> Self {
         let sampler = Sampler {
             agents: agents.clone(),
             recorder: recorder.clone(),
@@ -54,9 +60,9 @@ impl Observer {
 
 #[derive(Clone)]
 struct Sampler {
-    agents: Directory,
-    recorder: Recorder,
-    stretches: Arc<Mutex<Stretches>>,
+    agents: AgentDirectory,
+    recorder: TimelineRecorder,
+    stretches: Arc<Mutex<AgentStatePeriods>>,
 }
 
 impl Sampler {
@@ -70,37 +76,39 @@ impl Sampler {
         join3(servers, nodes, deployments).await;
     }
 
-    async fn sample_server(&self, server: &Entry) {
+    async fn sample_server(&self, server: &AgentWithApi) {
         let api = server.api.stale().timeout(ANSWER_WITHIN);
         loop {
             let standing = match api.leader().await {
                 Ok(Some(leader)) => match self.agents.at(&leader) {
-                    Some(leader) if leader.info.name == server.info.name => Standing::Leader,
-                    _ => Standing::Follower,
+                    Some(leader) if leader.info.name == server.info.name => {
+                        ReportedAgentState::Leader
+                    }
+                    _ => ReportedAgentState::Follower,
                 },
-                Ok(None) => Standing::NoLeader,
-                Err(error) if error.status().is_some() => Standing::NoLeader,
-                Err(_) => Standing::Silent,
+                Ok(None) => ReportedAgentState::NoLeader,
+                Err(error) if error.status().is_some() => ReportedAgentState::NoLeader,
+                Err(_) => ReportedAgentState::Silent,
             };
             self.record(&server.info.name, standing);
             poll::rest(SERVER_INTERVAL).await;
         }
     }
 
-    async fn sample_nodes(&self, agents: &Directory) {
+    async fn sample_nodes(&self, agents: &AgentDirectory) {
         loop {
             let nodes = agents
                 .read_or_stale(ANSWER_WITHIN, |api| async move { api.nodes().await })
                 .await;
             // If no server answers, the last known states are continued.
-            for node in nodes.map(Read::into_value).unwrap_or_default() {
+            for node in nodes.map(MaybeStale::into_value).unwrap_or_default() {
                 self.record(&AgentName(node.name.clone()), node_standing(&node));
             }
             poll::rest(NODE_INTERVAL).await;
         }
     }
 
-    async fn record_deployments(&self, agents: &Directory) {
+    async fn record_deployments(&self, agents: &AgentDirectory) {
         let mut known: BTreeMap<String, String> = BTreeMap::new();
         let mut is_first = true;
         loop {
@@ -110,7 +118,9 @@ impl Sampler {
                     .await
             };
             // No deployment changes without a leader, and a follower may be behind.
-            if let Ok(Read::Consistent(mut all)) = agents.read_or_stale(ANSWER_WITHIN, read).await {
+            if let Ok(MaybeStale::Consistent(mut all)) =
+                agents.read_or_stale(ANSWER_WITHIN, read).await
+            {
                 all.sort_by_key(|listed| listed.item.create_index);
                 for InNamespace {
                     namespace,
@@ -126,7 +136,8 @@ impl Sampler {
                             deployment.job_version,
                             deployment.status
                         );
-                        self.recorder.record(Kind::Deployment, None, words);
+                        self.recorder
+                            .record(TimelineEventKind::Deployment, None, words);
                     }
                 }
                 is_first = false;
@@ -135,18 +146,18 @@ impl Sampler {
         }
     }
 
-    fn record(&self, agent: &AgentName, standing: Standing) {
+    fn record(&self, agent: &AgentName, standing: ReportedAgentState) {
         let at_ms = millis(self.recorder.elapsed());
         lock(&self.stretches).enter(agent, standing, at_ms);
     }
 }
 
-fn node_standing(node: &NodeStub) -> Standing {
+fn node_standing(node: &NodeStub) -> ReportedAgentState {
     if node.status != "ready" {
-        Standing::Down
+        ReportedAgentState::Down
     } else if node.scheduling_eligibility == "eligible" {
-        Standing::Ready
+        ReportedAgentState::Ready
     } else {
-        Standing::Ineligible
+        ReportedAgentState::Ineligible
     }
 }

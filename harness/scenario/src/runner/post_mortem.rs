@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use crate::job::adapt::json::{list, text};
 use crate::scenario::Scenario;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 /// Their `raw_exec` passes an invalid cgroup to every task, unless the client runs as root.
@@ -20,7 +20,7 @@ const NEED_CGROUPS: std::ops::Range<Version> = Version::new(1, 7, 0)..Version::n
 const RESET_DENIED: i64 = 13;
 
 /// Returns the evaluations of the jobs that broke a rule, or else of all the run's jobs, by job and the oldest first.
-pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
+pub(super) async fn evaluations(scene: &StepContext<'_>) -> Vec<Evaluation> {
     let mut all = Vec::from_iter(
         scene
             .violations()
@@ -43,7 +43,7 @@ pub(super) async fn evaluations(scene: &Scene<'_>) -> Vec<Evaluation> {
 }
 
 /// Returns why tasks cannot start, if that is because of how this cluster's clients run.
-pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<String> {
+pub(super) async fn obstacle(scenario: &Scenario, scene: &StepContext<'_>) -> Option<String> {
     if let Some(cause) = scene.missing_task_api() {
         return Some(cause);
     }
@@ -84,7 +84,7 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &Scene<'_>) -> Option<S
 }
 
 /// Returns why a `raw_exec` task has not started, if this Nomad must reset `oom_score_adj` and may not do so here.
-async fn oom_score_obstacle(scene: &Scene<'_>, version: &Version) -> Option<String> {
+async fn oom_score_obstacle(scene: &StepContext<'_>, version: &Version) -> Option<String> {
     let fixed = CRASH_ON_OOM_SCORE.fixed_after(version)?;
     let agents = scene.in_all_namespaces(&scene.agents);
     let failed = agents

@@ -1,18 +1,18 @@
 //! Everything that the verdict of a run depends on, as a value that can be stored.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
 use super::MachineLoad;
 use super::result::StepsResult;
-use crate::job_test::diagnosis::{self, Seen};
+use crate::job_test::diagnosis::{self, RunObservations};
 use crate::report::Verdict;
 
 /// What a run has seen. It contains the user's jobs with their secrets.
 #[derive(Serialize, Deserialize)]
 pub struct RunRecording {
     pub(super) steps: StepsResult,
-    pub(super) seen: Seen,
+    pub(super) seen: RunObservations,
     /// Why the clients cannot start tasks on this machine, whatever the jobs are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) obstacle: Option<String>,
@@ -25,7 +25,7 @@ pub struct RunRecording {
 
 impl RunRecording {
     /// Returns the verdict and its reason, and adds what was found.
-    pub fn judge(&self, findings: &mut Vec<Finding>) -> (Verdict, Option<String>) {
+    pub fn judge(&self, findings: &mut Vec<RunFinding>) -> (Verdict, Option<String>) {
         let MachineLoad { stall, busy, disk } = &self.load;
         let excuse = busy
             .as_ref()
@@ -34,7 +34,7 @@ impl RunRecording {
         let mut diagnoses = diagnosis::diagnose(&self.seen);
         if let Some(obstacle) = &self.obstacle {
             for found in diagnoses.iter_mut().filter(|found| found.fails()) {
-                found.finding.kind = Kind::Doubt;
+                found.finding.kind = RunFindingKind::Doubt;
                 found.finding.text += &format!("; but {obstacle}");
             }
         }
@@ -52,7 +52,7 @@ impl RunRecording {
                 .iter_mut()
                 .filter(|found| found.fails() && !is_certain(found))
             {
-                found.finding.kind = Kind::Doubt;
+                found.finding.kind = RunFindingKind::Doubt;
                 found.finding.text += &format!("; but {problem}");
             }
         }
@@ -63,9 +63,11 @@ impl RunRecording {
             let untestable = diagnoses
                 .iter_mut()
                 .map(|found| &mut found.finding)
-                .find(|found| found.kind == Kind::Doubt && self.seen.lacks_only_untestable_jobs());
+                .find(|found| {
+                    found.kind == RunFindingKind::Doubt && self.seen.lacks_only_untestable_jobs()
+                });
             if let Some(doubt) = untested.first_mut().or(untestable) {
-                doubt.kind = Kind::Cause;
+                doubt.kind = RunFindingKind::Cause;
                 let why = doubt.text.clone();
                 steps = StepsResult::Inconclusive { why };
             }
@@ -79,7 +81,7 @@ impl RunRecording {
         } else {
             for problem in busy.iter().chain(disk) {
                 let text = format!("{problem}, so the times of this run may be too long");
-                findings.push(Kind::Note.with(text));
+                findings.push(RunFindingKind::Note.with(text));
             }
         }
         (result.verdict(), result.into_reason())

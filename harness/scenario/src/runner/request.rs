@@ -8,32 +8,32 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::timeline::Listener;
+use rehearse_nomad::timeline::TimelineListener;
 
-use super::{Folder, MachineLoad, Options};
-use crate::guard::Guard;
-use crate::job::Application;
+use super::{MachineLoad, Options, ReportFolder};
+use crate::guard::LiveRunGuard;
+use crate::job::ScenarioJobs;
 use crate::report::notes;
-use crate::step::inputs::{AgentFiles, StepInputs};
+use crate::step::inputs::{StepInputs, UserAgentConfig};
 
 /// How to run a scenario. The first fields are those of [`Options`].
 #[doc(hidden)]
 pub struct RunRequest {
     pub seed: u64,
-    pub folder: Option<Folder>,
+    pub folder: Option<ReportFolder>,
     pub keep_failed: bool,
     pub interrupt: Interrupt,
-    pub listener: Option<Listener>,
+    pub listener: Option<TimelineListener>,
     pub until: Option<Duration>,
     /// What is known before the run.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<RunFinding>,
     /// The user's jobs, if the scenario runs them.
-    pub application: Option<Application>,
+    pub application: Option<ScenarioJobs>,
     /// What is wrong with the scenario's own jobs. The run fails at once.
-    pub mistakes: Vec<Finding>,
+    pub mistakes: Vec<RunFinding>,
     /// Whether the jobs stay for the next run.
     pub keeps_jobs: bool,
     /// Whether the cluster is removed afterwards, so that nothing must be cleaned up.
@@ -51,13 +51,13 @@ pub struct RunRequest {
     /// The IDs of the existing jobs that the run may replace; `None` for all.
     pub replaceable_jobs: Option<Vec<String>>,
     /// Protects what other people have on a live cluster.
-    pub guard: Option<Arc<Guard>>,
+    pub guard: Option<Arc<LiveRunGuard>>,
     /// That of a live cluster, from when it was attached. Otherwise the run takes its own.
     pub inventory: Option<crate::inventory::Inventory>,
     /// The user's secrets. The run adds the tokens of its cluster.
     pub secrets: RunSecrets,
     /// The user's configurations that an upgrade must accept.
-    pub agent_files: Vec<AgentFiles>,
+    pub agent_files: Vec<UserAgentConfig>,
     /// What Nomad does not support in the cluster's upgrade.
     pub unsupported: Vec<String>,
     /// What a test of `rehearse` itself has set.

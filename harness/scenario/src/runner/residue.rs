@@ -10,7 +10,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
 
 use crate::scenario::Scenario;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The state of the agents' networks and limits, or the error why it is not known.
 pub(super) type States = BTreeMap<AgentName, Result<String, String>>;
@@ -48,7 +48,7 @@ pub(super) struct Residue {
 }
 
 /// Compares the state of all agents that had a fault with their earlier state.
-pub(super) async fn compare(scene: &Scene<'_>, before: States) -> Residue {
+pub(super) async fn compare(scene: &StepContext<'_>, before: States) -> Residue {
     let touched: Vec<_> = scene
         .ledger
         .ever_touched()

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollError, PollOutcome};
 use serde_json::{Value, json};
 
 use crate::probe::deployment::{lacks_healthy_canaries, needs_promotion};
@@ -19,7 +19,7 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// Registers a job as it was before, and waits until it runs. On a live cluster, its whole rollout must succeed. With
 /// an `index`, Nomad refuses if the job has changed since.
 pub(super) async fn restore_job(
-    agents: &Directory,
+    agents: &AgentDirectory,
     id: &str,
     job: &Value,
     index: Option<u64>,
@@ -64,21 +64,23 @@ async fn register(api: &Api, id: &str, job: &Value, index: Option<u64>) -> Resul
     api.register_at(body, index).await.map(drop)
 }
 
-async fn look_for_allocation(api: &Api, id: &str) -> Result<Look<()>, ApiError> {
+async fn look_for_allocation(api: &Api, id: &str) -> Result<PollOutcome<()>, ApiError> {
     let allocations = api.job_allocations(id).await?;
     if allocations
         .iter()
         .any(|alloc| alloc.client_status == "running")
     {
-        return Ok(Look::Done(()));
+        return Ok(PollOutcome::Done(()));
     }
-    Ok(Look::NotYet("no allocation is running".to_owned()))
+    Ok(PollOutcome::NotYet("no allocation is running".to_owned()))
 }
 
 /// Checks that only this version of a job runs. Promotes its canaries, which would otherwise wait forever.
-async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<Look<()>, ApiError> {
+async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<PollOutcome<()>, ApiError> {
     if api.job(id).await?.version != version {
-        return Ok(Look::Never("it was reverted or changed again".to_owned()));
+        return Ok(PollOutcome::Never(
+            "it was reverted or changed again".to_owned(),
+        ));
     }
     // These are read first, because the scheduler creates a deployment together with its first allocations.
     let mut allocations = api.job_allocations(id).await?;
@@ -86,14 +88,14 @@ async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<Look<()>, A
     if let Some(deployment) = deployment.filter(|deployment| deployment.job_version == version) {
         let seen = format!("its deployment is {}", deployment.status);
         match deployment.status.as_str() {
-            "successful" => return Ok(Look::Done(())),
-            "failed" | "cancelled" => return Ok(Look::Never(seen)),
+            "successful" => return Ok(PollOutcome::Done(())),
+            "failed" | "cancelled" => return Ok(PollOutcome::Never(seen)),
             _ => {}
         }
         if needs_promotion(&deployment) && !lacks_healthy_canaries(&deployment) {
             api.promote_deployment(&deployment.id).await?;
         }
-        return Ok(Look::NotYet(seen));
+        return Ok(PollOutcome::NotYet(seen));
     }
     allocations.retain(|alloc| ["pending", "running"].contains(&alloc.client_status.as_str()));
     if !allocations.is_empty()
@@ -101,9 +103,9 @@ async fn follow_rollout(api: &Api, id: &str, version: u64) -> Result<Look<()>, A
             .iter()
             .all(|alloc| alloc.is_running() && alloc.job_version == version)
     {
-        return Ok(Look::Done(()));
+        return Ok(PollOutcome::Done(()));
     }
-    Ok(Look::NotYet(format!(
+    Ok(PollOutcome::NotYet(format!(
         "not all allocations run version {version}"
     )))
 }

@@ -1,9 +1,9 @@
 //! The result of a run's steps, and what can change it afterwards.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
-use crate::failure_kind::FailureKind;
+use crate::failure_kind::StepFailureKind;
 use crate::job_test::diagnosis::Diagnosis;
 use crate::report::Verdict;
 use crate::step::StepError;
@@ -99,7 +99,7 @@ impl StepsResult {
         self,
         all: Vec<Diagnosis>,
         judges_each: bool,
-        findings: &mut Vec<Finding>,
+        findings: &mut Vec<RunFinding>,
     ) -> Self {
         let (mut failures, warnings): (Vec<_>, Vec<_>) =
             all.into_iter().partition(Diagnosis::fails);
@@ -115,15 +115,15 @@ impl StepsResult {
                 {
                     // The details say more than the step does.
                     if first.details.is_empty()
-                        && first.kind != FailureKind::CannotRun
+                        && first.kind != StepFailureKind::CannotRun
                         && !judges_each
                     {
-                        of_step = Some(Kind::Problem.with(why));
+                        of_step = Some(RunFindingKind::Problem.with(why));
                     }
                     timed &= was_timed;
                 }
                 let why = first.finding.text.clone();
-                first.finding.kind = Kind::Cause;
+                first.finding.kind = RunFindingKind::Cause;
                 found.push(first.finding);
                 found.extend(first.details);
                 Self::Failed { why, timed }

@@ -8,12 +8,12 @@ use rehearse_nomad::timeline::millis;
 
 use super::RunRequest;
 use super::result::StepsResult;
-use crate::job_test::diagnosis::Lookout;
+use crate::job_test::diagnosis::FailureWatcher;
 use crate::report::{FullReport, StepReport, Verdict};
 use crate::scenario::Scenario;
-use crate::soak::coverage::{self, Coverage};
+use crate::soak::coverage::{self, SoakCoverage};
 use crate::soak::purge;
-use crate::step::{Scene, Step, StepPosition};
+use crate::step::{Step, StepContext, StepPosition};
 
 /// Ends a soak between two rounds. The first round is always complete: without it, the run would prove nothing.
 struct TimeLimit {
@@ -25,7 +25,7 @@ struct TimeLimit {
 }
 
 impl TimeLimit {
-    fn skips(&mut self, scene: &Scene<'_>, steps: &[Step], index: usize) -> bool {
+    fn skips(&mut self, scene: &StepContext<'_>, steps: &[Step], index: usize) -> bool {
         let begins_round = match self.last_stop {
             Some(_) => steps[index].injected().is_some(),
             None => steps[..index].last().is_some_and(Step::keeps_going),
@@ -45,8 +45,8 @@ impl TimeLimit {
 pub(super) async fn run(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &Scene<'_>,
-    lookout: &mut Lookout,
+    scene: &StepContext<'_>,
+    lookout: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> StepsResult {
     let steps = &scenario.steps;
@@ -60,7 +60,7 @@ pub(super) async fn run(
     let known_crash =
         purge::known_crash(&scene.target.engine().version).filter(|_| is_scheduler_soak);
     report.add_notes(known_crash.clone());
-    let (mut outcome, mut coverage) = (None, Coverage::default());
+    let (mut outcome, mut coverage) = (None, SoakCoverage::default());
     let (mut faults, mut actions) = (Vec::new(), BTreeMap::<String, Vec<usize>>::new());
     for (index, step) in steps.iter().enumerate() {
         if limit.skips(scene, steps, index) {
@@ -122,8 +122,8 @@ pub(super) async fn run(
 async fn play(
     step: &Step,
     (number, total): (usize, usize),
-    scene: &Scene<'_>,
-    lookout: &mut Lookout,
+    scene: &StepContext<'_>,
+    lookout: &mut FailureWatcher,
 ) -> (StepReport, Option<StepsResult>) {
     let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
     let (seen, result) = match lookout

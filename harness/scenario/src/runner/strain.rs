@@ -8,7 +8,7 @@ use std::hint::black_box;
 use std::time::{Duration, Instant};
 
 use nix::time::{ClockId, clock_gettime};
-use rehearse_nomad::timeline::{Kind, Recorder};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 
 use super::gauge::Gauge;
 use crate::step::slowdown::{LoadHistory, WINDOW, lower_median};
@@ -25,7 +25,7 @@ pub(super) const LIMIT: f64 = 4.0;
 pub(super) struct Strain(Gauge<Slowdowns>);
 
 impl Strain {
-    pub(super) fn start(recorder: Recorder, history: LoadHistory) -> Self {
+    pub(super) fn start(recorder: TimelineRecorder, history: LoadHistory) -> Self {
         let slowdowns = Slowdowns::default();
         let mut fastest_round = FastestRound::default();
         Self(Gauge::start(INTERVAL, slowdowns, move |slowdowns| {
@@ -33,7 +33,11 @@ impl Strain {
                 compute().map_or(1.0, |computation| fastest_round.slowdown(&computation));
             history.add(slowdown);
             if slowdowns.add(slowdown) {
-                recorder.record(Kind::Stalled, None, busy_message(slowdowns.worst));
+                recorder.record(
+                    TimelineEventKind::Stalled,
+                    None,
+                    busy_message(slowdowns.worst),
+                );
             }
         }))
     }

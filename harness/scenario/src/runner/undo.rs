@@ -11,10 +11,10 @@ use serde_json::Value;
 
 use super::{fitness, jobs};
 use crate::fault::AnyFault;
-use crate::guard::{self, Guard, Ownership};
+use crate::guard::{self, JobOwnership, LiveRunGuard};
 use crate::step::inputs::StepInputs;
-use crate::step::journal::{Change, Journal, RunChange, RunEntry};
-use crate::step::{Left, RunJob, Scene, heal_all};
+use crate::step::journal::{JournalChange, RunChange, RunEntry, RunJournal};
+use crate::step::{JobToRemove, RunJob, StepContext, heal_all};
 
 /// Which changes to undo.
 #[derive(Clone, Copy, Debug)]
@@ -75,7 +75,7 @@ pub fn machine_faults_by_hand(
     for entry in journal::look::<RunEntry>(&path)? {
         match entry.change {
             // A run undoes all earlier changes before it begins.
-            RunChange::Other(Change::Begin { .. }) => return Ok(Vec::new()),
+            RunChange::Other(JournalChange::Begin { .. }) => return Ok(Vec::new()),
             RunChange::Inject { fault, agent } if fault.is_of_machine() => {
                 faults.push((fault, agent));
             }
@@ -100,7 +100,7 @@ pub async fn undo_except(
     if journal::look::<RunEntry>(&path)?.is_empty() {
         return Ok(UndoOutcome::default());
     }
-    let journal = Arc::new(Journal::open(&path)?);
+    let journal = Arc::new(RunJournal::open(&path)?);
     let mut wanted = journal.remaining();
     wanted.retain(|entry| extent.includes(&entry.change));
     wanted.retain(|entry| match &entry.change {
@@ -110,7 +110,7 @@ pub async fn undo_except(
     if wanted.is_empty() {
         return Ok(UndoOutcome::default());
     }
-    let scene = Scene::without_run(target).journaled(Some(journal.clone()));
+    let scene = StepContext::without_run(target).journaled(Some(journal.clone()));
     for entry in wanted.iter().rev() {
         add_to_scene(&scene, &entry.change);
     }
@@ -125,7 +125,7 @@ pub async fn undo_except(
     let still = journal.remaining();
     let (mut left, mut undone) = (Vec::new(), Vec::new());
     for entry in wanted {
-        if matches!(entry.change, RunChange::Other(Change::Begin { .. })) {
+        if matches!(entry.change, RunChange::Other(JournalChange::Begin { .. })) {
             continue;
         }
         if still.iter().any(|other| other.number == entry.number) {
@@ -145,17 +145,17 @@ pub async fn undo_except(
 /// otherwise from Nomad's own history. The result leaves out jobs that somebody else has changed.
 pub async fn undo_jobs(
     target: &dyn Target,
-    guard: &Arc<Guard>,
+    guard: &Arc<LiveRunGuard>,
     journal: &[RunEntry],
 ) -> Result<UndoOutcome, ApiError> {
-    let mut scene = Scene::without_run(target);
+    let mut scene = StepContext::without_run(target);
     scene.inputs = Arc::new(StepInputs {
         guard: Some(guard.clone()),
         ..StepInputs::default()
     });
     let (mut outcome, mut ours) = (UndoOutcome::default(), Vec::new());
     for (id, job) in &guard.lease.changes().jobs {
-        let left = Left {
+        let left = JobToRemove {
             id: id.clone(),
             region: None,
             before: None,
@@ -164,7 +164,7 @@ pub async fn undo_jobs(
             namespace: None,
             left,
         };
-        if let Ownership::Theirs(_) = scene
+        if let JobOwnership::Theirs(_) = scene
             .agents
             .ask(|api| async move { guard.check_job(&api, id, false).await })
             .await?
@@ -193,7 +193,7 @@ pub async fn undo_jobs(
         } else {
             &mut outcome.undone
         };
-        list.push(RunChange::Other(Change::Submit {
+        list.push(RunChange::Other(JournalChange::Submit {
             id,
             region: None,
             before: None,
@@ -209,7 +209,7 @@ async fn replaced_job(
     journal: &[RunEntry],
 ) -> Result<Option<Value>, ApiError> {
     for entry in journal {
-        if let RunChange::Other(Change::Submit { id, before, .. }) = &entry.change
+        if let RunChange::Other(JournalChange::Submit { id, before, .. }) = &entry.change
             && id == wanted
         {
             return Ok(before.clone());
@@ -224,7 +224,7 @@ async fn replaced_job(
 }
 
 /// Adds a change to the scene, as if its own steps had made it.
-fn add_to_scene(scene: &Scene<'_>, change: &RunChange) {
+fn add_to_scene(scene: &StepContext<'_>, change: &RunChange) {
     if let RunChange::Inject { fault, agent } = change {
         scene.ledger.add(*fault, agent);
     } else if let Some(job) = change.job() {
@@ -237,12 +237,12 @@ mod tests {
     use std::time::Duration;
 
     use rehearse_nomad::spec::Role;
-    use rehearse_nomad::timeline::Kind;
+    use rehearse_nomad::timeline::TimelineEventKind;
 
     use super::*;
     use crate::fake::{Defects, FakeTarget};
     use crate::fault::Fault;
-    use crate::pick::Pick;
+    use crate::pick::AgentSelector;
     use crate::runner::{Options, Undone, run, undo_remaining_changes};
     use crate::scenario::Scenario;
     use crate::step::Step;
@@ -252,7 +252,7 @@ mod tests {
     }
 
     fn inject(fault: Fault, number: u16) -> Step {
-        let on = Pick::Named(vec![server(number)]);
+        let on = AgentSelector::Named(vec![server(number)]);
         Step::Inject { fault, on }
     }
 
@@ -267,8 +267,8 @@ mod tests {
             .fold(Scenario::new("test", ""), Scenario::then);
         let (sender, reached) = tokio::sync::oneshot::channel();
         let sender = std::sync::Mutex::new(Some(sender));
-        let listener = move |event: &rehearse_nomad::timeline::Event| {
-            if event.kind == Kind::StepStarted && event.detail.contains("wait 600 s") {
+        let listener = move |event: &rehearse_nomad::timeline::TimelineEvent| {
+            if event.kind == TimelineEventKind::StepStarted && event.detail.contains("wait 600 s") {
                 let sender: Option<tokio::sync::oneshot::Sender<()>> =
                     sender.lock().unwrap().take();
                 drop(sender);

@@ -7,10 +7,10 @@ use futures::future::join_all;
 use rehearse_nomad::emulation::fault_in_log;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target};
-use rehearse_nomad::timeline::{Kind, Recorder};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 use rehearse_nomad::{cause_of_end, poll};
 
-use crate::step::{Scene, has_panicked_natively};
+use crate::step::{StepContext, has_panicked_natively};
 
 /// How often the agents' processes are checked.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -29,9 +29,18 @@ pub(super) struct Death {
 
 impl Death {
     /// Records it, unless the timeline has one already. Returns its description.
-    pub(super) fn record(self, recorder: &Recorder) -> String {
-        if recorder.timeline().of(Kind::AgentDied).next().is_none() {
-            recorder.record(Kind::AgentDied, Some(&self.agent), self.how.clone());
+    pub(super) fn record(self, recorder: &TimelineRecorder) -> String {
+        if recorder
+            .timeline()
+            .of(TimelineEventKind::AgentDied)
+            .next()
+            .is_none()
+        {
+            recorder.record(
+                TimelineEventKind::AgentDied,
+                Some(&self.agent),
+                self.how.clone(),
+            );
         }
         self.how
     }
@@ -39,7 +48,7 @@ impl Death {
 
 /// Waits until the run must end early, and returns the reason.
 pub(super) async fn wait_for_early_end(
-    scene: Scene<'_>,
+    scene: StepContext<'_>,
     interrupt: rehearse_nomad::interrupt::Interrupt,
 ) -> String {
     tokio::select! {
@@ -50,7 +59,7 @@ pub(super) async fn wait_for_early_end(
     }
 }
 
-async fn alarm(scene: &Scene<'_>) -> Option<String> {
+async fn alarm(scene: &StepContext<'_>) -> Option<String> {
     let guard = scene.guard()?;
     while guard.alarm().is_none() {
         poll::rest(INTERVAL / 10).await;
@@ -58,7 +67,7 @@ async fn alarm(scene: &Scene<'_>) -> Option<String> {
     guard.alarm()
 }
 
-async fn first_death(scene: &Scene<'_>) -> Death {
+async fn first_death(scene: &StepContext<'_>) -> Death {
     loop {
         if let Some(died) = find_dead_agent(scene).await {
             return died;
@@ -68,7 +77,7 @@ async fn first_death(scene: &Scene<'_>) -> Death {
 }
 
 /// Checks the processes once, and again if one seems to have ended.
-pub(super) async fn find_dead_agent(scene: &Scene<'_>) -> Option<Death> {
+pub(super) async fn find_dead_agent(scene: &StepContext<'_>) -> Option<Death> {
     let first = unexpectedly_ended(scene).await;
     if first.is_empty() {
         return None;
@@ -105,7 +114,7 @@ async fn emulator_failed(target: &dyn Target, agent: &AgentName) -> bool {
     log.is_ok_and(|log| fault_in_log(&log).is_some())
 }
 
-async fn unexpectedly_ended(scene: &Scene<'_>) -> Vec<(AgentName, AgentState)> {
+async fn unexpectedly_ended(scene: &StepContext<'_>) -> Vec<(AgentName, AgentState)> {
     // The faults are read before and after, because one may be injected or healed while the target is
     // asked.
     let before = scene.ledger.may_be_down();

@@ -9,13 +9,13 @@ use serde_json::Value as Json;
 
 use super::reader::{Reader, Span};
 use super::value::kind_of;
-use crate::grammar::{Arg, Args, Type, Value};
-use crate::pick::{BY_NAME, PICKS, Pick};
+use crate::grammar::{ArgumentSyntax, ArgumentType, ArgumentValue, KeywordArguments};
+use crate::pick::{AgentSelector, BY_NAME, PICKS};
 use crate::plural::counted;
 
 impl Reader<'_> {
     /// Parses an expression that chooses agents.
-    pub(super) fn parse_agents(&mut self, expr: &Expression) -> Option<Value> {
+    pub(super) fn parse_agents(&mut self, expr: &Expression) -> Option<ArgumentValue> {
         let read = match expr {
             Expression::Variable(word) => self.parse_pick_word(word.as_str(), expr.span()),
             Expression::FuncCall(call) => self.parse_pick_call(call),
@@ -25,25 +25,28 @@ impl Reader<'_> {
                     Json::String(text) => self.parse_agent_text(&text, quoted, expr.span()),
                     Json::Array(names) => self.parse_agent_names(&names, expr.span()),
                     other => {
-                        let message =
-                            format!("expected {}, but this is {}", Type::Agents, kind_of(&other));
+                        let message = format!(
+                            "expected {}, but this is {}",
+                            ArgumentType::Agents,
+                            kind_of(&other)
+                        );
                         self.refuse(expr.span(), message)
                     }
                 }
             }
         };
         self.remember_pick(match &read {
-            Some(Value::Word(word, args)) => Some(Pick::of((word, args))),
+            Some(ArgumentValue::Word(word, args)) => Some(AgentSelector::of((word, args))),
             _ => None,
         });
         read
     }
 
-    fn parse_pick_word(&mut self, word: &str, place: Span) -> Option<Value> {
+    fn parse_pick_word(&mut self, word: &str, place: Span) -> Option<ArgumentValue> {
         let known = self.find_word("pick", PICKS, word, place.clone())?;
         if let Some(arg) = known.args.first() {
             let example = match arg.of {
-                Type::Role => "server",
+                ArgumentType::Role => "server",
                 _ => "\"JOB\"",
             };
             let message = format!("`{word}` takes {}: `{word}({example})`", arg.of);
@@ -55,10 +58,10 @@ impl Reader<'_> {
         if known.name == "last" && self.last.is_none() {
             return self.refuse(place, "`last` needs an earlier step that chooses agents");
         }
-        Some(Value::Word(known.name, Args::default()))
+        Some(ArgumentValue::Word(known.name, KeywordArguments::default()))
     }
 
-    fn parse_pick_call(&mut self, call: &FuncCall) -> Option<Value> {
+    fn parse_pick_call(&mut self, call: &FuncCall) -> Option<ArgumentValue> {
         let place = call.name.name.span();
         let known = self.find_word("pick", PICKS, call.name.name.as_str(), place.clone())?;
         let name = known.name;
@@ -69,18 +72,22 @@ impl Reader<'_> {
             return self.refuse(place, message);
         };
         let value = self.parse_pick_argument(arg, expr)?;
-        let mut args = Args::default();
+        let mut args = KeywordArguments::default();
         args.put(arg.name, value);
-        Some(Value::Word(name, args))
+        Some(ArgumentValue::Word(name, args))
     }
 
-    fn parse_pick_argument(&mut self, arg: &Arg, expr: &Expression) -> Option<Value> {
-        if arg.of == Type::Role {
+    fn parse_pick_argument(
+        &mut self,
+        arg: &ArgumentSyntax,
+        expr: &Expression,
+    ) -> Option<ArgumentValue> {
+        if arg.of == ArgumentType::Role {
             return self.parse_role(expr);
         }
         match self.evaluate(expr)? {
             Json::String(job) => match self.check_job(job) {
-                Ok(job) => Some(Value::Text(job)),
+                Ok(job) => Some(ArgumentValue::Text(job)),
                 Err(message) => self.refuse(expr.span(), message),
             },
             other => {
@@ -91,7 +98,7 @@ impl Reader<'_> {
     }
 
     /// Parses `server` or `client`.
-    pub(super) fn parse_role(&mut self, expr: &Expression) -> Option<Value> {
+    pub(super) fn parse_role(&mut self, expr: &Expression) -> Option<ArgumentValue> {
         const ROLES: [&str; 2] = ["server", "client"];
         let word = match expr {
             Expression::Variable(word) => word.as_str().to_owned(),
@@ -102,7 +109,7 @@ impl Reader<'_> {
                 .to_owned(),
         };
         if ROLES.contains(&word.as_str()) {
-            return Some(Value::Text(word));
+            return Some(ArgumentValue::Text(word));
         }
         let hint = suggest(&word, ROLES);
         self.refuse(expr.span(), format!("unknown role `{word}`{hint}"))
@@ -110,7 +117,7 @@ impl Reader<'_> {
 
     /// Parses a text. In quotes, it is the name of an agent; in a variable, it can also be a word like
     /// `leader`.
-    fn parse_agent_text(&mut self, text: &str, quoted: bool, place: Span) -> Option<Value> {
+    fn parse_agent_text(&mut self, text: &str, quoted: bool, place: Span) -> Option<ArgumentValue> {
         if PICKS.iter().any(|known| known.name == text) {
             if quoted {
                 let message = format!("`{text}` is a word, not a name: write it without quotes");
@@ -121,7 +128,7 @@ impl Reader<'_> {
         self.parse_agent_names(&[Json::from(text)], place)
     }
 
-    fn parse_agent_names(&mut self, names: &[Json], place: Span) -> Option<Value> {
+    fn parse_agent_names(&mut self, names: &[Json], place: Span) -> Option<ArgumentValue> {
         let mut texts = BTreeMap::new();
         if names.is_empty() {
             return self.refuse(place, "an empty list chooses no agents");
@@ -157,8 +164,8 @@ impl Reader<'_> {
             }
             texts.insert(format!("{number:03}"), name.to_owned());
         }
-        let mut args = Args::default();
-        args.put("names", Value::Texts(texts));
-        Some(Value::Word(BY_NAME, args))
+        let mut args = KeywordArguments::default();
+        args.put("names", ArgumentValue::Texts(texts));
+        Some(ArgumentValue::Word(BY_NAME, args))
     }
 }

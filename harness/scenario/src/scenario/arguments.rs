@@ -13,7 +13,9 @@ use serde_json::Value as Json;
 use super::duration;
 use super::reader::Reader;
 use super::value::kind_of;
-use crate::grammar::{Arg, Args, Need, Type, Value};
+use crate::grammar::{
+    ArgumentPresence, ArgumentSyntax, ArgumentType, ArgumentValue, KeywordArguments,
+};
 use crate::step::check_path;
 
 /// What is known from other arguments of the same block.
@@ -32,10 +34,10 @@ impl Reader<'_> {
     pub(super) fn parse_arguments(
         &mut self,
         block: &Block,
-        known: &[&'static Arg],
+        known: &[&'static ArgumentSyntax],
         label: Option<&str>,
-    ) -> Args {
-        let mut args = Args::default();
+    ) -> KeywordArguments {
+        let mut args = KeywordArguments::default();
         let mut context = BlockContext {
             job: None,
             timed: label.is_some_and(|name| name.ends_with("_ms")),
@@ -43,27 +45,27 @@ impl Reader<'_> {
         let names: Vec<_> = known.iter().map(|arg| arg.name).collect();
         self.check_keys(block, &block_name(block), &names);
         // The job comes first, because groups, ports and variables are checked against it.
-        let mut ordered: Vec<&'static Arg> = known.to_vec();
-        ordered.sort_by_key(|arg| !matches!(arg.of, Type::Job | Type::JobFile));
+        let mut ordered: Vec<&'static ArgumentSyntax> = known.to_vec();
+        ordered.sort_by_key(|arg| !matches!(arg.of, ArgumentType::Job | ArgumentType::JobFile));
         for arg in ordered {
             match block.body.get_attribute(arg.name) {
-                Some(attribute) if arg.of == Type::JobFile => {
+                Some(attribute) if arg.of == ArgumentType::JobFile => {
                     if let Some(value) = self.parse_job_argument(&attribute.value, block) {
                         args.put(arg.name, value);
                     }
                 }
                 // This is parsed together with the job.
-                Some(_) if arg.of == Type::JobVariables => {}
+                Some(_) if arg.of == ArgumentType::JobVariables => {}
                 Some(attribute) => {
                     let value = self.parse_argument(arg, &attribute.value, &context);
-                    if let (Type::Job, Some(Value::Text(job))) = (arg.of, &value) {
+                    if let (ArgumentType::Job, Some(ArgumentValue::Text(job))) = (arg.of, &value) {
                         context.job = Some(job.clone());
                     }
                     if let Some(value) = value {
                         args.put(arg.name, value);
                     }
                 }
-                None if arg.need == Need::Required => {
+                None if arg.need == ArgumentPresence::Required => {
                     let block_text = block_name(block);
                     self.add_problem(
                         block.ident.span(),
@@ -78,13 +80,13 @@ impl Reader<'_> {
 
     fn parse_argument(
         &mut self,
-        arg: &Arg,
+        arg: &ArgumentSyntax,
         expr: &Expression,
         context: &BlockContext,
-    ) -> Option<Value> {
+    ) -> Option<ArgumentValue> {
         match arg.of {
-            Type::Agents => self.parse_agents(expr),
-            Type::Role => self.parse_role(expr),
+            ArgumentType::Agents => self.parse_agents(expr),
+            ArgumentType::Role => self.parse_role(expr),
             _ => {
                 let value = self.evaluate(expr)?;
                 let read = self.convert_value(arg, &value, context);
@@ -98,51 +100,56 @@ impl Reader<'_> {
 
     fn convert_value(
         &mut self,
-        arg: &Arg,
+        arg: &ArgumentSyntax,
         value: &Json,
         context: &BlockContext,
-    ) -> Result<Value, String> {
+    ) -> Result<ArgumentValue, String> {
         let other = || wrong_type(arg.name, arg.of, value);
         let text = || value.as_str().map(str::to_owned).ok_or_else(other);
         Ok(match arg.of {
-            Type::Duration => Value::Duration(parse_duration(arg.name, value)?),
-            Type::Count => Value::Count(value.as_u64().ok_or_else(other)?),
-            Type::Rate => Value::Count(value.as_u64().filter(|n| *n > 0).ok_or_else(other)?),
-            Type::Text => Value::Text(text()?),
-            Type::Flag => Value::Flag(value.as_bool().ok_or_else(other)?),
-            Type::Json => Value::Json(value.clone()),
-            Type::Job => Value::Text(self.check_job(text()?)?),
-            Type::Region => Value::Text(self.check_region(text()?)?),
-            Type::Port | Type::Group => {
+            ArgumentType::Duration => ArgumentValue::Duration(parse_duration(arg.name, value)?),
+            ArgumentType::Count => ArgumentValue::Count(value.as_u64().ok_or_else(other)?),
+            ArgumentType::Rate => {
+                ArgumentValue::Count(value.as_u64().filter(|n| *n > 0).ok_or_else(other)?)
+            }
+            ArgumentType::Text => ArgumentValue::Text(text()?),
+            ArgumentType::Flag => ArgumentValue::Flag(value.as_bool().ok_or_else(other)?),
+            ArgumentType::Json => ArgumentValue::Json(value.clone()),
+            ArgumentType::Job => ArgumentValue::Text(self.check_job(text()?)?),
+            ArgumentType::Region => ArgumentValue::Text(self.check_region(text()?)?),
+            ArgumentType::Port | ArgumentType::Group => {
                 let word = text()?;
                 self.check_group_or_port(arg.of, &word, context)?;
-                Value::Text(word)
+                ArgumentValue::Text(word)
             }
-            Type::Choice(words) => {
+            ArgumentType::Choice(words) => {
                 let word = text()?;
                 if !words.contains(&word.as_str()) {
                     let hint = suggest(&word, words.iter().copied());
                     return Err(format!("`{}` cannot be `{word}`{hint}", arg.name));
                 }
-                Value::Text(word)
+                ArgumentValue::Text(word)
             }
-            Type::Texts => Value::Texts(parse_texts(value).ok_or_else(other)?),
-            Type::Words => Value::Words(parse_words(value).ok_or_else(other)?),
-            Type::Paths => {
+            ArgumentType::Texts => ArgumentValue::Texts(parse_texts(value).ok_or_else(other)?),
+            ArgumentType::Words => ArgumentValue::Words(parse_words(value).ok_or_else(other)?),
+            ArgumentType::Paths => {
                 let entries = value.as_object().ok_or_else(other)?;
                 for path in entries.keys() {
                     check_path(path)?;
                 }
                 let pairs = entries.iter().map(|(k, v)| (k.clone(), v.clone()));
-                Value::Paths(pairs.collect())
+                ArgumentValue::Paths(pairs.collect())
             }
-            Type::Limit => Value::Number(parse_limit(arg, value, context.timed)?),
-            Type::NewMeasure => {
+            ArgumentType::Limit => ArgumentValue::Number(parse_limit(arg, value, context.timed)?),
+            ArgumentType::NewMeasure => {
                 let name = text()?;
                 self.add_measure(&name)?;
-                Value::Text(name)
+                ArgumentValue::Text(name)
             }
-            Type::Agents | Type::Role | Type::JobFile | Type::JobVariables => {
+            ArgumentType::Agents
+            | ArgumentType::Role
+            | ArgumentType::JobFile
+            | ArgumentType::JobVariables => {
                 return Err(other());
             }
         })
@@ -157,14 +164,14 @@ impl Reader<'_> {
         Err(format!("`needs` has no region `{name}`{hint}"))
     }
 
-    fn parse_job_argument(&mut self, expr: &Expression, block: &Block) -> Option<Value> {
+    fn parse_job_argument(&mut self, expr: &Expression, block: &Block) -> Option<ArgumentValue> {
         let (mut variables, mut place) = (serde_json::Map::new(), None);
         if let Some(attribute) = block.body.get_attribute("variables") {
             place = attribute.value.span();
             match self.evaluate(&attribute.value) {
                 Some(Json::Object(values)) => variables = values,
                 Some(other) => {
-                    let message = wrong_type("variables", Type::JobVariables, &other);
+                    let message = wrong_type("variables", ArgumentType::JobVariables, &other);
                     self.add_problem(place.clone(), message);
                 }
                 None => {}
@@ -183,7 +190,9 @@ impl Reader<'_> {
             .unwrap_or(&file.facts)
             .clone();
         self.jobs.insert(file.id.clone(), facts);
-        Some(Value::Job(self.set_job_variables(file, variables, place)?))
+        Some(ArgumentValue::Job(
+            self.set_job_variables(file, variables, place)?,
+        ))
     }
 
     pub(super) fn check_job(&self, job: String) -> Result<String, String> {
@@ -205,7 +214,7 @@ impl Reader<'_> {
     /// Checks that the job has this group or port.
     fn check_group_or_port(
         &self,
-        of: Type,
+        of: ArgumentType,
         word: &str,
         context: &BlockContext,
     ) -> Result<(), String> {
@@ -214,7 +223,7 @@ impl Reader<'_> {
             return Ok(());
         };
         let (known, what) = match of {
-            Type::Port => (&facts.ports, "port"),
+            ArgumentType::Port => (&facts.ports, "port"),
             _ => (&facts.groups, "group"),
         };
         if known.contains(word) {
@@ -243,7 +252,7 @@ fn block_name(block: &Block) -> String {
     }
 }
 
-fn wrong_type(name: &str, of: Type, value: &Json) -> String {
+fn wrong_type(name: &str, of: ArgumentType, value: &Json) -> String {
     format!("`{name}` takes {of}, but this is {}", kind_of(value))
 }
 
@@ -256,12 +265,12 @@ fn parse_duration(name: &str, value: &Json) -> Result<Duration, String> {
             Ok(Duration::ZERO) => Err(format!("`{name}` must be longer than 0")),
             read => read,
         },
-        _ => Err(wrong_type(name, Type::Duration, value)),
+        _ => Err(wrong_type(name, ArgumentType::Duration, value)),
     }
 }
 
 /// Parses a limit for a measurement: a duration, which is converted to milliseconds, or a number.
-fn parse_limit(arg: &Arg, value: &Json, timed: bool) -> Result<f64, String> {
+fn parse_limit(arg: &ArgumentSyntax, value: &Json, timed: bool) -> Result<f64, String> {
     let name = arg.name;
     match (timed, value) {
         (false, Json::Number(number)) => Ok(number.as_f64().unwrap_or(f64::NAN)),

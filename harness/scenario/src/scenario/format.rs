@@ -4,7 +4,7 @@
 
 use rehearse_hcl::text;
 
-use super::problem::{Problem, ScriptError};
+use super::problem::{ScenarioProblem, ScriptError};
 
 /// Formats a script.
 ///
@@ -12,7 +12,7 @@ use super::problem::{Problem, ScriptError};
 /// [`ScriptError`] if it is not valid HCL.
 pub fn format(file: &str, text: &str) -> Result<String, ScriptError> {
     text::parse_body(text).map_err(|error| ScriptError {
-        problems: vec![Problem::syntax(file, error)],
+        problems: vec![ScenarioProblem::syntax(file, error)],
     })?;
     let mut lines = indent_lines(text);
     align(&mut lines);
@@ -39,7 +39,7 @@ fn meaning(text: &str) -> Option<hcl::Body> {
 }
 
 /// A line of the script.
-struct Line {
+struct FormattedLine {
     text: String,
     /// `None` if it is inside a multi-line text, and must not be changed.
     depth: Option<usize>,
@@ -54,7 +54,7 @@ struct State {
     heredoc: Option<String>,
 }
 
-fn indent_lines(text: &str) -> Vec<Line> {
+fn indent_lines(text: &str) -> Vec<FormattedLine> {
     let mut state = State::default();
     let mut lines = Vec::new();
     for line in text.lines() {
@@ -72,7 +72,7 @@ fn indent_lines(text: &str) -> Vec<Line> {
             state.update(trimmed);
             (format!("{}{trimmed}", "  ".repeat(indent)), Some(depth))
         };
-        lines.push(Line { text, depth });
+        lines.push(FormattedLine { text, depth });
     }
     lines
 }
@@ -115,8 +115,8 @@ impl State {
 }
 
 /// Aligns the `=` of neighbouring arguments.
-fn align(lines: &mut [Line]) {
-    let level = |line: &Line| split_argument(line).and(line.depth);
+fn align(lines: &mut [FormattedLine]) {
+    let level = |line: &FormattedLine| split_argument(line).and(line.depth);
     for neighbours in lines.chunk_by_mut(|line, next| level(line) == level(next)) {
         let arguments: Vec<_> = neighbours.iter().filter_map(split_argument).collect();
         let widths = arguments.iter().map(|(key, _)| key.chars().count());
@@ -131,7 +131,7 @@ fn align(lines: &mut [Line]) {
 }
 
 /// Returns the key and value if the line is an argument.
-fn split_argument(line: &Line) -> Option<(String, String)> {
+fn split_argument(line: &FormattedLine) -> Option<(String, String)> {
     let (key, value) = line.depth.and(line.text.split_once('='))?;
     let (key, value) = (key.trim(), value.trim());
     let is_word = key

@@ -5,7 +5,7 @@ use hcl_edit::structure::Block;
 use rehearse_hcl::text;
 use serde::{Deserialize, Serialize};
 
-use super::library::Script;
+use super::library::ScenarioSource;
 use super::reader::Reader;
 
 /// The name that selects all scenarios with an incident.
@@ -16,7 +16,7 @@ const KEYS: [&str; 2] = ["what", "link"];
 
 /// An incident on a real cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Incident {
+pub struct RealIncident {
     /// What happened, in one sentence.
     pub what: String,
     /// A link to a description.
@@ -25,7 +25,7 @@ pub struct Incident {
 
 /// Returns whether a script has an incident. If it cannot be parsed, it counts if it contains the word. The
 /// error is reported when the script is read.
-pub(super) fn has_incident(script: &Script) -> bool {
+pub(super) fn has_incident(script: &ScenarioSource) -> bool {
     match text::parse_body(rehearse_hcl::without_mark(&script.text)) {
         Ok(body) => body
             .get_blocks("scenario")
@@ -35,13 +35,13 @@ pub(super) fn has_incident(script: &Script) -> bool {
 }
 
 impl Reader<'_> {
-    pub(super) fn parse_incident(&mut self, block: &Block) -> Incident {
+    pub(super) fn parse_incident(&mut self, block: &Block) -> RealIncident {
         self.refuse_label(block);
         self.refuse_blocks(block);
         self.check_keys(block, "`incident`", &KEYS);
         let no_what = "`incident` lacks `what`, what happened, in a sentence";
         let no_link = "`incident` lacks `link`, where to read about it";
-        let incident = Incident {
+        let incident = RealIncident {
             what: self.parse_text(block, "what", no_what),
             link: self.parse_text(block, "link", no_link),
         };

@@ -15,10 +15,10 @@ use rehearse_nomad::spelling::suggest;
 use serde_json::{Map, Value as Json};
 
 use super::library;
-use super::problem::Problem;
+use super::problem::ScenarioProblem;
 use super::reader::{Reader, Span};
 use super::value::{kind_of, root_and_name};
-use crate::grammar::JobText;
+use crate::grammar::ScenarioJobText;
 use crate::step::Step;
 
 /// What a script must know about a job.
@@ -108,7 +108,7 @@ impl Reader<'_> {
         let body = match text::parse_job(text) {
             Ok(body) => body,
             Err(error) => {
-                self.problems.push(Problem::syntax(&file, error));
+                self.problems.push(ScenarioProblem::syntax(&file, error));
                 return None;
             }
         };
@@ -116,7 +116,7 @@ impl Reader<'_> {
         let label = jobs.first().and_then(|job| job.labels.first());
         let (Some(job), Some(id), 1) = (jobs.first(), label, jobs.len()) else {
             let message = "expected one `job \"NAME\" { ... }`";
-            let problem = Problem::at(&file, text, None, message);
+            let problem = ScenarioProblem::at(&file, text, None, message);
             self.problems.push(problem);
             return None;
         };
@@ -142,7 +142,7 @@ impl Reader<'_> {
         job: JobFile,
         given: Map<String, Json>,
         place: Span,
-    ) -> Option<JobText> {
+    ) -> Option<ScenarioJobText> {
         let names = Vec::from_iter(job.body.get_blocks("variable").filter_map(first_label));
         let mut good = true;
         for name in given.keys().filter(|name| !names.contains(name)) {
@@ -157,7 +157,7 @@ impl Reader<'_> {
                 let message = format!(
                     "job variable `{name}` has no default: `submit` must give it in `variables`"
                 );
-                let problem = Problem::at(&job.file, &job.text, block.span(), message);
+                let problem = ScenarioProblem::at(&job.file, &job.text, block.span(), message);
                 self.problems.push(problem);
                 good = false;
             }
@@ -170,13 +170,13 @@ impl Reader<'_> {
             ..Values::default()
         };
         match jobspec::complete(&job.text, &values) {
-            Ok(hcl) => Some(JobText {
+            Ok(hcl) => Some(ScenarioJobText {
                 name: job.name,
                 id: job.id,
                 hcl,
             }),
             Err(errors) => {
-                let problems = errors.into_iter().map(|error| Problem {
+                let problems = errors.into_iter().map(|error| ScenarioProblem {
                     file: job.file.clone(),
                     line: error.line,
                     column: error.column,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use rehearse_jobspec::wildcard::Wildcards;
-use rehearse_nomad::listing::{self, Depth, Reason};
+use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 use rehearse_nomad::spelling::suggest;
 
 use super::incident::{self, OUTAGES};
@@ -208,7 +208,7 @@ pub fn job_names() -> impl Iterator<Item = &'static str> + Clone {
 
 /// A script that was found, but is not parsed yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Script {
+pub struct ScenarioSource {
     /// The scenario's name: the file name without its ending.
     pub name: String,
     /// The file's name in messages.
@@ -241,7 +241,7 @@ pub enum LibraryError {
     },
 }
 
-impl Script {
+impl ScenarioSource {
     /// Reads a script's file.
     ///
     /// # Errors
@@ -276,34 +276,34 @@ fn name_of_file(path: &Path) -> String {
 
 /// A script that can be chosen. A file is read only if it is needed, so that a broken one does not stop the others.
 enum Listed {
-    BuiltIn(Script),
+    BuiltIn(ScenarioSource),
     File { name: String, path: PathBuf },
 }
 
 impl Listed {
     fn name(&self) -> &str {
         match self {
-            Self::BuiltIn(Script { name, .. }) | Self::File { name, .. } => name,
+            Self::BuiltIn(ScenarioSource { name, .. }) | Self::File { name, .. } => name,
         }
     }
 
-    fn read(&self) -> Result<Script, LibraryError> {
+    fn read(&self) -> Result<ScenarioSource, LibraryError> {
         match self {
             Self::BuiltIn(script) => Ok(script.clone()),
-            Self::File { path, .. } => Script::at(path),
+            Self::File { path, .. } => ScenarioSource::at(path),
         }
     }
 }
 
 /// Returns the built-in scripts.
 #[must_use]
-pub fn built_in_scripts() -> Vec<Script> {
+pub fn built_in_scripts() -> Vec<ScenarioSource> {
     as_scripts(SCRIPTS)
 }
 
-fn as_scripts(all: &[(&str, &str)]) -> Vec<Script> {
+fn as_scripts(all: &[(&str, &str)]) -> Vec<ScenarioSource> {
     all.iter()
-        .map(|(name, text)| Script {
+        .map(|(name, text)| ScenarioSource {
             name: (*name).to_owned(),
             file: format!("builtin/{name}{ENDING}"),
             text: (*text).to_owned(),
@@ -332,7 +332,7 @@ pub fn built_in() -> Vec<Scenario> {
 ///
 /// # Errors
 /// [`LibraryError::Read`].
-pub fn scripts(folder: &Path) -> Result<Vec<Script>, LibraryError> {
+pub fn scripts(folder: &Path) -> Result<Vec<ScenarioSource>, LibraryError> {
     list(folder)?.iter().map(Listed::read).collect()
 }
 
@@ -362,7 +362,7 @@ fn listed_built_in() -> Vec<Listed> {
 
 fn list(folder: &Path) -> Result<Vec<Listed>, LibraryError> {
     let mut found = listed_built_in();
-    let files = match listing::files(folder, Depth::Top) {
+    let files = match listing::files(folder, ListingDepth::Top) {
         Err((_, error)) if error.kind() == std::io::ErrorKind::NotFound => return Ok(found),
         files => files.map_err(|(path, source)| LibraryError::Read { path, source })?,
     };
@@ -379,7 +379,7 @@ fn list(folder: &Path) -> Result<Vec<Listed>, LibraryError> {
 
 /// Returns lines that name the scenarios which are left out if a folder is read to this depth.
 #[must_use]
-pub fn left_out(folder: &Path, depth: Depth) -> Vec<String> {
+pub fn left_out(folder: &Path, depth: ListingDepth) -> Vec<String> {
     listing::left_out(folder, |path| {
         let name = path.to_string_lossy();
         if !path.is_file() || !(name.ends_with(".hcl") || name.ends_with(".scenario")) {
@@ -389,12 +389,13 @@ pub fn left_out(folder: &Path, depth: Depth) -> Vec<String> {
         if !name.ends_with(ENDING) {
             let mut lines = rehearse_hcl::without_mark(&text).lines();
             let is_scenario = lines.any(|line| line.trim_start().starts_with("scenario \""));
-            return is_scenario.then_some(Reason::WrongEnding);
+            return is_scenario.then_some(UnreadFileReason::WrongEnding);
         }
         // The project's own folder has these in subfolders, and their names select them.
         let mut built_in = APP_SCRIPTS.iter().chain(BUG_SCRIPTS);
-        let is_below = depth == Depth::Top && path.parent() != Some(folder);
-        (is_below && built_in.all(|(_, known)| *known != text)).then_some(Reason::InSubfolder)
+        let is_below = depth == ListingDepth::Top && path.parent() != Some(folder);
+        (is_below && built_in.all(|(_, known)| *known != text))
+            .then_some(UnreadFileReason::InSubfolder)
     })
 }
 
@@ -405,7 +406,10 @@ pub fn left_out(folder: &Path, depth: Depth) -> Vec<String> {
 ///
 /// # Errors
 /// One error for each pattern without a match.
-pub fn chosen(patterns: &[String], folder: &Path) -> Result<Vec<Script>, Vec<LibraryError>> {
+pub fn chosen(
+    patterns: &[String],
+    folder: &Path,
+) -> Result<Vec<ScenarioSource>, Vec<LibraryError>> {
     if patterns.is_empty() {
         return scripts(folder).map_err(|error| vec![error]);
     }
@@ -414,12 +418,12 @@ pub fn chosen(patterns: &[String], folder: &Path) -> Result<Vec<Script>, Vec<Lib
     } else {
         list(folder).map_err(|error| vec![error])?
     };
-    let mut chosen: Vec<Script> = Vec::new();
+    let mut chosen: Vec<ScenarioSource> = Vec::new();
     let mut errors = Vec::new();
     for pattern in patterns {
         let path = Path::new(pattern);
         let found = match (is_path(pattern), path.is_dir()) {
-            (true, false) => Script::at(path).map(|script| vec![script]),
+            (true, false) => ScenarioSource::at(path).map(|script| vec![script]),
             (true, true) => in_folder(pattern),
             (false, true) => match find_by_name(pattern, &known) {
                 Err(LibraryError::Unmatched { .. }) => in_folder(pattern),
@@ -445,7 +449,7 @@ pub fn chosen(patterns: &[String], folder: &Path) -> Result<Vec<Script>, Vec<Lib
     }
 }
 
-fn in_folder(folder: &str) -> Result<Vec<Script>, LibraryError> {
+fn in_folder(folder: &str) -> Result<Vec<ScenarioSource>, LibraryError> {
     let mut found = scripts(Path::new(folder))?;
     found.retain(|script| script.folder.is_some());
     if found.is_empty() {
@@ -461,10 +465,10 @@ fn is_path(pattern: &str) -> bool {
     pattern.contains('/') || pattern.ends_with(".hcl")
 }
 
-fn find_by_name(pattern: &str, known: &[Listed]) -> Result<Vec<Script>, LibraryError> {
+fn find_by_name(pattern: &str, known: &[Listed]) -> Result<Vec<ScenarioSource>, LibraryError> {
     let matches = |name: &str| Wildcards::StarAndQuestionMark.matches(pattern, name);
     let matching = known.iter().filter(|listed| matches(listed.name()));
-    let mut scripts: Vec<Script> = matching.map(Listed::read).collect::<Result<_, _>>()?;
+    let mut scripts: Vec<ScenarioSource> = matching.map(Listed::read).collect::<Result<_, _>>()?;
     if scripts.is_empty() && pattern == OUTAGES {
         // Any file may have an incident.
         scripts = known.iter().map(Listed::read).collect::<Result<_, _>>()?;

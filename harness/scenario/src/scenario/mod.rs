@@ -29,24 +29,27 @@ use serde::{Deserialize, Serialize};
 
 use crate::step::{ExactCluster, Step, all_steps};
 
+pub use crate::compat::in_scenario::*;
 #[doc(hidden)]
 pub use crate::need::ClusterNeed;
 pub use duration::{parse as duration, parse_or_seconds as duration_or_seconds};
 pub use format::format;
-pub use incident::{Incident, OUTAGES};
+pub use incident::{OUTAGES, RealIncident};
 pub(crate) use job_file::job_id;
 #[doc(hidden)]
 pub use library::{
     APP, APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE, is_built_in_job, left_out,
     script_names, valid,
 };
-pub use library::{LibraryError, Script, built_in, built_in_scripts, chosen, job_names, scripts};
-pub use problem::{Problem, ScriptError};
+pub use library::{
+    LibraryError, ScenarioSource, built_in, built_in_scripts, chosen, job_names, scripts,
+};
+pub use problem::{ScenarioProblem, ScriptError};
 pub use reference::reference;
 #[doc(hidden)]
 pub use script::ParsedScript;
 pub use script::read;
-pub use variables::Variable;
+pub use variables::ScenarioVariable;
 
 /// The ending of a script's file name.
 pub const ENDING: &str = ".scenario.hcl";
@@ -63,7 +66,7 @@ pub struct Scenario {
     pub description: String,
     /// The real incidents that it would have found.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub incidents: Vec<Incident>,
+    pub incidents: Vec<RealIncident>,
     /// The minimum number of servers in each region.
     pub servers: usize,
     /// The minimum number of clients in each region.
@@ -84,7 +87,7 @@ pub struct Scenario {
     pub max_time_scale: Option<TimeScale>,
     /// Its variables, with their current values.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
-    pub variables: Vec<Variable>,
+    pub variables: Vec<ScenarioVariable>,
     /// The steps, in order.
     pub steps: Vec<Step>,
 }

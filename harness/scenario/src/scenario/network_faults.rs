@@ -2,15 +2,15 @@
 
 use rehearse_nomad::spec::Role;
 
-use super::Problem;
+use super::ScenarioProblem;
 use super::reader::{Reader, Span};
 use crate::fault::AnyFault;
-use crate::pick::{Pick, has_role};
+use crate::pick::{AgentSelector, has_role};
 
 /// The agents of a step. For `last` and `each`, it is the choice that they repeat.
 #[derive(Clone)]
 pub(super) struct Chosen {
-    pick: Pick,
+    pick: AgentSelector,
     region: Option<String>,
     /// How many faults were injected before. A pick avoids their agents, unless it names them.
     faults_before: usize,
@@ -32,10 +32,10 @@ impl NetworkFault {
     fn may_be_on(&self, chosen: &Chosen) -> bool {
         let may_overlap = chosen.region == self.on.region && chosen.pick.may_choose(self.role);
         match (&self.on.pick, &chosen.pick) {
-            (Pick::Named(own), Pick::Named(names)) => names
+            (AgentSelector::Named(own), AgentSelector::Named(names)) => names
                 .iter()
                 .any(|name| has_role(name, self.role) && own.contains(name)),
-            (_, Pick::Named(_)) => may_overlap,
+            (_, AgentSelector::Named(_)) => may_overlap,
             _ => may_overlap && self.number > chosen.faults_before,
         }
     }
@@ -43,12 +43,12 @@ impl NetworkFault {
 
 impl Reader<'_> {
     /// `None` stands for an invalid pick.
-    pub(super) fn remember_pick(&mut self, pick: Option<Pick>) {
+    pub(super) fn remember_pick(&mut self, pick: Option<AgentSelector>) {
         self.last = match pick {
-            Some(Pick::Last) => return,
-            Some(Pick::Each) => self.each.last().cloned().flatten(),
+            Some(AgentSelector::Last) => return,
+            Some(AgentSelector::Each) => self.each.last().cloned().flatten(),
             pick => Some(Chosen {
-                pick: pick.unwrap_or(Pick::Named(Vec::new())),
+                pick: pick.unwrap_or(AgentSelector::Named(Vec::new())),
                 region: self.region.clone(),
                 faults_before: self.injected.len(),
                 each_of: None,
@@ -95,7 +95,7 @@ impl Reader<'_> {
         let repeated = self.network_faults.iter().find(|active| {
             let is_inside = active.number > each.faults_before;
             is_inside
-                && matches!(active.on.pick, Pick::Named(_))
+                && matches!(active.on.pick, AgentSelector::Named(_))
                 && active.on.each_of != Some(depth)
         });
         if let Some(active) = repeated {
@@ -108,7 +108,7 @@ impl Reader<'_> {
             "an agent of this step may still have the network fault `{first}`, and a second one makes the run inconclusive: `heal` it first"
         );
         self.warnings
-            .push(Problem::at(self.file, self.text, place, message));
+            .push(ScenarioProblem::at(self.file, self.text, place, message));
     }
 
     pub(super) fn heal_network_fault(&mut self, fault: AnyFault, of: Option<Role>) {

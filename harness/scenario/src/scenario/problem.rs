@@ -8,7 +8,7 @@ use rehearse_nomad::escape;
 
 /// A problem in a file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Problem {
+pub struct ScenarioProblem {
     /// The file, as it was specified.
     pub file: String,
     /// The line, starting at 1.
@@ -19,7 +19,7 @@ pub struct Problem {
     pub message: String,
 }
 
-impl Problem {
+impl ScenarioProblem {
     /// Creates a problem at the beginning of a span of the text.
     #[doc(hidden)]
     pub fn at(
@@ -52,7 +52,7 @@ impl Problem {
     }
 }
 
-impl fmt::Display for Problem {
+impl fmt::Display for ScenarioProblem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self {
             file,
@@ -69,10 +69,10 @@ impl fmt::Display for Problem {
 #[error("{}", join_problems(problems))]
 pub struct ScriptError {
     /// All problems, in the order of the files.
-    pub problems: Vec<Problem>,
+    pub problems: Vec<ScenarioProblem>,
 }
 
-fn join_problems(problems: &[Problem]) -> String {
+fn join_problems(problems: &[ScenarioProblem]) -> String {
     let lines: Vec<_> = problems.iter().map(ToString::to_string).collect();
     escape::joined(&lines)
 }

@@ -11,10 +11,10 @@ use hcl_edit::structure::Block;
 use rehearse_hcl::source::Origin;
 use rehearse_nomad::spelling::suggest;
 
-use super::Variable;
+use super::ScenarioVariable;
 use super::job_file::JobFacts;
 use super::network_faults::{Chosen, NetworkFault};
-use super::problem::Problem;
+use super::problem::ScenarioProblem;
 use crate::fault::AnyFault;
 
 /// A position in the text.
@@ -29,12 +29,12 @@ pub(super) struct Reader<'a> {
     pub(super) origin: OnceCell<Origin>,
     /// Where job files are searched; `None` for a built-in script.
     pub(super) folder: Option<&'a Path>,
-    pub(super) problems: Vec<Problem>,
+    pub(super) problems: Vec<ScenarioProblem>,
     /// What looks wrong, but can run.
-    pub(super) warnings: Vec<Problem>,
+    pub(super) warnings: Vec<ScenarioProblem>,
     /// Settings that no agent takes. They are not among the problems, because a run may skip this scenario.
-    pub(super) wrong_settings: Vec<Problem>,
-    pub(super) variables: BTreeMap<String, Variable>,
+    pub(super) wrong_settings: Vec<ScenarioProblem>,
+    pub(super) variables: BTreeMap<String, ScenarioVariable>,
     /// The number of servers and clients in the script's `needs`.
     pub(super) servers: usize,
     pub(super) clients: usize,
@@ -77,7 +77,7 @@ pub(super) struct Started {
 
 impl Reader<'_> {
     pub(super) fn add_problem(&mut self, place: Span, message: impl Into<String>) {
-        let problem = Problem::at(self.file, self.text, place, message);
+        let problem = ScenarioProblem::at(self.file, self.text, place, message);
         self.problems.push(problem);
     }
 

@@ -4,10 +4,10 @@ use rehearse_nomad::target::Capability;
 
 use super::library;
 use crate::fault::AnyFault;
-use crate::grammar::{Arg, Need};
+use crate::grammar::{ArgumentPresence, ArgumentSyntax};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
-use crate::step::{Choice, FORMS, Form, Label};
+use crate::step::{ArgumentDependency, BlockLabelKind, FORMS, StepSyntax};
 use crate::workload::WORKLOADS;
 
 /// Returns the reference in Markdown.
@@ -35,25 +35,25 @@ fn write_steps(text: &mut String) {
         text.push_str(&format!("```hcl\n{}\n```\n\n", form.example));
         write_arguments(text, form.args);
         match form.choice {
-            Choice::Free => {}
-            Choice::ExactlyOne(names) => {
+            ArgumentDependency::Free => {}
+            ArgumentDependency::ExactlyOne(names) => {
                 text.push_str(&format!("Give exactly one of {}.\n\n", quoted_list(names)));
             }
-            Choice::AtLeastOne(names) => {
+            ArgumentDependency::AtLeastOne(names) => {
                 text.push_str(&format!("Give at least one of {}.\n\n", quoted_list(names)));
             }
         }
     }
 }
 
-fn heading(form: &Form) -> String {
+fn heading(form: &StepSyntax) -> String {
     let label = match form.label {
-        Label::None => "",
-        Label::Probe => " \"PROBE\"",
-        Label::Fault => " \"FAULT\"",
-        Label::Workload => " \"WORKLOAD\"",
-        Label::Measure => " \"NUMBER\"",
-        Label::Region => " \"REGION\"",
+        BlockLabelKind::None => "",
+        BlockLabelKind::Probe => " \"PROBE\"",
+        BlockLabelKind::Fault => " \"FAULT\"",
+        BlockLabelKind::Workload => " \"WORKLOAD\"",
+        BlockLabelKind::Measure => " \"NUMBER\"",
+        BlockLabelKind::Region => " \"REGION\"",
     };
     format!("{}{label}", form.name)
 }
@@ -117,15 +117,15 @@ fn write_heading(text: &mut String, name: &str, about: &str) {
     text.push_str(&format!("### `{name}`\n\n{}.\n\n", capitalized(about)));
 }
 
-fn write_arguments(text: &mut String, args: &[Arg]) {
+fn write_arguments(text: &mut String, args: &[ArgumentSyntax]) {
     if args.is_empty() {
         return;
     }
     text.push_str("| Argument | Takes | Meaning |\n|---|---|---|\n");
     for arg in args {
         let mark = match arg.need {
-            Need::Required => " (required)",
-            Need::Optional => "",
+            ArgumentPresence::Required => " (required)",
+            ArgumentPresence::Optional => "",
         };
         text.push_str(&format!(
             "| `{}`{mark} | {} | {} |\n",

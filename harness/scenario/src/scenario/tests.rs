@@ -5,7 +5,7 @@ use std::path::Path;
 
 use super::*;
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick::PICKS;
 use crate::probe::probe_words;
 use crate::step::FORMS;
@@ -30,7 +30,8 @@ fn with_steps(steps: &str) -> Result<Scenario, ScriptError> {
 /// Returns the problems of steps that begin on line 6, without the file's name.
 fn problems_of(steps: &str) -> Vec<String> {
     let error = with_steps(steps).expect_err("something is wrong");
-    let cut = |problem: &Problem| problem.to_string().trim_start_matches("t.hcl:").to_owned();
+    let cut =
+        |problem: &ScenarioProblem| problem.to_string().trim_start_matches("t.hcl:").to_owned();
     error.problems.iter().map(cut).collect()
 }
 
@@ -155,7 +156,7 @@ fn every_word_is_documented_and_every_example_is_valid() {
         if form
             .args
             .iter()
-            .any(|arg| matches!(arg.of, Type::Job | Type::JobFile))
+            .any(|arg| matches!(arg.of, ArgumentType::Job | ArgumentType::JobFile))
         {
             assert_eq!(
                 scenario.steps[1].jobs(),
@@ -178,19 +179,19 @@ fn every_word_is_documented_and_every_example_is_valid() {
 }
 
 /// Returns lines that give each argument a valid value.
-fn sample_arguments(args: &[Arg]) -> String {
-    let line = |arg: &Arg| {
+fn sample_arguments(args: &[ArgumentSyntax]) -> String {
+    let line = |arg: &ArgumentSyntax| {
         let value = match arg.of {
-            Type::Count | Type::Rate => "3".to_owned(),
-            Type::Flag => "true".to_owned(),
-            Type::Duration => "\"1s\"".to_owned(),
-            Type::Text if arg.name == "path" => "\"/a\"".to_owned(),
-            Type::Text => "\"a\"".to_owned(),
-            Type::Texts => "{ a = \"b\" }".to_owned(),
-            Type::Job => "\"whoami\"".to_owned(),
-            Type::Agents => "leader".to_owned(),
-            Type::Port => "\"http\"".to_owned(),
-            Type::Choice(words) => format!("\"{}\"", words[0]),
+            ArgumentType::Count | ArgumentType::Rate => "3".to_owned(),
+            ArgumentType::Flag => "true".to_owned(),
+            ArgumentType::Duration => "\"1s\"".to_owned(),
+            ArgumentType::Text if arg.name == "path" => "\"/a\"".to_owned(),
+            ArgumentType::Text => "\"a\"".to_owned(),
+            ArgumentType::Texts => "{ a = \"b\" }".to_owned(),
+            ArgumentType::Job => "\"whoami\"".to_owned(),
+            ArgumentType::Agents => "leader".to_owned(),
+            ArgumentType::Port => "\"http\"".to_owned(),
+            ArgumentType::Choice(words) => format!("\"{}\"", words[0]),
             other => panic!("add a sample value for {other:?}"),
         };
         format!("{} = {value}\n", arg.name)
@@ -204,7 +205,7 @@ fn every_probe_workload_fault_and_pick_can_be_parsed() {
         let args = sample_arguments(word.args);
         let steps = format!("expect \"{}\" {{\n{args}within = \"1s\"\n}}", word.name);
         let scenario = with_steps(&steps).unwrap_or_else(|error| panic!("{}: {error}", word.name));
-        let has_job = word.args.iter().any(|arg| arg.of == Type::Job);
+        let has_job = word.args.iter().any(|arg| arg.of == ArgumentType::Job);
         assert_eq!(
             scenario.steps[1].jobs() == ["whoami"],
             has_job,
@@ -517,7 +518,7 @@ fn an_incident_needs_a_description_and_a_link() {
     let steps =
         "  incident {\n    what = \"all was lost\"\n    link = \"https://example.org\"\n  }";
     let read = with_steps(&format!("{steps}\n  snapshot {{}}")).unwrap();
-    let incident = Incident {
+    let incident = RealIncident {
         what: "all was lost".to_owned(),
         link: "https://example.org".to_owned(),
     };
@@ -651,7 +652,7 @@ fn a_key_with_dots_is_told_to_get_quotes() {
 
 #[test]
 fn the_keys_types_and_roles_of_settings_are_checked_at_their_lines() {
-    let script = |setting: &str| Script {
+    let script = |setting: &str| ScenarioSource {
         name: "a".to_owned(),
         file: "a".to_owned(),
         text: format!(
@@ -702,7 +703,7 @@ fn the_first_server_beyond_the_last_address_gets_a_warning() {
 }
 
 fn with_warnings(steps: &str) -> super::ParsedScript {
-    let script = Script {
+    let script = ScenarioSource {
         name: "a".to_owned(),
         file: "a".to_owned(),
         text: format!("scenario \"a\" {{\ndescription = \"a\"\n{steps}}}\n"),

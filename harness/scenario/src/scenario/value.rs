@@ -15,8 +15,8 @@ use rehearse_hcl::value::{Value, Why};
 use rehearse_nomad::spelling::suggest;
 use serde_json::{Map, Value as Json};
 
-use super::Variable;
-use super::problem::Problem;
+use super::ScenarioVariable;
+use super::problem::ScenarioProblem;
 use super::reader::Reader;
 
 impl Reader<'_> {
@@ -51,7 +51,7 @@ impl Reader<'_> {
         };
         // A wrong value of a variable is already reported at its declaration.
         if error.why != Why::NoValue {
-            self.problems.push(Problem {
+            self.problems.push(ScenarioProblem {
                 file: self.file.to_owned(),
                 line: error.site.line,
                 column: error.site.column,
@@ -102,7 +102,10 @@ impl Reader<'_> {
 }
 
 /// The variables and the saved values of a script, which are the only names in its expressions.
-struct Variables<'a>(&'a BTreeMap<String, Variable>, &'a (BTreeSet<String>, bool));
+struct Variables<'a>(
+    &'a BTreeMap<String, ScenarioVariable>,
+    &'a (BTreeSet<String>, bool),
+);
 
 impl Names for Variables<'_> {
     fn resolve(

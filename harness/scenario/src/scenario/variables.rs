@@ -14,7 +14,7 @@ use super::value::kind_of;
 
 /// A variable of a script.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Variable {
+pub struct ScenarioVariable {
     /// Its name.
     pub name: String,
     /// Its type: `string`, `number`, `bool` or `duration`.
@@ -65,7 +65,7 @@ impl Reader<'_> {
                 format!("variable `{name}` has no default: give it a value (-var {name}=...)"),
             ),
         };
-        let variable = Variable {
+        let variable = ScenarioVariable {
             name: name.clone(),
             of,
             description: description.unwrap_or_default().to_owned(),

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use rehearse_nomad::measure::Measure;
 
-use crate::pick::Pick;
-use crate::report::scheduler::Reached;
+use crate::pick::AgentSelector;
+use crate::report::scheduler::ActionCoverage;
 use crate::step::Step;
 use crate::step::sample_job::SampleJob;
 
 #[derive(Default)]
-pub(crate) struct Coverage {
-    pub(crate) reached: Reached,
+pub(crate) struct SoakCoverage {
+    pub(crate) reached: ActionCoverage,
     jobs: BTreeMap<String, SampleJob>,
     /// The actions since the last fault, healing or check.
     actions: Vec<&'static str>,
@@ -21,14 +21,14 @@ pub(crate) struct Coverage {
     is_active: bool,
 }
 
-impl Coverage {
+impl SoakCoverage {
     /// Takes a step that has had its effect.
     pub(crate) fn record(&mut self, step: &Step) {
         let step = step.plain();
         let fault = match step {
             Step::Inject {
                 fault,
-                on: Pick::Leader,
+                on: AgentSelector::Leader,
             } => Some(format!("`{fault}` of the leader")),
             Step::Inject { fault, .. } => Some(format!("`{fault}` of a client")),
             Step::Drain { .. } => Some("`drain` of a client".to_owned()),
@@ -84,7 +84,7 @@ impl Coverage {
     }
 }
 
-pub(crate) fn measures(reached: &Reached, took: Duration) -> Vec<Measure> {
+pub(crate) fn measures(reached: &ActionCoverage, took: Duration) -> Vec<Measure> {
     if reached.is_empty() {
         return Vec::new();
     }

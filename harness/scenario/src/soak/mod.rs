@@ -18,9 +18,11 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
+pub use crate::compat::in_soak::*;
+
 /// The options of a soak test.
 #[derive(Clone, Debug)]
-pub struct Plan {
+pub struct SoakPlan {
     /// The seed of the schedule.
     pub seed: u64,
     /// How long the faults and pauses take together, without the time for recovery.
@@ -115,7 +117,7 @@ pub fn long_faults() -> Vec<&'static str> {
 
 /// Returns the script of a soak test; `None` if all faults are excluded.
 #[must_use]
-pub fn script(plan: &Plan) -> Option<String> {
+pub fn script(plan: &SoakPlan) -> Option<String> {
     script_with(plan, &[])
 }
 
@@ -123,7 +125,7 @@ pub fn script(plan: &Plan) -> Option<String> {
 /// [`long_faults`] are excluded.
 #[doc(hidden)]
 #[must_use]
-pub fn script_with_long_faults(plan: &Plan) -> Option<String> {
+pub fn script_with_long_faults(plan: &SoakPlan) -> Option<String> {
     let mut long = long_faults();
     long.retain(|fault| !plan.without.contains(*fault));
     if long.is_empty() {
@@ -133,7 +135,7 @@ pub fn script_with_long_faults(plan: &Plan) -> Option<String> {
 }
 
 /// Without `long` faults, no random number is drawn for them, so a seed has the same schedule in every release.
-fn script_with(plan: &Plan, long: &[&str]) -> Option<String> {
+fn script_with(plan: &SoakPlan, long: &[&str]) -> Option<String> {
     let allowed: Vec<FaultChoice> = FAULT_CHOICES
         .iter()
         .filter(|choice| !plan.without.contains(choice.fault))
@@ -195,7 +197,7 @@ fn can_be_combined(fault: FaultChoice, other: FaultChoice) -> bool {
     tolerable || !(needs_a_leader(fault) || needs_a_leader(other))
 }
 
-fn script_start(plan: &Plan) -> String {
+fn script_start(plan: &SoakPlan) -> String {
     let name = name(plan.seed);
     format!(
         "# Made from seed {seed}. To run it again: rehearse run {name}.scenario.hcl --seed {seed}\n\n\
@@ -304,8 +306,8 @@ mod tests {
 
     use super::*;
 
-    fn plan(seed: u64) -> Plan {
-        Plan {
+    fn plan(seed: u64) -> SoakPlan {
+        SoakPlan {
             seed,
             lasting: Duration::from_secs(600),
             without: BTreeSet::new(),

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use rehearse_nomad::advisories::CRASH_ON_PURGE;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 
 use crate::job::JobName;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 const INTERVAL: Duration = Duration::from_millis(50);
 const WITHIN: Duration = Duration::from_secs(3);
@@ -22,15 +22,15 @@ pub(crate) fn known_crash(version: &str) -> Option<String> {
 }
 
 /// `Api::purge_job` is safer, but stops the job first. The soak must also purge jobs that run.
-pub(crate) async fn wait_for_evaluations(scene: &Scene<'_>, job: &JobName) {
+pub(crate) async fn wait_for_evaluations(scene: &StepContext<'_>, job: &JobName) {
     let agents = scene.untouched().in_namespace(&job.namespace);
     let look = || async {
         match agents
             .ask(|api| async move { api.job_evaluations(&job.id).await })
             .await
         {
-            Ok(all) if all.iter().all(|eval| eval.status != "pending") => Look::Done(()),
-            _ => Look::NotYet("one may be pending".to_owned()),
+            Ok(all) if all.iter().all(|eval| eval.status != "pending") => PollOutcome::Done(()),
+            _ => PollOutcome::NotYet("one may be pending".to_owned()),
         }
     };
     // A delayed evaluation stays pending, but has no plan in flight.

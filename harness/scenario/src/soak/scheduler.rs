@@ -11,8 +11,10 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
 
-use super::{Plan, format_duration, name};
-use crate::step::sample_job::{Disconnect, GROUPS, JobType, Lifecycle, SampleJob};
+use super::{SoakPlan, format_duration, name};
+use crate::step::sample_job::{
+    DisconnectStrategy, GROUPS, JobType, SampleJob, SampleTaskLifecycle,
+};
 
 /// The script and the report grow with every action.
 pub const LASTING_MAX: Duration = Duration::from_secs(4 * 3600);
@@ -96,7 +98,7 @@ pub fn faults() -> BTreeSet<&'static str> {
 
 /// Returns the script; `None` if all faults are excluded. A longer one begins with the same steps.
 #[must_use]
-pub fn script(plan: &Plan) -> Option<String> {
+pub fn script(plan: &SoakPlan) -> Option<String> {
     let mut faults = FAULTS.to_vec();
     faults.retain(|(fault, _)| !plan.without.contains(*fault));
     let (seed, name, lasting) = (plan.seed, name(plan.seed), format_duration(plan.lasting));
@@ -246,8 +248,8 @@ impl Generator {
     }
 
     fn draw_job(&mut self, id: String, job_type: JobType, large_one_in: u32) -> SampleJob {
-        use Disconnect::{BestScore, KeepOriginal, KeepReplacement, NoReplacement};
-        use Lifecycle::{Poststart, Poststop, Prestart, Sidecar};
+        use DisconnectStrategy::{BestScore, KeepOriginal, KeepReplacement, NoReplacement};
+        use SampleTaskLifecycle::{Poststart, Poststop, Prestart, Sidecar};
         let mut job = SampleJob {
             job: id,
             job_type,
@@ -450,10 +452,10 @@ impl Generator {
 mod tests {
     use super::*;
     use crate::report::scheduler::{ACTIONS, situations};
-    use crate::soak::coverage::Coverage;
+    use crate::soak::coverage::SoakCoverage;
 
-    fn plan(seed: u64, seconds: u64) -> Plan {
-        Plan {
+    fn plan(seed: u64, seconds: u64) -> SoakPlan {
+        SoakPlan {
             seed,
             lasting: Duration::from_secs(seconds),
             without: BTreeSet::new(),
@@ -465,7 +467,7 @@ mod tests {
         let text = script(&plan(1, 500)).unwrap();
         assert_eq!(crate::scenario::format("soak", &text).unwrap(), text);
         let scenario = crate::scenario::read("soak", &text, None, &[].into()).unwrap();
-        let mut coverage = Coverage::default();
+        let mut coverage = SoakCoverage::default();
         scenario.steps.iter().for_each(|step| coverage.record(step));
         let actions =
             BTreeSet::from_iter(coverage.reached.values().flat_map(|actions| actions.keys()));

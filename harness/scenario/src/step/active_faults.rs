@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::AgentName;
 
 use super::evidence::Unchecked;
@@ -23,7 +23,7 @@ pub(crate) struct ActiveFault {
 
 /// The active faults. All clones share the same list.
 #[derive(Clone, Debug, Default)]
-pub struct Ledger {
+pub struct ActiveFaults {
     entries: Arc<Mutex<Vec<ActiveFault>>>,
     /// All agents that had a fault at any time. Their networks are checked at the end.
     ever_affected: Arc<Mutex<BTreeSet<AgentName>>>,
@@ -43,13 +43,13 @@ pub struct Ledger {
     /// The agents that were stopped for good. They count as having a fault, which is never healed.
     removed: Arc<Mutex<BTreeSet<AgentName>>>,
     /// The agents of all regions, if steps have added some.
-    grown_cluster: Arc<Mutex<Option<Directory>>>,
+    grown_cluster: Arc<Mutex<Option<AgentDirectory>>>,
     /// The agents that were added, or may have started again.
     started: Arc<Mutex<BTreeSet<AgentName>>>,
     has_cut_off_leader: Arc<AtomicBool>,
 }
 
-impl Ledger {
+impl ActiveFaults {
     /// Records a fault that is about to be injected.
     pub(crate) fn add(&self, fault: AnyFault, agent: &AgentName) {
         let agent = agent.clone();
@@ -68,12 +68,12 @@ impl Ledger {
     }
 
     /// `all` are the agents of all regions, with the new one.
-    pub(super) fn record_new_agent(&self, agent: &AgentName, all: Directory) {
+    pub(super) fn record_new_agent(&self, agent: &AgentName, all: AgentDirectory) {
         self.record_start(agent);
         *lock(&self.grown_cluster) = Some(all);
     }
 
-    pub(crate) fn grown_cluster(&self) -> Option<Directory> {
+    pub(crate) fn grown_cluster(&self) -> Option<AgentDirectory> {
         lock(&self.grown_cluster).clone()
     }
 
@@ -135,7 +135,7 @@ impl Ledger {
         lock(&self.disturbed).insert(agent.clone(), Instant::now());
     }
 
-    /// Returns the last time of [`Ledger::disturb`] for an agent.
+    /// Returns the last time of [`ActiveFaults::disturb`] for an agent.
     pub(super) fn disturbed_at(&self, agent: &AgentName) -> Option<Instant> {
         lock(&self.disturbed).get(agent).copied()
     }
@@ -233,7 +233,7 @@ mod tests {
             names(&["server-1", "client-1"]),
             names(&["west-server-1", "west-client-1"]),
         );
-        let ledger = Ledger::default();
+        let ledger = ActiveFaults::default();
         ledger.enter(Fault::Partition, &name("west-server-1"));
         assert_eq!(
             ledger.touched_of(&west),

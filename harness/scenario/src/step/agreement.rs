@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 
 use futures::future::join_all;
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use serde_json::Value;
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 use crate::mutex::lock;
 
 pub(super) const INTERVAL: Duration = Duration::from_millis(50);
@@ -91,15 +91,15 @@ pub(super) struct Difference {
 
 /// A comparison of the servers of one region.
 pub(super) struct Comparison<'a, 't> {
-    scene: &'a Scene<'t>,
-    servers: Vec<&'a Entry>,
+    scene: &'a StepContext<'t>,
+    servers: Vec<&'a AgentWithApi>,
     /// The difference of the last look, and since when it is known.
     suspected: Mutex<Option<(Difference, Instant)>>,
 }
 
 impl<'a, 't> Comparison<'a, 't> {
     /// Returns `None` unless one of these servers has started during the run.
-    pub(super) fn of(scene: &'a Scene<'t>, agents: &'a Directory) -> Option<Self> {
+    pub(super) fn of(scene: &'a StepContext<'t>, agents: &'a AgentDirectory) -> Option<Self> {
         let started = scene.ledger.started();
         let servers = Vec::from_iter(agents.servers().filter(|server| !server.api.is_shared()));
         let is_needed = servers
@@ -113,19 +113,19 @@ impl<'a, 't> Comparison<'a, 't> {
     }
 
     /// Is done when all servers have caught up, and agree or differ for good.
-    pub(super) async fn look(&self) -> Look<Option<Difference>> {
+    pub(super) async fn look(&self) -> PollOutcome<Option<Difference>> {
         let difference = match self.find_difference().await {
             Ok(Some(difference)) => difference,
-            Ok(None) => return Look::Done(None),
-            Err(why) => return Look::NotYet(why),
+            Ok(None) => return PollOutcome::Done(None),
+            Err(why) => return PollOutcome::NotYet(why),
         };
         let mut suspected = lock(&self.suspected);
         suspected.take_if(|(known, _)| *known != difference);
         let (_, since) = suspected.get_or_insert((difference.clone(), Instant::now()));
         if since.elapsed() < self.scene.allowed(STAYS_FOR) {
-            return Look::NotYet(difference.text);
+            return PollOutcome::NotYet(difference.text);
         }
-        Look::Done(Some(difference))
+        PollOutcome::Done(Some(difference))
     }
 
     /// Returns the failure for a difference, with what the server has logged about it.
@@ -135,7 +135,7 @@ impl<'a, 't> Comparison<'a, 't> {
         if let Some(error) = log.ok().as_deref().and_then(last_error_of_fsm) {
             text.push_str(&format!("; `{server}` has logged: {error}"));
         }
-        FailureKind::BrokenPromise.error(text)
+        StepFailureKind::BrokenPromise.error(text)
     }
 
     async fn find_difference(&self) -> Result<Option<Difference>, String> {
@@ -159,16 +159,16 @@ impl<'a, 't> Comparison<'a, 't> {
         Ok(None)
     }
 
-    fn api(&self, server: &Entry) -> Api {
+    fn api(&self, server: &AgentWithApi) -> Api {
         server.api.timeout(self.scene.allowed(ANSWER_WITHIN))
     }
 
-    async fn raft_of(&self, server: &Entry) -> Result<RaftState, String> {
+    async fn raft_of(&self, server: &AgentWithApi) -> Result<RaftState, String> {
         let state = RaftState::read(&self.api(server)).await;
         state.map_err(|error| format!("`{}` does not report its log: {error}", server.info.name))
     }
 
-    async fn leader(&self) -> Result<&'a Entry, String> {
+    async fn leader(&self) -> Result<&'a AgentWithApi, String> {
         let states = join_all(self.servers.iter().map(|server| self.raft_of(server))).await;
         let mut leader = None;
         for (server, state) in self.servers.iter().zip(states) {
@@ -182,16 +182,18 @@ impl<'a, 't> Comparison<'a, 't> {
     /// Returns a server's own state, once it has applied the log up to this index.
     async fn state_at(
         &self,
-        server: &'a Entry,
+        server: &'a AgentWithApi,
         index: u64,
     ) -> Result<(&'a AgentName, Indexes), String> {
         let name = &server.info.name;
         let within = self.scene.allowed(CATCHES_UP_WITHIN);
         let caught_up = poll::eventually(within, INTERVAL, "its log", || async {
             match self.raft_of(server).await {
-                Ok(raft) if raft.has_applied(index) => Look::Done(()),
-                Ok(raft) => Look::NotYet(format!("it is at index {} of {index}", raft.applied)),
-                Err(why) => Look::Silent(why),
+                Ok(raft) if raft.has_applied(index) => PollOutcome::Done(()),
+                Ok(raft) => {
+                    PollOutcome::NotYet(format!("it is at index {} of {index}", raft.applied))
+                }
+                Err(why) => PollOutcome::Silent(why),
             }
         });
         if let Err(error) = caught_up.await {
@@ -200,7 +202,7 @@ impl<'a, 't> Comparison<'a, 't> {
         Ok((name, self.read(server, self.api(server).stale()).await?))
     }
 
-    async fn read(&self, server: &Entry, api: Api) -> Result<Indexes, String> {
+    async fn read(&self, server: &AgentWithApi, api: Api) -> Result<Indexes, String> {
         let indexes = if self.scene.target.is_live() {
             self.read_own_jobs(&api).await
         } else {
@@ -222,7 +224,10 @@ impl<'a, 't> Comparison<'a, 't> {
 
 /// Compares the servers if one of them has started during the run. It leaves those that need long to catch up to the end of
 /// the run.
-pub(super) async fn compare_now(scene: &Scene<'_>, agents: &Directory) -> Result<(), StepError> {
+pub(super) async fn compare_now(
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
+) -> Result<(), StepError> {
     let Some(comparison) = Comparison::of(scene, agents) else {
         return Ok(());
     };

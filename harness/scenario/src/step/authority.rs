@@ -6,26 +6,26 @@ use std::time::Duration;
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{CertificateKind, Signer};
 
-use super::{Form, Scene, Step, StepError, rotate};
+use super::{Step, StepContext, StepError, StepSyntax, rotate};
 
 /// How long an agent may take to trust other authorities. A reload takes only a moment.
 const TRUSTED_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "rotate_authority",
     about: "replaces the CA that signs the agents' certificates, without a restart: every agent first trusts \
             the old and the new one, then gets a new certificate, and finally rejects certificates of the old one",
     example: "rotate_authority {}",
     build: |_| Step::RotateAuthority,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
     let target = scene.target;
     let old = target.signer(CertificateKind::Own).await?;
     let new = target.signer(CertificateKind::Foreign).await?;
@@ -53,7 +53,7 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
 
 /// Gives an agent the authorities that it should trust.
 pub(super) async fn set_trusted_authorities(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     signer: &Signer,
 ) -> Result<(), StepError> {
@@ -64,7 +64,7 @@ pub(super) async fn set_trusted_authorities(
 
 /// Waits until an agent trusts an authority, or no longer trusts it.
 pub(super) async fn wait_for_trust(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     signer: &Signer,
     trusted: bool,
@@ -83,14 +83,16 @@ pub(super) async fn wait_for_trust(
         // An existing connection does not show what the agent trusts now, so this opens a new one.
         let api = match entry.api.showing(Some((&caller.certificate, &caller.key))) {
             Ok(api) => api.stale(),
-            Err(error) => return Look::Never(with_causes(&error)),
+            Err(error) => return PollOutcome::Never(with_causes(&error)),
         };
         match api.leader().await {
-            Ok(_) | Err(ApiError::Status { .. }) if trusted => Look::Done(()),
-            Ok(_) | Err(ApiError::Status { .. }) => Look::NotYet("it still trusts it".to_owned()),
+            Ok(_) | Err(ApiError::Status { .. }) if trusted => PollOutcome::Done(()),
+            Ok(_) | Err(ApiError::Status { .. }) => {
+                PollOutcome::NotYet("it still trusts it".to_owned())
+            }
             // An agent that has ended does not answer either.
-            Err(error) if !trusted && error.is_tls_refusal() => Look::Done(()),
-            Err(error) => Look::failed(&error),
+            Err(error) if !trusted && error.is_tls_refusal() => PollOutcome::Done(()),
+            Err(error) => PollOutcome::failed(&error),
         }
     })
     .await?;

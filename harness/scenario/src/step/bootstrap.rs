@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::{AgentName, Role};
 
-use super::{Scene, Step, StepError};
+use super::{Step, StepContext, StepError};
 use crate::pick::agent_names;
 
 /// The servers must first find each other, and elect a leader.
@@ -26,7 +26,7 @@ impl Step {
 
 /// Bootstraps the ACLs if these agents, which have just started without data, include all servers.
 pub(super) async fn if_all_are_empty(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     empty: &[AgentName],
 ) -> Result<(), StepError> {
     // Other regions copy their tokens from the first.
@@ -46,11 +46,11 @@ pub(super) async fn if_all_are_empty(
     let what = "bootstrapping the ACLs again";
     let waited = scene.wait(scene.allowed(WITHIN), INTERVAL, what, || async {
         match server.api.without_token().acl_bootstrap(secret).await {
-            Ok(made) if Some(made.secret_id.secret()) == secret => Look::Done(()),
-            Ok(_) => Look::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
+            Ok(made) if Some(made.secret_id.secret()) == secret => PollOutcome::Done(()),
+            Ok(_) => PollOutcome::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
             // ACLs are off, or the answer to an earlier attempt was lost.
-            Err(error) if error.status() == Some(400) => Look::Done(()),
-            Err(error) => Look::Silent(error.to_string()),
+            Err(error) if error.status() == Some(400) => PollOutcome::Done(()),
+            Err(error) => PollOutcome::Silent(error.to_string()),
         }
     });
     scene

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{Api, Exchange, Token};
-use rehearse_nomad::directory::Entry;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::CertificateKind;
 use serde::{Deserialize, Serialize};
@@ -17,11 +17,11 @@ use serde_json::Value;
 
 use super::error::NOT_IMPLEMENTED;
 use super::write::{Resend, write};
-use super::{Form, Scene, Statement, Step, StepError, json_path, saved};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{ParsedStepBlock, Step, StepContext, StepError, StepSyntax, json_path, saved};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::mutex::lock;
-use crate::pick::{Pick, agent_names};
+use crate::pick::{AgentSelector, agent_names};
 
 /// How long to retry until the reason of a refusal by TLS arrives: the server closes the connection, and the
 /// client may see that first.
@@ -30,58 +30,66 @@ const REFUSED_WITHIN: Duration = Duration::from_secs(10);
 const READ_WITHIN: Duration = Duration::from_secs(1);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "call",
     about: "calls the HTTP API of an agent and checks the response; tries once, unless `within` is given",
     args: &[
-        Arg::required("path", Type::Text, "the path, e.g. `/v1/jobs?prefix=w`"),
-        Arg::optional(
+        ArgumentSyntax::required(
+            "path",
+            ArgumentType::Text,
+            "the path, e.g. `/v1/jobs?prefix=w`",
+        ),
+        ArgumentSyntax::optional(
             "method",
-            Type::Choice(&["GET", "PUT", "POST", "DELETE"]),
+            ArgumentType::Choice(&["GET", "PUT", "POST", "DELETE"]),
             "default: `\"GET\"`",
         ),
-        Arg::optional("body", Type::Json, "the JSON to send"),
-        Arg::optional(
+        ArgumentSyntax::optional("body", ArgumentType::Json, "the JSON to send"),
+        ArgumentSyntax::optional(
             "at",
-            Type::Agents,
+            ArgumentType::Agents,
             "which agent; default: the first server without an active fault",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "token",
-            Type::Choice(&["management", "none", "unknown", "revoked", "global"]),
+            ArgumentType::Choice(&["management", "none", "unknown", "revoked", "global"]),
             "which ACL token to send: the cluster's management token, none, one that never existed, \
              one that was deleted, or a temporary one for all regions; default: `\"management\"`",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "certificate",
-            Type::Choice(&["own", "none", "foreign", "expired", "other-region"]),
+            ArgumentType::Choice(&["own", "none", "foreign", "expired", "other-region"]),
             "which certificate to present: the cluster's, none, one from another CA, an expired \
              one, or one for another region; default: `\"own\"`",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "status",
-            Type::Count,
+            ArgumentType::Count,
             "the HTTP status that the response must have; default: 200",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "refused",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: the TLS handshake must be rejected",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "contains",
-            Type::Text,
+            ArgumentType::Text,
             "text that the response must contain",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "check",
-            Type::Paths,
+            ArgumentType::Paths,
             "values that the JSON response must have, by path",
         ),
-        Arg::optional("within", Type::Duration, "tries again for this long"),
-        Arg::optional(
+        ArgumentSyntax::optional(
+            "within",
+            ArgumentType::Duration,
+            "tries again for this long",
+        ),
+        ArgumentSyntax::optional(
             "save",
-            Type::Texts,
+            ArgumentType::Texts,
             "names for values of the response, e.g. `{ id = \"[0].ID\" }`. Later `call` and `exec` steps use them as texts: `saved.id`",
         ),
     ],
@@ -90,7 +98,7 @@ pub(super) const FORM: Form = Form {
   check = { "Servers[*].Voter" = true }
 }"#,
     build,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 /// The token to send.
@@ -112,7 +120,7 @@ pub enum TokenSent {
 /// The client certificate to use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Certificate {
+pub enum ClientCertificateChoice {
     /// The certificate that the cluster's authority signed for this program.
     Own,
     /// No certificate.
@@ -127,7 +135,7 @@ pub enum Certificate {
 
 /// A call of the HTTP API, with the expected answer.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Call {
+pub struct ApiCallStep {
     /// `GET`, `PUT`, `POST` or `DELETE`.
     pub method: String,
     /// The path with its query, e.g. `/v1/jobs`.
@@ -137,11 +145,11 @@ pub struct Call {
     pub body: Option<Value>,
     /// The agent to call.
     #[serde(skip_serializing_if = "Option::is_none", default)]
-    pub at: Option<Pick>,
+    pub at: Option<AgentSelector>,
     /// The token to send.
     pub token: TokenSent,
     /// The client certificate to use.
-    pub certificate: Certificate,
+    pub certificate: ClientCertificateChoice,
     /// The expected HTTP status; `None` if TLS should refuse the connection.
     pub status: Option<u16>,
     /// A text that the answer must contain.
@@ -155,7 +163,7 @@ pub struct Call {
     pub within: Option<Duration>,
 }
 
-impl fmt::Display for Call {
+impl fmt::Display for ApiCallStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "`{} {}`", self.method, self.path)?;
         if let Some(at) = &self.at {
@@ -169,11 +177,13 @@ impl fmt::Display for Call {
             TokenSent::Global => f.write_str(" with a new token for all regions")?,
         }
         match self.certificate {
-            Certificate::Own => {}
-            Certificate::None => f.write_str(" without a certificate")?,
-            Certificate::Foreign => f.write_str(" with another CA's certificate")?,
-            Certificate::Expired => f.write_str(" with an expired certificate")?,
-            Certificate::OtherRegion => f.write_str(" with another region's certificate")?,
+            ClientCertificateChoice::Own => {}
+            ClientCertificateChoice::None => f.write_str(" without a certificate")?,
+            ClientCertificateChoice::Foreign => f.write_str(" with another CA's certificate")?,
+            ClientCertificateChoice::Expired => f.write_str(" with an expired certificate")?,
+            ClientCertificateChoice::OtherRegion => {
+                f.write_str(" with another region's certificate")?
+            }
         }
         match self.status {
             Some(status) => write!(f, " answers {status}"),
@@ -182,17 +192,19 @@ impl fmt::Display for Call {
     }
 }
 
-fn build(statement: Statement) -> Step {
+fn build(statement: ParsedStepBlock) -> Step {
     let args = &statement.args;
     let refused = args.is_on("refused");
     let status = args.opt_count("status").unwrap_or(200);
-    let call = Call {
+    let call = ApiCallStep {
         method: args.opt_text("method").unwrap_or("GET".to_owned()),
         path: args.text("path"),
         body: args.opt_json("body"),
-        at: args.opt_word("at").map(Pick::of),
+        at: args.opt_word("at").map(AgentSelector::of),
         token: args.opt_choice("token").unwrap_or(TokenSent::Management),
-        certificate: args.opt_choice("certificate").unwrap_or(Certificate::Own),
+        certificate: args
+            .opt_choice("certificate")
+            .unwrap_or(ClientCertificateChoice::Own),
         status: (!refused).then(|| u16::try_from(status).unwrap_or(u16::MAX)),
         contains: args.opt_text("contains"),
         check: args.opt_paths("check").unwrap_or_default(),
@@ -205,8 +217,8 @@ fn build(statement: Statement) -> Step {
 }
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
-    call: &Call,
+    scene: &StepContext<'_>,
+    call: &ApiCallStep,
     save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let entry = agent_to_call(scene, call).await?;
@@ -223,9 +235,9 @@ pub(super) async fn run(
 
 /// Repeats the call until the answer is as expected, if there is a time limit; otherwise calls once.
 async fn call_until_expected(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     api: &Api,
-    call: &Call,
+    call: &ApiCallStep,
     save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let what = call.to_string();
@@ -249,8 +261,8 @@ async fn call_until_expected(
             polled.map_err(|error| error.to_string())
         }
         None => match look().await {
-            Look::Done(seen) => Ok(seen),
-            Look::NotYet(_)
+            PollOutcome::Done(seen) => Ok(seen),
+            PollOutcome::NotYet(_)
                 if is_read
                     && is_late()
                     && !scene.extra_time(READ_WITHIN, Instant::now()).is_zero() =>
@@ -260,23 +272,23 @@ async fn call_until_expected(
                     .await;
                 polled.map_err(|error| error.to_string())
             }
-            Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => {
+            PollOutcome::NotYet(seen) | PollOutcome::Silent(seen) | PollOutcome::Never(seen) => {
                 Err(format!("{what}: {seen}"))
             }
         },
     };
     let status = *lock(&last);
     let kind = match status {
-        None => FailureKind::NoAnswer,
-        Some(status) if can_be_late(call, status) => FailureKind::TooLate,
-        Some(_) => FailureKind::WrongAnswer,
+        None => StepFailureKind::NoAnswer,
+        Some(status) if can_be_late(call, status) => StepFailureKind::TooLate,
+        Some(_) => StepFailureKind::WrongAnswer,
     };
     outcome.map_err(|why| StepError::answered(scene, why, status, kind))
 }
 
 /// Returns whether a slow machine can explain that an answer with this status is not the expected one. It does not make
 /// a request invalid, or let a caller in who must be refused.
-fn can_be_late(call: &Call, status: u16) -> bool {
+fn can_be_late(call: &ApiCallStep, status: u16) -> bool {
     let is_invalid = matches!(status, 400 | 405 | NOT_IMPLEMENTED);
     let is_stranger = matches!(call.token, TokenSent::None | TokenSent::Unknown);
     let is_let_in =
@@ -284,7 +296,10 @@ fn can_be_late(call: &Call, status: u16) -> bool {
     !is_invalid && !is_let_in
 }
 
-async fn agent_to_call(scene: &Scene<'_>, call: &Call) -> Result<Entry, StepError> {
+async fn agent_to_call(
+    scene: &StepContext<'_>,
+    call: &ApiCallStep,
+) -> Result<AgentWithApi, StepError> {
     let names = match &call.at {
         Some(pick) => scene.pick(pick).await?,
         None => agent_names(&scene.untouched(), Role::Server),
@@ -296,19 +311,23 @@ async fn agent_to_call(scene: &Scene<'_>, call: &Call) -> Result<Entry, StepErro
 }
 
 /// Returns a client with the certificate and token of the call.
-async fn client_for_call(scene: &Scene<'_>, api: &Api, call: &Call) -> Result<Api, StepError> {
+async fn client_for_call(
+    scene: &StepContext<'_>,
+    api: &Api,
+    call: &ApiCallStep,
+) -> Result<Api, StepError> {
     let kind = match call.certificate {
-        Certificate::Own | Certificate::None => None,
-        Certificate::Foreign => Some(CertificateKind::Foreign),
-        Certificate::Expired => Some(CertificateKind::Expired),
-        Certificate::OtherRegion => Some(CertificateKind::OtherRegion),
+        ClientCertificateChoice::Own | ClientCertificateChoice::None => None,
+        ClientCertificateChoice::Foreign => Some(CertificateKind::Foreign),
+        ClientCertificateChoice::Expired => Some(CertificateKind::Expired),
+        ClientCertificateChoice::OtherRegion => Some(CertificateKind::OtherRegion),
     };
     let api = match (kind, call.certificate) {
         (Some(kind), _) => {
             let (shown, key) = scene.target.caller_certificate(kind).await?;
             api.showing(Some((&shown, &key)))
         }
-        (None, Certificate::None) => api.showing(None),
+        (None, ClientCertificateChoice::None) => api.showing(None),
         (None, _) => Ok(api.clone()),
     };
     let api = api.map_err(|error| StepError::inconclusive(with_causes(&error)))?;
@@ -326,7 +345,7 @@ async fn client_for_call(scene: &Scene<'_>, api: &Api, call: &Call) -> Result<Ap
 
 /// Creates a management token. Returns its accessor and its secret.
 async fn create_token(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     name: &str,
     is_global: bool,
 ) -> Result<(String, Token), StepError> {
@@ -335,7 +354,11 @@ async fn create_token(
     Ok((created.accessor_id, created.secret_id))
 }
 
-async fn delete_token(scene: &Scene<'_>, what: &str, accessor: &str) -> Result<(), StepError> {
+async fn delete_token(
+    scene: &StepContext<'_>,
+    what: &str,
+    accessor: &str,
+) -> Result<(), StepError> {
     let delete = |api: Api| async move { api.delete_token(accessor).await };
     write(scene, what, Resend::Always, delete).await
 }
@@ -343,9 +366,9 @@ async fn delete_token(scene: &Scene<'_>, what: &str, accessor: &str) -> Result<(
 /// Returns the status of the answer, if there is one, and the result.
 async fn call_once(
     api: &Api,
-    call: &Call,
+    call: &ApiCallStep,
     save: impl Fn(&str) -> Result<(), String>,
-) -> (Option<u16>, Look<String>) {
+) -> (Option<u16>, PollOutcome<String>) {
     let path = call.path.trim_start_matches("/v1/");
     let method = match call.method.as_str() {
         "PUT" => "PUT",
@@ -362,39 +385,43 @@ async fn call_once(
         Ok(answer) => {
             let body = String::from_utf8_lossy(&answer.body);
             let look = match evaluate(call, answer.status, &body) {
-                Look::Done(seen) => save(&body).map_or_else(Look::NotYet, |()| Look::Done(seen)),
+                PollOutcome::Done(seen) => {
+                    save(&body).map_or_else(PollOutcome::NotYet, |()| PollOutcome::Done(seen))
+                }
                 other => other,
             };
             (Some(answer.status), look)
         }
         Err(error) if call.status.is_none() && error.is_tls_refusal() => {
-            (None, Look::Done(error.to_string()))
+            (None, PollOutcome::Done(error.to_string()))
         }
-        Err(error) => (None, Look::failed(&error)),
+        Err(error) => (None, PollOutcome::failed(&error)),
     }
 }
 
-fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
+fn evaluate(call: &ApiCallStep, status: u16, body: &str) -> PollOutcome<String> {
     let shown: String = body.trim().chars().take(200).collect();
     let Some(wanted) = call.status else {
-        return Look::Never(format!("it got a response: HTTP {status}: {shown}"));
+        return PollOutcome::Never(format!("it got a response: HTTP {status}: {shown}"));
     };
     if status != wanted {
         let seen = format!("returned {status}, expected {wanted}: {shown}");
         return match status {
-            NOT_IMPLEMENTED => Look::Never(seen),
-            _ => Look::NotYet(seen),
+            NOT_IMPLEMENTED => PollOutcome::Never(seen),
+            _ => PollOutcome::NotYet(seen),
         };
     }
     if let Some(text) = call.contains.as_ref().filter(|text| !body.contains(*text)) {
-        return Look::NotYet(format!("`{text}` is not in the response: {shown}"));
+        return PollOutcome::NotYet(format!("`{text}` is not in the response: {shown}"));
     }
     if call.check.is_empty() {
-        return Look::Done(format!("HTTP {status}"));
+        return PollOutcome::Done(format!("HTTP {status}"));
     }
     let reply: Value = match serde_json::from_str(body) {
         Ok(reply) => reply,
-        Err(error) => return Look::NotYet(format!("the response is not JSON ({error}): {shown}")),
+        Err(error) => {
+            return PollOutcome::NotYet(format!("the response is not JSON ({error}): {shown}"));
+        }
     };
     let wrong: Vec<_> = call
         .check
@@ -402,9 +429,9 @@ fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
         .filter_map(|(path, wanted)| json_path::compare(&reply, path, wanted).err())
         .collect();
     if wrong.is_empty() {
-        Look::Done(format!("HTTP {status}, {} checks passed", call.check.len()))
+        PollOutcome::Done(format!("HTTP {status}, {} checks passed", call.check.len()))
     } else {
-        Look::NotYet(wrong.join("; "))
+        PollOutcome::NotYet(wrong.join("; "))
     }
 }
 
@@ -412,14 +439,14 @@ fn evaluate(call: &Call, status: u16, body: &str) -> Look<String> {
 pub(super) mod tests {
     use super::*;
 
-    pub(in crate::step) fn call(status: Option<u16>) -> Call {
-        Call {
+    pub(in crate::step) fn call(status: Option<u16>) -> ApiCallStep {
+        ApiCallStep {
             method: "GET".into(),
             path: "/v1/jobs".into(),
             body: None,
             at: None,
             token: TokenSent::None,
-            certificate: Certificate::Own,
+            certificate: ClientCertificateChoice::Own,
             status,
             contains: Some("denied".into()),
             check: BTreeMap::new(),
@@ -432,20 +459,23 @@ pub(super) mod tests {
         let wanted = call(Some(403));
         assert!(matches!(
             evaluate(&wanted, 403, "Permission denied"),
-            Look::Done(_)
+            PollOutcome::Done(_)
         ));
         assert!(matches!(
             evaluate(&wanted, 200, "Permission denied"),
-            Look::NotYet(_)
+            PollOutcome::NotYet(_)
         ));
-        assert!(matches!(evaluate(&wanted, 403, "no"), Look::NotYet(_)));
+        assert!(matches!(
+            evaluate(&wanted, 403, "no"),
+            PollOutcome::NotYet(_)
+        ));
     }
 
     #[test]
     fn an_answer_to_a_call_that_must_be_refused_is_a_failure() {
         assert!(matches!(
             evaluate(&call(None), 403, "denied"),
-            Look::Never(_)
+            PollOutcome::Never(_)
         ));
     }
 }

@@ -2,9 +2,9 @@
 
 use serde_json::Value;
 
-use super::Call;
+use super::ApiCallStep;
 
-impl Call {
+impl ApiCallStep {
     /// Returns the parts of the path after `/v1/`, without the query.
     #[doc(hidden)]
     pub fn segments(&self) -> Vec<&str> {

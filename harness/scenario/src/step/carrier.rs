@@ -8,7 +8,7 @@ use super::table::Entry;
 use super::{AddedStep, ExactCluster, Step};
 use crate::fault::AnyFault;
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 impl Step {
     pub(super) fn carrying(step: AddedStep) -> Self {
@@ -32,7 +32,7 @@ impl Step {
         }
     }
 
-    pub(super) fn inject(fault: AnyFault, on: Pick) -> Self {
+    pub(super) fn inject(fault: AnyFault, on: AgentSelector) -> Self {
         match fault.released() {
             Some(fault) => Self::Inject { fault, on },
             None => Self::carrying(AddedStep::Inject { fault, on }),
@@ -89,7 +89,7 @@ impl Step {
 
     /// Returns the step's choice of agents, if it has one.
     #[doc(hidden)]
-    pub fn agents_mut(&mut self) -> Option<&mut Pick> {
+    pub fn agents_mut(&mut self) -> Option<&mut AgentSelector> {
         match self {
             Self::With { inner, .. } => inner.agents_mut(),
             Self::Cluster(cluster) => cluster.carried.as_mut()?.own_agents(),

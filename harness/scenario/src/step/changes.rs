@@ -6,9 +6,9 @@ use std::time::Instant;
 use futures::FutureExt as _;
 use serde_json::Value;
 
-use super::{AddedStep, Scene, Step};
+use super::{AddedStep, Step, StepContext};
 use crate::job::JobName;
-use crate::probe::evidence::About;
+use crate::probe::evidence::EvidenceSubject;
 use crate::probe::{Condition, settled};
 
 /// The keys of a job that never ask for new tasks in place of running ones.
@@ -39,20 +39,20 @@ impl Step {
     }
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Returns when a step has last changed something.
-    pub(crate) fn last_change_of(&self, about: &About) -> Option<Instant> {
+    pub(crate) fn last_change_of(&self, about: &EvidenceSubject) -> Option<Instant> {
         match about {
-            About::Agent(agent) => self.ledger.disturbed_at(agent),
-            About::Node(client) => {
+            EvidenceSubject::Agent(agent) => self.ledger.disturbed_at(agent),
+            EvidenceSubject::Node(client) => {
                 let servers = self.agents.servers().map(|server| &server.info.name);
                 let times = servers
                     .chain([client])
                     .filter_map(|name| self.ledger.disturbed_at(name));
                 times.max()
             }
-            About::Past(agent) => self.ledger.change_began_at(agent),
-            About::Job(job) => self
+            EvidenceSubject::Past(agent) => self.ledger.change_began_at(agent),
+            EvidenceSubject::Job(job) => self
                 .lock()
                 .changes
                 .of_jobs
@@ -141,7 +141,7 @@ impl Scene<'_> {
             .registrations
             .get(&self.job_name(job))?
             .1?;
-        let of_job = self.last_change_of(&About::Job(job.to_owned()));
+        let of_job = self.last_change_of(&EvidenceSubject::Job(job.to_owned()));
         (of_job.max(self.ledger.last_change_of_agents()) < Some(update.at)).then_some(update)
     }
 }

@@ -4,16 +4,16 @@ use std::fmt;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::timeline::TimelineEventKind;
 use serde::{Deserialize, Serialize};
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
 
 use super::check_addresses::Addresses;
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
 const WITHIN: Duration = Duration::from_secs(300);
 /// How much of the end of its output is kept.
@@ -34,20 +34,20 @@ const WITHOUT_PROXY: &str = r#"export no_proxy="${no_proxy:-$NO_PROXY}" NO_PROXY
 [ "$NO_PROXY" = '*' ] || NO_PROXY=${NO_PROXY:+$NO_PROXY,}$2
 "#;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "check",
     about: "runs a command on your machine, like [`--check`](your-jobs.md#your-own-test), and fails unless it exits \
             with 0. It needs `rehearse run --allow-commands`",
     args: &[
-        Arg::required("command", Type::Text, "the command, for `sh`"),
-        Arg::optional(
+        ArgumentSyntax::required("command", ArgumentType::Text, "the command, for `sh`"),
+        ArgumentSyntax::optional(
             "phase",
-            Type::Choice(&["before", "after"]),
+            ArgumentType::Choice(&["before", "after"]),
             "the value of `REHEARSE_PHASE`; default: `\"before\"` until the first fault",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "within",
-            Type::Duration,
+            ArgumentType::Duration,
             "how long it may take; default: 5 minutes",
         ),
     ],
@@ -59,21 +59,21 @@ pub(super) const FORM: Form = Form {
         phase: statement.args.opt_choice("phase"),
         within: statement.args.opt_duration("within").unwrap_or(WITHIN),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 /// When a check runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
-pub enum Phase {
+pub enum CheckPhase {
     /// Before the fault.
     Before,
     /// After it.
     After,
 }
 
-impl fmt::Display for Phase {
+impl fmt::Display for CheckPhase {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Before => "before",
@@ -83,7 +83,7 @@ impl fmt::Display for Phase {
 }
 
 impl Step {
-    pub(crate) fn check(command: &str, phase: Phase) -> Self {
+    pub(crate) fn check(command: &str, phase: CheckPhase) -> Self {
         Self::Check {
             command: command.to_owned(),
             phase: Some(phase),
@@ -93,9 +93,9 @@ impl Step {
 }
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     command: &str,
-    phase: Option<Phase>,
+    phase: Option<CheckPhase>,
     within: Duration,
 ) -> Result<String, StepError> {
     let Some(variables) = &scene.inputs.command_variables else {
@@ -103,9 +103,9 @@ pub(super) async fn run(
         return Err(StepError::Inconclusive { why });
     };
     let phase = phase.unwrap_or(if scene.ledger.ever_touched().is_empty() {
-        Phase::Before
+        CheckPhase::Before
     } else {
-        Phase::After
+        CheckPhase::After
     });
     let agents = scene.agents_to_ask("the addresses of the services")?;
     let addresses = Addresses::of(scene, &agents)
@@ -129,7 +129,7 @@ pub(super) async fn run(
     for line in last_lines(&lines, RECORDED_LINES) {
         scene
             .recorder
-            .record(Kind::Note, None, format!("check: {line}"));
+            .record(TimelineEventKind::Note, None, format!("check: {line}"));
     }
     let shown = match last_lines(&lines, SHOWN_LINES) {
         [] => String::new(),
@@ -137,14 +137,14 @@ pub(super) async fn run(
     };
     let (what, kind) = match status {
         Ok(Ok(status)) if status.success() => return Ok(format!("passed ({phase}){shown}")),
-        Ok(Ok(status)) => (format!("ended with {status}"), FailureKind::WrongAnswer),
+        Ok(Ok(status)) => (format!("ended with {status}"), StepFailureKind::WrongAnswer),
         Ok(Err(error)) => {
             let why = format!("cannot run `sh`: {error}");
             return Err(StepError::Inconclusive { why });
         }
         Err(_) => (
             format!("did not end within {within:?}"),
-            FailureKind::TooLate,
+            StepFailureKind::TooLate,
         ),
     };
     let why = format!("your check ({phase} the fault) {what}{shown}");
@@ -156,7 +156,10 @@ fn last_lines<'a>(lines: &'a [&'a str], count: usize) -> &'a [&'a str] {
 }
 
 /// Returns the variables that lead the `nomad` command to a server without a fault.
-fn address_variables(scene: &Scene<'_>, agents: &Directory) -> Vec<(&'static str, String)> {
+fn address_variables(
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
+) -> Vec<(&'static str, String)> {
     match agents.servers().next() {
         Some(server) if scene.target.is_live() => server.api.address_variables(),
         Some(server) => vec![("NOMAD_ADDR", server.info.api_addr.clone())],

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::Ipv4Addr;
 
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use tokio::task::JoinSet;
 
-use super::Scene;
-use crate::job::{JobName, OwnJob, as_word};
+use super::StepContext;
+use crate::job::{JobName, ScenarioJob, as_word};
 use crate::probe::own_services::addresses;
 
 /// The addresses of the services. They work until this is dropped.
@@ -23,8 +23,8 @@ pub(super) struct Addresses {
 
 impl Addresses {
     pub(super) async fn of(
-        scene: &Scene<'_>,
-        agents: &Directory,
+        scene: &StepContext<'_>,
+        agents: &AgentDirectory,
     ) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let mut found = Self::default();
         found.hosts.insert(Ipv4Addr::LOCALHOST.to_string());
@@ -41,7 +41,7 @@ impl Addresses {
                 .await
             {
                 Err(error) if error.status() == Some(404) => continue,
-                job => OwnJob::new(job?, None, &[], 0),
+                job => ScenarioJob::new(job?, None, &[], 0),
             };
             for endpoint in &job.endpoints {
                 let mut all = Vec::new();

@@ -6,20 +6,24 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 
-use super::{Choice, Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{ArgumentDependency, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::scenario::agents_per_region;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "cluster",
     about: "as the first step: the exact size and the settings of the cluster, where `needs` is only a minimum. The \
             scenario is skipped on any other cluster",
     args: &[
-        Arg::optional("servers", Type::Rate, "how many: 1, 3 or 5"),
-        Arg::optional("clients", Type::Count, "how many"),
-        Arg::optional("set", Type::Texts, "settings of the agents, as for `--set`"),
+        ArgumentSyntax::optional("servers", ArgumentType::Rate, "how many: 1, 3 or 5"),
+        ArgumentSyntax::optional("clients", ArgumentType::Count, "how many"),
+        ArgumentSyntax::optional(
+            "set",
+            ArgumentType::Texts,
+            "settings of the agents, as for `--set`",
+        ),
     ],
-    choice: Choice::AtLeastOne(&["servers", "clients", "set"]),
+    choice: ArgumentDependency::AtLeastOne(&["servers", "clients", "set"]),
     example: r#"cluster {
   servers = 1
   set     = { "server.heartbeat_grace" = "5s" }
@@ -32,7 +36,7 @@ pub(super) const FORM: Form = Form {
             carried: None,
         })
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 /// The cluster that a scenario must run on.
@@ -70,7 +74,7 @@ impl ExactCluster {
     }
 }
 
-pub(super) fn check(scene: &Scene<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
+pub(super) fn check(scene: &StepContext<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
     match wanted.missing_on(scene.target) {
         Some(what) => Err(StepError::Inconclusive {
             why: format!("the cluster was not started with {what}"),

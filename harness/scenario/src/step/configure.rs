@@ -7,50 +7,51 @@ use std::time::Duration;
 use rehearse_nomad::agent_config::parse_agent_self;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::finding;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{CertificateKind, Signer};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    AddedStep, Choice, Form, Scene, Step, StepError, StepOptions, authority, restart, rotate,
+    AddedStep, ArgumentDependency, Step, StepContext, StepError, StepOptions, StepSyntax,
+    authority, restart, rotate,
 };
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
 const RELOADS_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "configure",
     about: "gives agents other settings, or moves them to a second CA. Their tasks keep running. \
             This cannot be undone, so it is skipped with `--on`",
     args: &[
-        Arg::required("on", Type::Agents, "which agents, all at once"),
-        Arg::optional(
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which agents, all at once"),
+        ArgumentSyntax::optional(
             "set",
-            Type::Texts,
+            ArgumentType::Texts,
             "settings as for `--set`, and also `acl.enabled` and `tls.*`. An agent that has them from an earlier step is left alone",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "by",
-            Type::Choice(&["restart", "reload"]),
+            ArgumentType::Choice(&["restart", "reload"]),
             "how the settings take effect; default: `\"restart\"`. A reload is inconclusive unless the agent reports the change",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "trust",
-            Type::Choice(&["old", "both", "new"]),
+            ArgumentType::Choice(&["old", "both", "new"]),
             "which CAs they trust, after a reload",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "new_certificate",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: then they get certificates of the new CA, which they must trust",
         ),
     ],
-    choice: Choice::AtLeastOne(&["set", "trust", "new_certificate"]),
+    choice: ArgumentDependency::AtLeastOne(&["set", "trust", "new_certificate"]),
     example: r#"configure {
   on  = follower
   set = { "server.heartbeat_grace" = "1h" }
@@ -58,7 +59,7 @@ pub(super) const FORM: Form = Form {
     build: |statement| {
         let args = &statement.args;
         let change = Reconfiguration {
-            on: Pick::of(args.word("on")),
+            on: AgentSelector::of(args.word("on")),
             set: args.opt_texts("set").unwrap_or_default(),
             reloads: args.opt_text("by").is_some_and(|way| way == "reload"),
             trust: args.opt_choice("trust"),
@@ -66,12 +67,12 @@ pub(super) const FORM: Form = Form {
         };
         Step::carrying(AddedStep::Configure(change))
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Reconfiguration {
-    pub(super) on: Pick,
+    pub(super) on: AgentSelector,
     set: BTreeMap<String, String>,
     reloads: bool,
     trust: Option<Trust>,
@@ -141,7 +142,10 @@ impl Step {
     }
 }
 
-pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &StepContext<'_>,
+    change: &Reconfiguration,
+) -> Result<String, StepError> {
     let picked = scene.pick(&change.on).await?;
     scene.record_permanent_change("agents got other settings");
     let mut changed = write_settings(scene, &picked, &change.set).await?;
@@ -154,7 +158,7 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
             keep_tasks: true,
             ..StepOptions::default()
         });
-        restart::run(&keeping_tasks, &Pick::Named(changed.clone())).await?;
+        restart::run(&keeping_tasks, &AgentSelector::Named(changed.clone())).await?;
         for agent in &changed {
             scene.unless_cut(wait_for_answer(scene, agent)).await?;
         }
@@ -171,7 +175,7 @@ pub(super) async fn run(scene: &Scene<'_>, change: &Reconfiguration) -> Result<S
 
 /// Returns the agents whose files have changed.
 async fn write_settings(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agents: &[AgentName],
     set: &BTreeMap<String, String>,
 ) -> Result<Vec<AgentName>, StepError> {
@@ -192,17 +196,17 @@ async fn write_settings(
     Ok(changed)
 }
 
-pub(super) fn warn_if_unsecured(scene: &Scene<'_>, set: &BTreeMap<String, String>) {
+pub(super) fn warn_if_unsecured(scene: &StepContext<'_>, set: &BTreeMap<String, String>) {
     for key in ["acl.enabled", "tls.http", "tls.rpc"] {
         if set.get(key).is_some_and(|value| value == "false") {
-            scene.add_finding(finding::Kind::Warning.with(format!(
+            scene.add_finding(finding::RunFindingKind::Warning.with(format!(
                 "this cluster was NOT SECURED for a time: the scenario turns off `{key}`"
             )));
         }
     }
 }
 
-fn api(scene: &Scene<'_>, agent: &AgentName) -> Api {
+fn api(scene: &StepContext<'_>, agent: &AgentName) -> Api {
     scene
         .target
         .api(agent)
@@ -210,7 +214,10 @@ fn api(scene: &Scene<'_>, agent: &AgentName) -> Api {
         .timeout(Duration::from_secs(2))
 }
 
-pub(super) async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
+pub(super) async fn wait_for_answer(
+    scene: &StepContext<'_>,
+    agent: &AgentName,
+) -> Result<(), StepError> {
     let what = format!("`{agent}` responds after its start");
     scene
         .wait(scene.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
@@ -219,8 +226,8 @@ pub(super) async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Res
                 .get_value("none", &Default::default())
                 .await
             {
-                Ok(_) | Err(ApiError::Status { .. }) => Look::Done(()),
-                Err(error) => Look::NotYet(error.to_string()),
+                Ok(_) | Err(ApiError::Status { .. }) => PollOutcome::Done(()),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             }
         })
         .await?;
@@ -229,7 +236,7 @@ pub(super) async fn wait_for_answer(scene: &Scene<'_>, agent: &AgentName) -> Res
 
 /// Nomad reloads only some settings, and ignores the others without a word.
 async fn reload(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     set: &BTreeMap<String, String>,
 ) -> Result<(), StepError> {
@@ -245,10 +252,10 @@ async fn reload(
 }
 
 async fn look_at_settings(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     set: &BTreeMap<String, String>,
-) -> Look<()> {
+) -> PollOutcome<()> {
     let answer = api(scene, agent)
         .agent_self_whole()
         .await
@@ -264,14 +271,14 @@ async fn look_at_settings(
                 .eq_ignore_ascii_case(wanted)
         });
         if !is_applied {
-            return Look::NotYet(format!("not for `{key}`, which may need a restart"));
+            return PollOutcome::NotYet(format!("not for `{key}`, which may need a restart"));
         }
     }
-    Look::Done(())
+    PollOutcome::Done(())
 }
 
 async fn change_authority(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agents: &[AgentName],
     change: &Reconfiguration,
 ) -> Result<(), StepError> {

@@ -10,52 +10,52 @@ use futures::future::{BoxFuture, Shared, join_all};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::{Kind, Recorder};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder};
 use semver::Version;
 
 use super::inputs::StepInputs;
 use super::jobs::{Registered, RunJob};
-use super::journal::Journal;
+use super::journal::RunJournal;
 use super::slowdown::LoadHistory;
-use super::{ActiveFault, Ledger, StepError, StepOptions, measure_in};
+use super::{ActiveFault, ActiveFaults, StepError, StepOptions, measure_in};
 use crate::fault::{AnyFault, Fault};
-use crate::guard::Guard;
+use crate::guard::LiveRunGuard;
 use crate::job::JobName;
 use crate::mutex::lock;
-use crate::pick::{Pick, PickError, agent_names};
+use crate::pick::{AgentSelector, PickError, agent_names};
 use crate::probe::Probe;
 use crate::probe::settled::Violations;
-use crate::workload::{Losses, Outcome, Running, StopReason};
+use crate::workload::{LoadResults, RunningWorkload, StopReason, WorkloadOutcome};
 
 /// Completes when the run must end at once, and returns the reason.
 pub type Cut<'t> = Shared<BoxFuture<'t, String>>;
 
 /// The shared state of a run's steps.
 #[derive(Clone)]
-pub struct Scene<'t> {
+pub struct StepContext<'t> {
     /// The cluster.
     pub target: &'t dyn Target,
     /// The agents of the steps' region; default: the cluster's first region.
-    pub agents: Directory,
+    pub agents: AgentDirectory,
     /// Records events.
-    pub recorder: Recorder,
+    pub recorder: TimelineRecorder,
     /// The active faults.
-    pub ledger: Ledger,
+    pub ledger: ActiveFaults,
     /// The user's application, and what commands get.
     pub(crate) inputs: Arc<StepInputs>,
     /// The requests to the user's services that have failed.
-    pub(crate) losses: Losses,
+    pub(crate) losses: LoadResults,
     pub(crate) load: LoadHistory,
     /// Whether the scenario's own steps give empty servers a token.
     pub(crate) bootstraps_itself: bool,
     /// Lets another process undo changes if this one is killed.
-    pub(super) journal: Option<Arc<Journal>>,
+    pub(super) journal: Option<Arc<RunJournal>>,
     /// The namespace of the jobs that name none.
     pub(super) home: String,
     /// The region of the steps, if one was set by a step.
@@ -93,12 +93,12 @@ pub(super) struct SharedState {
     pub output_marks: BTreeMap<JobName, super::OutputMark>,
     pub has_excused_step: bool,
     /// The state before an upgrade.
-    pub before: Option<super::upgrade_check::Before>,
+    pub before: Option<super::upgrade_check::StateBeforeUpgrade>,
     /// What steps have to say in the report.
-    pub findings: Vec<Finding>,
+    pub findings: Vec<RunFinding>,
     last: Vec<AgentName>,
     /// Running workloads, each with its region if one was set by a step, and with the user's job that it watches.
-    background: Vec<(Option<String>, Option<String>, Running)>,
+    background: Vec<(Option<String>, Option<String>, RunningWorkload)>,
     pub dropped: BTreeMap<String, super::DroppedJob>,
     /// Whether a workload has failed that is not about one of the user's jobs.
     pub has_common_breach: bool,
@@ -128,11 +128,16 @@ pub(super) struct SharedState {
     pub not_simulated: bool,
 }
 
-impl<'t> Scene<'t> {
+impl<'t> StepContext<'t> {
     /// Creates the state of a run without faults and workloads.
     #[must_use]
-    pub fn new(target: &'t dyn Target, recorder: Recorder, ledger: Ledger, seed: u64) -> Self {
-        let agents = Directory::of(target).of_region(None);
+    pub fn new(
+        target: &'t dyn Target,
+        recorder: TimelineRecorder,
+        ledger: ActiveFaults,
+        seed: u64,
+    ) -> Self {
+        let agents = AgentDirectory::of(target).of_region(None);
         Self {
             target,
             home: agents.namespace().to_owned(),
@@ -140,7 +145,7 @@ impl<'t> Scene<'t> {
             recorder,
             ledger,
             inputs: Arc::default(),
-            losses: Losses::default(),
+            losses: LoadResults::default(),
             load: LoadHistory::default(),
             bootstraps_itself: false,
             journal: None,
@@ -157,12 +162,17 @@ impl<'t> Scene<'t> {
 
     /// Creates the state for work outside of a run, whose events nobody reads.
     pub(crate) fn without_run(target: &'t dyn Target) -> Self {
-        Self::new(target, Recorder::new(None), Ledger::default(), 0)
+        Self::new(
+            target,
+            TimelineRecorder::new(None),
+            ActiveFaults::default(),
+            0,
+        )
     }
 
     /// Returns a copy that writes each change to a journal before it is made.
     #[must_use]
-    pub(crate) fn journaled(self, journal: Option<Arc<Journal>>) -> Self {
+    pub(crate) fn journaled(self, journal: Option<Arc<RunJournal>>) -> Self {
         Self { journal, ..self }
     }
 
@@ -185,7 +195,7 @@ impl<'t> Scene<'t> {
         }
     }
 
-    pub(crate) fn guard(&self) -> Option<&Arc<Guard>> {
+    pub(crate) fn guard(&self) -> Option<&Arc<LiveRunGuard>> {
         self.inputs.guard.as_ref()
     }
 
@@ -236,7 +246,8 @@ impl<'t> Scene<'t> {
         if fault.can_end_contact() {
             self.ledger.disturb(agent);
         }
-        self.recorder.record(Kind::Injecting, Some(agent), word);
+        self.recorder
+            .record(TimelineEventKind::Injecting, Some(agent), word);
         Ok(())
     }
 
@@ -320,8 +331,8 @@ impl<'t> Scene<'t> {
 
     /// Returns the agents of all regions.
     #[must_use]
-    pub fn everywhere(&self) -> Directory {
-        Directory::of(self.target)
+    pub fn everywhere(&self) -> AgentDirectory {
+        AgentDirectory::of(self.target)
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, SharedState> {
@@ -347,7 +358,7 @@ impl<'t> Scene<'t> {
 
     /// Returns the agents without an active fault. Only these are expected to work.
     #[must_use]
-    pub fn untouched(&self) -> Directory {
+    pub fn untouched(&self) -> AgentDirectory {
         let names = self.agents.all().iter();
         let names = names.map(|entry| entry.info.name.clone()).collect();
         let mut touched = self.ledger.touched();
@@ -362,7 +373,7 @@ impl<'t> Scene<'t> {
     ///
     /// # Errors
     /// [`StepError::Inconclusive`] if there is no server to ask.
-    pub(super) fn agents_to_ask(&self, what: &str) -> Result<Directory, StepError> {
+    pub(super) fn agents_to_ask(&self, what: &str) -> Result<AgentDirectory, StepError> {
         let untouched = self.untouched();
         if untouched.servers().next().is_some() {
             return Ok(untouched);
@@ -379,8 +390,12 @@ impl<'t> Scene<'t> {
         Err(StepError::Inconclusive { why })
     }
 
-    /// Like [`Scene::agents_to_ask`], for a probe, which may need no server.
-    pub(super) fn agents_for(&self, probe: &dyn Probe, what: &str) -> Result<Directory, StepError> {
+    /// Like [`StepContext::agents_to_ask`], for a probe, which may need no server.
+    pub(super) fn agents_for(
+        &self,
+        probe: &dyn Probe,
+        what: &str,
+    ) -> Result<AgentDirectory, StepError> {
         if probe.asks_servers() {
             self.agents_to_ask(what)
         } else {
@@ -392,7 +407,7 @@ impl<'t> Scene<'t> {
     ///
     /// # Errors
     /// [`StepError`].
-    pub(crate) async fn pick(&self, pick: &Pick) -> Result<Vec<AgentName>, StepError> {
+    pub(crate) async fn pick(&self, pick: &AgentSelector) -> Result<Vec<AgentName>, StepError> {
         let picked = self.pick_for_fault(pick).await?;
         match picked.iter().find(|name| self.target.agent(name).is_none()) {
             Some(name) => Err(StepError::inconclusive(format!(
@@ -402,24 +417,27 @@ impl<'t> Scene<'t> {
         }
     }
 
-    /// Like [`Scene::pick`], including Consul and Vault.
-    pub(super) async fn pick_for_fault(&self, pick: &Pick) -> Result<Vec<AgentName>, PickError> {
+    /// Like [`StepContext::pick`], including Consul and Vault.
+    pub(super) async fn pick_for_fault(
+        &self,
+        pick: &AgentSelector,
+    ) -> Result<Vec<AgentName>, PickError> {
         // Take a separate random generator before anything is awaited. So steps that run at the same time get
         // the same random numbers in each run with the same seed.
         let mut rng = StdRng::from_rng(&mut *lock(&self.rng));
         let known = match pick {
-            Pick::Each => Some(self.each.iter().cloned().collect()),
-            Pick::Last => Some(self.lock().last.clone()),
+            AgentSelector::Each => Some(self.each.iter().cloned().collect()),
+            AgentSelector::Last => Some(self.lock().last.clone()),
             _ => None,
         };
-        let pick = known.map_or_else(|| pick.clone(), Pick::Named);
+        let pick = known.map_or_else(|| pick.clone(), AgentSelector::Named);
         // Agents that are chosen by name, or were chosen before, may have a fault.
         let among = match &pick {
-            Pick::Named(_) if pick.product().is_none() && self.region.is_none() => {
+            AgentSelector::Named(_) if pick.product().is_none() && self.region.is_none() => {
                 self.everywhere()
             }
-            Pick::Named(_) if pick.product().is_none() => self.agents.clone(),
-            Pick::Everyone if self.region.is_none() => Self {
+            AgentSelector::Named(_) if pick.product().is_none() => self.agents.clone(),
+            AgentSelector::Everyone if self.region.is_none() => Self {
                 agents: self.everywhere(),
                 ..self.clone()
             }
@@ -447,12 +465,16 @@ impl<'t> Scene<'t> {
     /// On a live cluster, chooses a client that the plan does not spare, if the step leaves a choice.
     async fn choose_free_client(
         &self,
-        pick: &Pick,
-        among: &Directory,
+        pick: &AgentSelector,
+        among: &AgentDirectory,
         rng: &mut StdRng,
     ) -> Option<Vec<AgentName>> {
         let spared = &self.guard()?.limits.spared;
-        if spared.is_empty() || !matches!(pick, Pick::Any(Role::Client) | Pick::NodeRunning { .. })
+        if spared.is_empty()
+            || !matches!(
+                pick,
+                AgentSelector::Any(Role::Client) | AgentSelector::NodeRunning { .. }
+            )
         {
             return None;
         }
@@ -470,14 +492,14 @@ impl<'t> Scene<'t> {
     }
 
     /// Adds something to the report, unless it is there already.
-    pub(super) fn add_finding(&self, finding: Finding) {
+    pub(super) fn add_finding(&self, finding: RunFinding) {
         let findings = &mut self.lock().findings;
         if !findings.contains(&finding) {
             findings.push(finding);
         }
     }
 
-    pub(crate) fn take_findings(&self) -> Vec<Finding> {
+    pub(crate) fn take_findings(&self) -> Vec<RunFinding> {
         std::mem::take(&mut self.lock().findings)
     }
 
@@ -529,7 +551,7 @@ impl<'t> Scene<'t> {
         self.lock().not_simulated
     }
 
-    pub(super) fn add_workload(&self, job: Option<&str>, running: Running) {
+    pub(super) fn add_workload(&self, job: Option<&str>, running: RunningWorkload) {
         let job = job.filter(|_| self.judges_each_job()).map(str::to_owned);
         self.lock()
             .background
@@ -537,11 +559,11 @@ impl<'t> Scene<'t> {
     }
 
     /// Stops all workloads, stores their measurements and returns their results.
-    pub async fn stop_background(&self) -> Vec<Outcome> {
+    pub async fn stop_background(&self) -> Vec<WorkloadOutcome> {
         self.stop_workloads(StopReason::AsPlanned).await
     }
 
-    pub(crate) async fn stop_workloads(&self, reason: StopReason) -> Vec<Outcome> {
+    pub(crate) async fn stop_workloads(&self, reason: StopReason) -> Vec<WorkloadOutcome> {
         let running = std::mem::take(&mut self.lock().background);
         let stops = running
             .into_iter()

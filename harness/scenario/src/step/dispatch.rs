@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use rehearse_nomad::client::{Query, segment};
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use semver::Version;
 use uuid::Uuid;
 
 use super::options::with_options;
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::probe::look::answer;
 
 /// The first version that recognizes a repeated dispatch by its token.
@@ -29,21 +29,25 @@ const PER_PROCESSOR: usize = 2;
 const ROOM_WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "dispatch",
     about: "starts a parameterized job; the jobs this creates are removed at the end of the run",
     args: &[
-        Arg::required("job", Type::Job, "the parameterized job"),
-        Arg::optional("meta", Type::Texts, "the `meta` values of the new job"),
-        Arg::optional("payload", Type::Text, "the payload of the new job"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the parameterized job"),
+        ArgumentSyntax::optional(
+            "meta",
+            ArgumentType::Texts,
+            "the `meta` values of the new job",
+        ),
+        ArgumentSyntax::optional("payload", ArgumentType::Text, "the payload of the new job"),
+        ArgumentSyntax::optional(
             "times",
-            Type::Rate,
+            ArgumentType::Rate,
             "how many to start at the same time; default: 1",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "paced",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: at most two for each CPU core of this machine are unfinished at a time, and the step waits \
              for them; default: `false`",
         ),
@@ -61,11 +65,11 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     job: &str,
     meta: &BTreeMap<String, String>,
     payload: Option<&str>,
@@ -116,7 +120,7 @@ pub(super) async fn run(
 }
 
 /// Waits until this machine has room for more children of a job, and returns for how many.
-async fn wait_for_room(scene: &Scene<'_>, job: &str) -> Result<usize, StepError> {
+async fn wait_for_room(scene: &StepContext<'_>, job: &str) -> Result<usize, StepError> {
     let most = PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from);
     let what = format!("fewer than {most} unfinished children of `{job}`");
     let agents = scene.agents_to_ask(&what)?;
@@ -128,8 +132,8 @@ async fn wait_for_room(scene: &Scene<'_>, job: &str) -> Result<usize, StepError>
         let running = children["Running"].as_u64().unwrap_or(0);
         let unfinished = usize::try_from(pending + running).unwrap_or(most);
         match most.saturating_sub(unfinished) {
-            0 => Look::NotYet(format!("{unfinished} are unfinished")),
-            room => Look::Done(room),
+            0 => PollOutcome::NotYet(format!("{unfinished} are unfinished")),
+            room => PollOutcome::Done(room),
         }
     });
     Ok(room.await?)

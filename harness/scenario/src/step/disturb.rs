@@ -7,12 +7,12 @@ use std::time::Duration;
 use futures::future::try_join_all;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::write::{Resend, write};
-use super::{AddedStep, Scene, Step, StepError, hold, operator};
+use super::{AddedStep, Step, StepContext, StepError, hold, operator};
 use crate::job::adapt::{NETWORK_TASK, PROXY_TASK, TemplateChange};
 use crate::plural::counted;
 use crate::probe::look::answer;
@@ -38,7 +38,7 @@ impl Disturbance {
         Step::carrying(AddedStep::Disturb(self))
     }
 
-    pub(super) async fn run(&self, scene: &Scene<'_>) -> Result<String, StepError> {
+    pub(super) async fn run(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
         let (what, within) = (&self.to_string(), scene.allowed(self.within));
         let before = write(scene, what, Resend::Always, |api| async move {
             api.job_allocations(&self.job).await
@@ -81,7 +81,11 @@ impl Disturbance {
     }
 
     /// Checks that something has happened to each of these tasks, and that it runs.
-    async fn look(&self, scene: &Scene<'_>, tasks: &[(&AllocStub, &str)]) -> Look<String> {
+    async fn look(
+        &self,
+        scene: &StepContext<'_>,
+        tasks: &[(&AllocStub, &str)],
+    ) -> PollOutcome<String> {
         let all = answer!(scene.agents.job_allocations(&self.job).await);
         for &(old, name) in tasks {
             let before = &old.task_states[name];
@@ -93,20 +97,20 @@ impl Disturbance {
             let Some(now) =
                 now.filter(|now| !now.failed && now.restarts <= before.restarts + RESTARTS_MAX)
             else {
-                return Look::Never(format!("{title} has failed"));
+                return PollOutcome::Never(format!("{title} has failed"));
             };
             let last = now.events.last();
             if last == before.events.last() {
-                return Look::NotYet(format!("nothing has happened to {title}"));
+                return PollOutcome::NotYet(format!("nothing has happened to {title}"));
             }
             let is_restarting = last.is_some_and(|event| {
                 ["Restart Signaled", "Terminated"].contains(&event.event_type.as_str())
             });
             if is_restarting || now.state == "pending" {
-                return Look::NotYet(format!("{title} does not run yet"));
+                return PollOutcome::NotYet(format!("{title} does not run yet"));
             }
         }
-        Look::Done(format!("{} still running", counted(tasks.len(), "task")))
+        PollOutcome::Done(format!("{} still running", counted(tasks.len(), "task")))
     }
 }
 

@@ -6,34 +6,34 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use rehearse_nomad::client::types::DrainSpec;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::evidence::Unchecked;
-use super::{Form, Scene, Step, StepError};
+use super::{Step, StepContext, StepError, StepSyntax};
 use crate::fault::{self, Fault};
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "drain",
     about: "drains the nodes of clients: their allocations move according to each job's `migrate` block; \
             the nodes get no new work until `heal \"drain\" {}`",
     args: &[
-        Arg::required("on", Type::Agents, "which clients"),
-        Arg::optional(
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which clients"),
+        ArgumentSyntax::optional(
             "deadline",
-            Type::Duration,
+            ArgumentType::Duration,
             "allocations that have not moved by then are stopped; default: no limit, as with `-no-deadline`",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "force",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: all allocations are stopped at once",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "ignore_system_jobs",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: allocations of system jobs stay",
         ),
     ],
@@ -42,12 +42,12 @@ pub(super) const FORM: Form = Form {
   deadline = "1m"
 }"#,
     build: |statement| Step::Drain {
-        on: Pick::of(statement.args.word("on")),
+        on: AgentSelector::of(statement.args.word("on")),
         deadline: statement.args.opt_duration("deadline"),
         force: statement.args.is_on("force"),
         ignore_system_jobs: statement.args.is_on("ignore_system_jobs"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 /// Returns the drain's options as Nomad expects them: the deadline is in nanoseconds, 0 means none, and a
@@ -67,7 +67,7 @@ pub(super) fn spec(deadline: Option<Duration>, force: bool, ignore_system_jobs: 
 /// Writes a description of the drain.
 pub(super) fn write_description(
     f: &mut fmt::Formatter<'_>,
-    on: &Pick,
+    on: &AgentSelector,
     deadline: Option<Duration>,
     force: bool,
     ignore_system_jobs: bool,
@@ -86,8 +86,8 @@ pub(super) fn write_description(
 }
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
-    on: &Pick,
+    scene: &StepContext<'_>,
+    on: &AgentSelector,
     spec: &DrainSpec,
 ) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
@@ -96,7 +96,11 @@ pub(super) async fn run(
         let unchecked = Unchecked::before(scene, Fault::Drain.into(), agent).await;
         fault::drain(scene.target, agent, spec).await?;
         let recorder = &scene.recorder;
-        recorder.record(Kind::Injected, Some(agent), Fault::Drain.name());
+        recorder.record(
+            TimelineEventKind::Injected,
+            Some(agent),
+            Fault::Drain.name(),
+        );
         match unchecked {
             Some(unchecked) => unchecked.injected(scene).await,
             None => Ok(()),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rehearse_nomad::poll;
 use serde::{Deserialize, Serialize};
 
-use super::{Scene, Step, StepError};
+use super::{Step, StepContext, StepError};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
@@ -18,7 +18,7 @@ pub(crate) struct DroppedJob {
     pub(crate) has_waited: bool,
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     pub(crate) fn judges_each_job(&self) -> bool {
         self.inputs.application.iter().any(|all| all.judges_each())
     }

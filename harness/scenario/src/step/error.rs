@@ -5,8 +5,8 @@ use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::poll::PollError;
 use rehearse_nomad::target::ControlError;
 
-use super::Scene;
-use crate::failure_kind::FailureKind;
+use super::StepContext;
+use crate::failure_kind::StepFailureKind;
 use crate::pick::PickError;
 use crate::scenario::USE_NOMAD;
 
@@ -40,10 +40,10 @@ impl StepError {
 
     /// Returns the error for a request that an agent has answered with this HTTP status.
     pub(super) fn answered(
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         why: String,
         status: Option<u16>,
-        kind: FailureKind,
+        kind: StepFailureKind,
     ) -> Self {
         if status == Some(NOT_IMPLEMENTED) && scene.target.engine().simulated {
             scene.lock().not_simulated = true;
@@ -57,8 +57,8 @@ impl StepError {
 impl From<PollError> for StepError {
     fn from(error: PollError) -> Self {
         let kind = match error {
-            PollError::TimedOut { .. } => FailureKind::TooLate,
-            PollError::Hopeless { .. } | PollError::Broken { .. } => FailureKind::GivenUp,
+            PollError::TimedOut { .. } => StepFailureKind::TooLate,
+            PollError::Hopeless { .. } | PollError::Broken { .. } => StepFailureKind::GivenUp,
         };
         kind.error(error.to_string())
     }
@@ -67,8 +67,8 @@ impl From<PollError> for StepError {
 impl From<PickError> for StepError {
     fn from(error: PickError) -> Self {
         let kind = match error {
-            PickError::NoLeader(_) | PickError::RunsNowhere { .. } => FailureKind::TooLate,
-            PickError::Nobody { .. } => FailureKind::NotFound,
+            PickError::NoLeader(_) | PickError::RunsNowhere { .. } => StepFailureKind::TooLate,
+            PickError::Nobody { .. } => StepFailureKind::NotFound,
         };
         kind.error(error.to_string())
     }
@@ -78,7 +78,7 @@ impl From<ControlError> for StepError {
     fn from(error: ControlError) -> Self {
         let why = with_causes(&error);
         if error.was_killed() {
-            FailureKind::TooLate.error(why)
+            StepFailureKind::TooLate.error(why)
         } else {
             Self::Inconclusive { why }
         }
@@ -91,7 +91,7 @@ impl From<JournalError> for StepError {
     }
 }
 
-impl FailureKind {
+impl StepFailureKind {
     /// Returns the failure of a step.
     pub(crate) fn error(self, why: String) -> StepError {
         let timed = self.load_can_explain();

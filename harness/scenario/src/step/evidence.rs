@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 
-use super::{ActiveFault, Scene, StepError};
+use super::{ActiveFault, StepContext, StepError};
 use crate::fault::{AnyFault, Fault};
 
 /// How long an effect may take to show. Some faults restart the agent, which must answer first.
@@ -23,7 +23,7 @@ pub(super) struct Unchecked {
 impl Unchecked {
     /// Records the state before a fault is injected. Returns `None` if the injection itself checks the effect.
     pub(super) async fn before(
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         fault: AnyFault,
         agent: &AgentName,
     ) -> Option<Self> {
@@ -39,7 +39,7 @@ impl Unchecked {
     }
 
     /// Checks the effect of the injected fault now, or before it is healed.
-    pub(super) async fn injected(self, scene: &Scene<'_>) -> Result<(), StepError> {
+    pub(super) async fn injected(self, scene: &StepContext<'_>) -> Result<(), StepError> {
         if !self.injection.fault.shows_at_once() {
             scene.ledger.check_later(self);
             return Ok(());
@@ -47,20 +47,20 @@ impl Unchecked {
         self.check(scene).await.map_err(StepError::inconclusive)
     }
 
-    async fn check(&self, scene: &Scene<'_>) -> Result<(), String> {
+    async fn check(&self, scene: &StepContext<'_>) -> Result<(), String> {
         let ActiveFault { fault, agent } = &self.injection;
         let look = || async {
             if fault
                 .has_effect(scene.target, agent, self.before.as_deref())
                 .await
             {
-                Look::Done(())
+                PollOutcome::Done(())
             } else {
-                Look::NotYet("no effect".to_owned())
+                PollOutcome::NotYet("no effect".to_owned())
             }
         };
         // On a slow machine, one look at an agent's network takes longer than an effect may.
-        if look().await == Look::Done(()) {
+        if look().await == PollOutcome::Done(()) {
             return Ok(());
         }
         let within = scene.inputs.effect_within.unwrap_or(SHOWS_WITHIN);
@@ -76,7 +76,7 @@ impl Unchecked {
 
 /// Checks the faults of an agent, before one is healed or another one hides its effect. The ledger records those
 /// without effect.
-pub(super) async fn check_agent(scene: &Scene<'_>, agent: &AgentName) {
+pub(super) async fn check_agent(scene: &StepContext<'_>, agent: &AgentName) {
     for unchecked in scene.ledger.take_unchecked(agent) {
         if let Err(why) = unchecked.check(scene).await {
             scene.ledger.record_no_effect(why);

@@ -2,31 +2,39 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 
 use super::options::with_options;
-use super::{Form, Scene, Step, StepError, saved};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax, saved};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "exec",
     about: "runs a command in an agent's container, without a shell, and checks its exit code and output",
     args: &[
-        Arg::required("on", Type::Agents, "in which agent's container"),
-        Arg::required("command", Type::Words, "the program and its arguments"),
-        Arg::optional(
+        ArgumentSyntax::required("on", ArgumentType::Agents, "in which agent's container"),
+        ArgumentSyntax::required(
+            "command",
+            ArgumentType::Words,
+            "the program and its arguments",
+        ),
+        ArgumentSyntax::optional(
             "exit_code",
-            Type::Count,
+            ArgumentType::Count,
             "the exit code that it must have; default: 0",
         ),
-        Arg::optional("contains", Type::Text, "text that it must print"),
-        Arg::optional("within", Type::Duration, "tries again for this long"),
+        ArgumentSyntax::optional("contains", ArgumentType::Text, "text that it must print"),
+        ArgumentSyntax::optional(
+            "within",
+            ArgumentType::Duration,
+            "tries again for this long",
+        ),
     ],
     example: r#"exec {
   on       = leader
@@ -35,7 +43,7 @@ pub(super) const FORM: Form = Form {
 }"#,
     build: |statement| {
         let step = Step::Exec {
-            on: Pick::of(statement.args.word("on")),
+            on: AgentSelector::of(statement.args.word("on")),
             command: statement.args.words("command"),
             exit_code: i64::try_from(statement.args.opt_count("exit_code").unwrap_or(0))
                 .unwrap_or(i64::MAX),
@@ -43,12 +51,12 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
-    on: &Pick,
+    scene: &StepContext<'_>,
+    on: &AgentSelector,
     command: &[String],
     exit_code: i64,
     contains: Option<&str>,
@@ -65,15 +73,15 @@ pub(super) async fn run(
     };
     eventually(scene.allowed(within), INTERVAL, "the command", || async {
         match once().await {
-            Err(StepError::Failed { why, .. }) => Look::NotYet(why),
-            outcome => Look::Done(outcome),
+            Err(StepError::Failed { why, .. }) => PollOutcome::NotYet(why),
+            outcome => PollOutcome::Done(outcome),
         }
     })
     .await?
 }
 
 async fn run_once(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     picked: &[AgentName],
     command: &[String],
     exit_code: i64,
@@ -84,13 +92,13 @@ async fn run_once(
         let output = scene.target.exec(agent, command).await?;
         let shown: String = output.text.trim().chars().take(200).collect();
         if output.code != exit_code {
-            return Err(FailureKind::WrongAnswer.error(format!(
+            return Err(StepFailureKind::WrongAnswer.error(format!(
                 "on {called} it exited with code {}: {shown}",
                 output.code
             )));
         }
         if let Some(text) = contains.filter(|text| !output.text.contains(*text)) {
-            return Err(FailureKind::WrongAnswer.error(format!(
+            return Err(StepFailureKind::WrongAnswer.error(format!(
                 "on {called} it did not print `{text}`, but: {shown}"
             )));
         }

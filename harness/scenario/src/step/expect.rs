@@ -3,50 +3,51 @@
 
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 
 use super::reasons::with_reasons;
 use super::{
-    AddedStep, Choice, Form, Label, Scene, Statement, Step, StepError, agreement, fresh, hold,
+    AddedStep, ArgumentDependency, BlockLabelKind, ParsedStepBlock, Step, StepContext, StepError,
+    StepSyntax, agreement, fresh, hold,
 };
-use crate::grammar::{Arg, Type};
-use crate::pick::Pick;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::pick::AgentSelector;
 use crate::probe::{AnyProbe, Condition, Probe};
 
 /// How often to check. Most conditions take a second or more, and each check needs some API calls.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "expect",
     about: "checks the cluster with a probe. Agents with an active fault are not asked, unless all servers have one: \
             then those with a fault in the network between agents are asked",
-    label: Label::Probe,
+    label: BlockLabelKind::Probe,
     args: &[
-        Arg::optional(
+        ArgumentSyntax::optional(
             "within",
-            Type::Duration,
+            ArgumentType::Duration,
             "passes if it becomes true within this time",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "throughout",
-            Type::Duration,
+            ArgumentType::Duration,
             "passes if it is true the whole time",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "never",
-            Type::Duration,
+            ArgumentType::Duration,
             "passes if it is never true during this time; inconclusive if there was no response for most of it",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "measured_as",
-            Type::NewMeasure,
+            ArgumentType::NewMeasure,
             "with `within`: stores how long it took under this name",
         ),
     ],
-    choice: Choice::ExactlyOne(&["within", "throughout", "never"]),
+    choice: ArgumentDependency::ExactlyOne(&["within", "throughout", "never"]),
     steps: false,
     example: r#"expect "leader" {
   within = "15s"
@@ -74,7 +75,7 @@ impl When {
     }
 }
 
-fn build(statement: Statement) -> Step {
+fn build(statement: ParsedStepBlock) -> Step {
     let (that, args) = (statement.probe(), &statement.args);
     let measured_as = args.opt_text("measured_as");
     let (when, time) = match (args.opt_duration("within"), args.opt_duration("never")) {
@@ -127,7 +128,7 @@ impl Step {
 
 /// The probe's agents are chosen once, so that all checks are about the same ones.
 pub(super) async fn run_added(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &AnyProbe,
     when: When,
     time: Duration,
@@ -135,7 +136,7 @@ pub(super) async fn run_added(
 ) -> Result<String, StepError> {
     let mut that = that.clone();
     if let Some(on) = that.agents_mut() {
-        *on = Pick::Named(scene.pick(on).await?);
+        *on = AgentSelector::Named(scene.pick(on).await?);
     }
     let outcome = match when {
         When::Within => {
@@ -154,14 +155,14 @@ pub(super) async fn run_added(
         let waits = std::mem::take(&mut scene.violations().accepted_waits);
         for wait in waits {
             let text = format!("\"expect {}\" has passed, but {wait}", that.get());
-            scene.add_finding(Kind::Warning.with(text));
+            scene.add_finding(RunFindingKind::Warning.with(text));
         }
     }
     outcome
 }
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
     within: Duration,
     measured_as: Option<&str>,

@@ -3,7 +3,7 @@
 use rehearse_nomad::client::Api;
 
 use super::expect::When;
-use super::{AddedStep, Call, Scene, Step};
+use super::{AddedStep, ApiCallStep, Step, StepContext};
 use crate::job::JobName;
 use crate::probe::{AnyProbe, Condition, deployment};
 
@@ -19,7 +19,7 @@ const WORDS_FOR_WAITING: [&str; 8] = [
     "NodesEvaluated",
 ];
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// If a step that has passed says that something of a job does not run, records which groups have no allocation now.
     /// So it excuses nothing that was stopped or scaled to 0 at the time.
     pub(super) async fn record_expected_waits(&self, passed: &Step) {
@@ -110,7 +110,7 @@ impl Scene<'_> {
         }
     }
 
-    fn jobs_of_call(&self, call: &Call) -> Vec<JobName> {
+    fn jobs_of_call(&self, call: &ApiCallStep) -> Vec<JobName> {
         let expected = serde_json::json!([call.contains, call.check]).to_string();
         let segments = call.segments();
         let expects_no_allocation =

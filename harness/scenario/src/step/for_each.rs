@@ -1,16 +1,16 @@
 //! Runs steps for one agent after the other, e.g. for a rolling upgrade.
 
-use super::{Form, Scene, Step, StepError, StepPosition};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepPosition, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "for_each",
     about: "runs its steps for one agent after the other; inside, `each` is the current agent",
-    args: &[Arg::required(
+    args: &[ArgumentSyntax::required(
         "agents",
-        Type::Agents,
+        ArgumentType::Agents,
         "which agents; chosen once, before the first one's turn",
     )],
     steps: true,
@@ -25,15 +25,15 @@ pub(super) const FORM: Form = Form {
   }
 }"#,
     build: |statement| Step::ForEach {
-        agents: Pick::of(statement.args.word("agents")),
+        agents: AgentSelector::of(statement.args.word("agents")),
         steps: statement.steps,
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
-    agents: &Pick,
+    scene: &StepContext<'_>,
+    agents: &AgentSelector,
     steps: &[Step],
     place: &StepPosition,
 ) -> Result<String, StepError> {

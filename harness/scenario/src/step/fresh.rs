@@ -8,32 +8,34 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::expect::When;
 use super::heartbeats::LONGEST;
-use super::{Scene, StepError};
+use super::{StepContext, StepError};
 use crate::lists::joined;
-use crate::probe::evidence::{About, Evidence, IfOld};
+use crate::probe::evidence::{EvidenceSubject, OnStaleEvidence, ProbeEvidence};
 use crate::probe::{Condition, Probe};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// An answer that the condition is true, with those parts of its evidence that are too old.
-pub(super) struct Answer {
+pub(super) struct ResultWithStaleEvidence {
     seen: String,
-    outdated: Vec<Evidence>,
+    outdated: Vec<ProbeEvidence>,
 }
 
-impl Answer {
-    fn has(&self, if_old: IfOld) -> bool {
+impl ResultWithStaleEvidence {
+    fn has(&self, if_old: OnStaleEvidence) -> bool {
         self.outdated.iter().any(|old| old.if_old == if_old)
     }
 
     fn lacks_evidence(&self) -> bool {
-        self.outdated.iter().any(|old| old.if_old != IfOld::Warn)
+        self.outdated
+            .iter()
+            .any(|old| old.if_old != OnStaleEvidence::Warn)
     }
 
     fn with_doubts(&self) -> String {
@@ -43,7 +45,11 @@ impl Answer {
 }
 
 /// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
-pub(crate) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory) -> Look<String> {
+pub(crate) async fn look(
+    scene: &StepContext<'_>,
+    that: &Condition,
+    agents: &AgentDirectory,
+) -> PollOutcome<String> {
     if let Condition::Deployment { job, status } = that {
         return super::submitted::look(scene, agents, job, status).await;
     }
@@ -54,7 +60,10 @@ pub(crate) async fn look(scene: &Scene<'_>, that: &Condition, agents: &Directory
 }
 
 /// Returns a list of these agents that knows when the tasks of each client have ended with it.
-pub(crate) async fn with_ended_tasks(scene: &Scene<'_>, agents: &Directory) -> Directory {
+pub(crate) async fn with_ended_tasks(
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
+) -> AgentDirectory {
     let touched = scene.ledger.ever_touched();
     let clients = scene.agents.clients().map(|client| &client.info.name);
     let ends = clients
@@ -64,38 +73,43 @@ pub(crate) async fn with_ended_tasks(scene: &Scene<'_>, agents: &Directory) -> D
     agents.with_ended_tasks(ends)
 }
 
-fn is_outdated(scene: &Scene<'_>, evidence: &Evidence) -> bool {
+fn is_outdated(scene: &StepContext<'_>, evidence: &ProbeEvidence) -> bool {
     evidence.time.is_none() || evidence.time < scene.last_change_of(&evidence.about)
 }
 
 /// Checks a probe once, with its evidence. It is true only if nothing but heartbeats is missing.
 pub(super) async fn look_with_evidence(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
-    agents: &Directory,
-) -> Look<Answer> {
+    agents: &AgentDirectory,
+) -> PollOutcome<ResultWithStaleEvidence> {
     match answer(scene, that, agents, When::Within).await {
-        Look::Done(answer) if answer.has(IfOld::Wait) => Look::NotYet(answer.with_doubts()),
+        PollOutcome::Done(answer) if answer.has(OnStaleEvidence::Wait) => {
+            PollOutcome::NotYet(answer.with_doubts())
+        }
         other => other,
     }
 }
 
 async fn answer(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
-    agents: &Directory,
+    agents: &AgentDirectory,
     when: When,
-) -> Look<Answer> {
+) -> PollOutcome<ResultWithStaleEvidence> {
     let mut seen = match true_or_not(that.look(scene, agents).await) {
         Ok(seen) => seen,
         Err(not_true) => return not_true,
     };
     let mut evidence = match that.evidence(scene, agents).await {
         Ok(evidence) => evidence,
-        Err(why) => return Look::Silent(format!("{seen}, but {why}")),
+        Err(why) => return PollOutcome::Silent(format!("{seen}, but {why}")),
     };
     // The answer itself must not be older than the evidence that it counts.
-    if evidence.iter().any(|part| part.if_old != IfOld::Warn) {
+    if evidence
+        .iter()
+        .any(|part| part.if_old != OnStaleEvidence::Warn)
+    {
         seen = match true_or_not(that.look(scene, agents).await) {
             Ok(seen) => seen,
             Err(not_true) => return not_true,
@@ -106,38 +120,38 @@ async fn answer(
         // Scripts ask like this for how long the servers keep an agent that is gone.
         let faulty = scene.ledger.touched();
         for old in &mut evidence {
-            if matches!(&old.about, About::Agent(name) | About::Node(name) if faulty.contains(name))
+            if matches!(&old.about, EvidenceSubject::Agent(name) | EvidenceSubject::Node(name) if faulty.contains(name))
             {
-                old.if_old = IfOld::Warn;
+                old.if_old = OnStaleEvidence::Warn;
             }
         }
     }
-    let answer = Answer {
+    let answer = ResultWithStaleEvidence {
         seen,
         outdated: evidence,
     };
-    if answer.has(IfOld::Fail) {
-        return Look::Never(answer.with_doubts());
+    if answer.has(OnStaleEvidence::Fail) {
+        return PollOutcome::Never(answer.with_doubts());
     }
-    Look::Done(answer)
+    PollOutcome::Done(answer)
 }
 
-fn true_or_not<T>(look: Look<String>) -> Result<String, Look<T>> {
+fn true_or_not<T>(look: PollOutcome<String>) -> Result<String, PollOutcome<T>> {
     match look {
-        Look::Done(seen) => Ok(seen),
-        Look::NotYet(seen) => Err(Look::NotYet(seen)),
-        Look::Silent(why) => Err(Look::Silent(why)),
-        Look::Never(seen) => Err(Look::Never(seen)),
+        PollOutcome::Done(seen) => Ok(seen),
+        PollOutcome::NotYet(seen) => Err(PollOutcome::NotYet(seen)),
+        PollOutcome::Silent(why) => Err(PollOutcome::Silent(why)),
+        PollOutcome::Never(seen) => Err(PollOutcome::Never(seen)),
     }
 }
 
 /// Completes a step `within`, and returns what it has seen. Until `deadline`, the condition may also become false and
 /// true again.
 pub(super) async fn confirm(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
-    agents: &Directory,
-    mut answer: Answer,
+    agents: &AgentDirectory,
+    mut answer: ResultWithStaleEvidence,
     deadline: Instant,
 ) -> Result<String, StepError> {
     if answer.lacks_evidence() {
@@ -149,9 +163,9 @@ pub(super) async fn confirm(
 
 /// Completes a step `throughout`, in which the condition was true all the time.
 pub(super) async fn confirm_throughout(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
-    agents: &Directory,
+    agents: &AgentDirectory,
     seen: String,
 ) -> Result<String, StepError> {
     let evidence = that.evidence(scene, agents).await;
@@ -160,24 +174,30 @@ pub(super) async fn confirm_throughout(
     }
     let (what, limit) = (that.to_string(), (When::Throughout, Instant::now()));
     let answer = wait_for_evidence(scene, that, agents, limit, &what).await?;
-    Ok(warn_of_old_state(scene, that, Answer { seen, ..answer }))
+    Ok(warn_of_old_state(
+        scene,
+        that,
+        ResultWithStaleEvidence { seen, ..answer },
+    ))
 }
 
 /// Waits for as long as a heartbeat can take, or until `deadline` if that is later.
 async fn wait_for_evidence(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
-    agents: &Directory,
+    agents: &AgentDirectory,
     (when, deadline): (When, Instant),
     what: &str,
-) -> Result<Answer, StepError> {
+) -> Result<ResultWithStaleEvidence, StepError> {
     let longest = scene.allowed(scene.scale_of_limits().allowed(LONGEST));
     let within = longest.max(deadline.saturating_duration_since(Instant::now()));
     let within = Duration::from_secs(within.as_secs());
     let answer = scene.wait(within, INTERVAL, what, || async {
         match Box::pin(answer(scene, that, agents, when)).await {
-            Look::Done(answer) if answer.lacks_evidence() => Look::NotYet(answer.with_doubts()),
-            Look::NotYet(seen) if Instant::now() > deadline => Look::Never(seen),
+            PollOutcome::Done(answer) if answer.lacks_evidence() => {
+                PollOutcome::NotYet(answer.with_doubts())
+            }
+            PollOutcome::NotYet(seen) if Instant::now() > deadline => PollOutcome::Never(seen),
             other => other,
         }
     });
@@ -185,11 +205,17 @@ async fn wait_for_evidence(
 }
 
 /// Returns what a step that has passed has seen.
-fn warn_of_old_state(scene: &Scene<'_>, that: &dyn Probe, answer: Answer) -> String {
+fn warn_of_old_state(
+    scene: &StepContext<'_>,
+    that: &dyn Probe,
+    answer: ResultWithStaleEvidence,
+) -> String {
     if answer.outdated.is_empty() {
         return answer.seen;
     }
     let doubts = joined(answer.outdated.iter().map(|old| &old.doubt));
-    scene.add_finding(Kind::Warning.with(format!("\"expect {that}\" has passed, but {doubts}")));
+    scene.add_finding(
+        RunFindingKind::Warning.with(format!("\"expect {that}\" has passed, but {doubts}")),
+    );
     answer.with_doubts()
 }

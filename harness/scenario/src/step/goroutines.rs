@@ -9,8 +9,8 @@ use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::ControlError;
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 use crate::files::write_whole;
 
 /// How long before the kill they are read. The target kills the agent, and does not wait for us.
@@ -18,7 +18,7 @@ const BEFORE_KILL: Duration = Duration::from_secs(10);
 
 /// Waits for `stop`, which kills the agent after `limit`. If it does, the error says where the goroutines are.
 pub(super) async fn save_if_killed(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     limit: Duration,
     stop: impl Future<Output = Result<(), ControlError>>,
@@ -61,7 +61,7 @@ async fn stop_and_save(
     };
     let saved =
         goroutines.and_then(|text| write_whole(file, &text).map_err(|error| with_causes(&error)));
-    Err(FailureKind::TooLate.error(match saved {
+    Err(StepFailureKind::TooLate.error(match saved {
         Ok(()) => format!("{error}; its goroutines are in `{}`", file.display()),
         Err(why) => format!("{error}; its goroutines could not be saved: {why}"),
     }))

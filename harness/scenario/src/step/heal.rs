@@ -4,29 +4,29 @@ use futures::FutureExt as _;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::ControlError;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
-use super::{ActiveFault, Form, Label, Scene, Step, StepError};
+use super::{ActiveFault, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::fault::{AnyFault, Fault, failure};
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::pick;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "heal",
     about: "undoes all active faults of this kind, the newest first",
-    label: Label::Fault,
-    args: &[Arg::optional(
+    label: BlockLabelKind::Fault,
+    args: &[ArgumentSyntax::optional(
         "of",
-        Type::Role,
+        ArgumentType::Role,
         "only for agents of this role",
     )],
     example: r#"heal "kill" {}"#,
     build: |statement| Step::heal(statement.fault(), pick::role(&statement.args, "of")),
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     fault: AnyFault,
     of: Option<Role>,
 ) -> Result<String, StepError> {
@@ -56,7 +56,7 @@ pub(super) async fn run(
 }
 
 /// Heals all active faults, the newest first. Returns the errors.
-pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
+pub async fn heal_all(scene: &StepContext<'_>) -> Vec<String> {
     let mut errors = Vec::new();
     for injection in scene.ledger.active().into_iter().rev() {
         match heal(scene, &injection).await {
@@ -70,7 +70,10 @@ pub async fn heal_all(scene: &Scene<'_>) -> Vec<String> {
 }
 
 /// Heals a fault. Returns the evidence that it was active until then.
-async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<String>, ControlError> {
+async fn heal(
+    scene: &StepContext<'_>,
+    injection: &ActiveFault,
+) -> Result<Option<String>, ControlError> {
     let ActiveFault { fault, agent } = injection;
     let recorder = &scene.recorder;
     super::evidence::check_agent(scene, agent).await;
@@ -79,7 +82,7 @@ async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<Strin
     if fault.can_end_contact() {
         scene.ledger.disturb(agent);
     }
-    recorder.record(Kind::Healing, Some(agent), fault.name());
+    recorder.record(TimelineEventKind::Healing, Some(agent), fault.name());
     if let Some(guard) = scene.guard()
         && !fault.can_end_contact()
         && guard
@@ -96,10 +99,10 @@ async fn heal(scene: &Scene<'_>, injection: &ActiveFault) -> Result<Option<Strin
     Ok(trace)
 }
 
-fn finish(scene: &Scene<'_>, healed: &ActiveFault) {
+fn finish(scene: &StepContext<'_>, healed: &ActiveFault) {
     scene.mark_healed(healed);
     let ActiveFault { fault, agent } = healed;
     scene
         .recorder
-        .record(Kind::Healed, Some(agent), fault.name());
+        .record(TimelineEventKind::Healed, Some(agent), fault.name());
 }

@@ -4,10 +4,10 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use rehearse_nomad::directory::Entry;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentWithApi;
+use rehearse_nomad::poll::{self, PollOutcome};
 
-use super::{Form, Scene, Step, StepError};
+use super::{Step, StepContext, StepError, StepSyntax};
 
 /// A client sends a heartbeat every 10 to 20 s, and repeats a failed one after 1 to 30 s.
 pub(super) const LONGEST: Duration = Duration::from_secs(50);
@@ -15,17 +15,17 @@ pub(super) const LONGEST: Duration = Duration::from_secs(50);
 const WITHIN: Duration = Duration::from_secs(120);
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "wait_for_heartbeats",
     about: "waits until every client without an active fault has sent a heartbeat, which takes up to 20 s, and \
             longer after an election. A new leader gives every node 5 minutes until its first heartbeat \
             (`failover_heartbeat_ttl`), and until then does not notice that a node is gone",
     example: "wait_for_heartbeats {}",
     build: |_| Step::WaitForHeartbeats,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
     let start = Instant::now();
     let time_scale = scene.target.engine().time_scale;
     let clients = scene.untouched();
@@ -37,14 +37,14 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
         for (name, age) in ages {
             match age {
                 Ok(Some(age)) if age < start.elapsed() => {}
-                Ok(_) => return Look::NotYet(format!("`{name}` has not sent one yet")),
+                Ok(_) => return PollOutcome::NotYet(format!("`{name}` has not sent one yet")),
                 Err(why) if start.elapsed() < scene.allowed(time_scale.exact(LONGEST)) => {
-                    return Look::NotYet(format!("`{name}` cannot be asked: {why}"));
+                    return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
                 }
                 Err(_) => silent.push(format!("`{name}`")),
             }
         }
-        Look::Done(silent)
+        PollOutcome::Done(silent)
     })
     .await?;
     Ok(if silent.is_empty() {
@@ -59,7 +59,9 @@ pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
 
 /// Returns a client's name and how long ago its last successful heartbeat was, by its own clock; `None` if it has not
 /// registered since its start.
-pub(crate) async fn last_heartbeat(client: &Entry) -> (&str, Result<Option<Duration>, String>) {
+pub(crate) async fn last_heartbeat(
+    client: &AgentWithApi,
+) -> (&str, Result<Option<Duration>, String>) {
     let age = async {
         let own = client.api.agent_self().await;
         let own = own.map_err(|error| error.to_string())?;

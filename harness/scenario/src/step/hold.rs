@@ -3,22 +3,26 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::poll::{self, Look, PollError};
+use rehearse_nomad::poll::{self, PollError, PollOutcome};
 
 use super::reasons::with_reasons;
-use super::{Form, Scene, Step, StepError, fresh};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax, fresh};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::mutex::lock;
 use crate::probe::Probe;
 
 /// How often to check the condition.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "hold",
     about: "waits",
-    args: &[Arg::required("lasting", Type::Duration, "how long")],
+    args: &[ArgumentSyntax::required(
+        "lasting",
+        ArgumentType::Duration,
+        "how long",
+    )],
     example: r#"hold {
   lasting = "3s"
 }"#,
@@ -26,7 +30,7 @@ pub(super) const FORM: Form = Form {
         that: None,
         lasting: statement.args.duration("lasting"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn wait(lasting: Duration) -> Result<String, StepError> {
@@ -35,7 +39,7 @@ pub(super) async fn wait(lasting: Duration) -> Result<String, StepError> {
 }
 
 pub(super) async fn throughout(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
@@ -44,8 +48,10 @@ pub(super) async fn throughout(
     let interval = INTERVAL.max(that.interval_min());
     let looked = poll::throughout(lasting, interval, &what, || async {
         match that.look(scene, &agents).await {
-            Look::Done(_) => Ok(()),
-            Look::NotYet(seen) | Look::Silent(seen) | Look::Never(seen) => Err(seen),
+            PollOutcome::Done(_) => Ok(()),
+            PollOutcome::NotYet(seen) | PollOutcome::Silent(seen) | PollOutcome::Never(seen) => {
+                Err(seen)
+            }
         }
     });
     let looks = match looked.await {
@@ -59,7 +65,7 @@ pub(super) async fn throughout(
 /// Checks repeatedly that a condition is not true. It fails as soon as the condition is true once. Checks
 /// without an answer prove nothing.
 pub(super) async fn never(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
@@ -72,14 +78,15 @@ pub(super) async fn never(
     let looked = poll::throughout(lasting, interval, &what, || async {
         let began = Instant::now();
         let why = match that.look(scene, &agents).await {
-            Look::Done(seen) => return Err(seen),
-            Look::NotYet(_) => return Ok(()),
+            PollOutcome::Done(seen) => return Err(seen),
+            PollOutcome::NotYet(_) => return Ok(()),
             // This is also the result if the servers refuse to answer.
-            Look::Never(_) => match agents.ask(|api| async move { api.nodes().await }).await {
+            PollOutcome::Never(_) => match agents.ask(|api| async move { api.nodes().await }).await
+            {
                 Ok(_) => return Ok(()),
                 Err(error) => error.to_string(),
             },
-            Look::Silent(why) => why,
+            PollOutcome::Silent(why) => why,
         };
         lock(&silent).push((began.elapsed() + interval, why));
         Ok(())
@@ -89,7 +96,7 @@ pub(super) async fn never(
         match error {
             PollError::TimedOut { .. } => StepError::Inconclusive { why },
             // A slow machine cannot be the reason that the condition became true.
-            _ => FailureKind::BrokenPromise.error(why),
+            _ => StepFailureKind::BrokenPromise.error(why),
         }
     })?;
     let silent = lock(&silent);

@@ -2,31 +2,31 @@
 
 use futures::future::join_all;
 use rehearse_nomad::companion::Product;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{self, Capability};
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::evidence::{self, Unchecked};
 use super::options::{self, with_options};
-use super::{Form, Label, Scene, Step, StepError};
+use super::{BlockLabelKind, Step, StepContext, StepError, StepSyntax};
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::leader;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "inject",
     about: "breaks the chosen agents, all at once; faults that are still active at the end of the \
             run are undone; an agent can have one network fault at a time; a network fault or a limit \
             outlasts every start of its agent",
-    label: Label::Fault,
+    label: BlockLabelKind::Fault,
     args: &[
-        Arg::required("on", Type::Agents, "which agents"),
-        Arg::optional(
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
+        ArgumentSyntax::optional(
             "within",
-            Type::Duration,
+            ArgumentType::Duration,
             "for `stop` and `restart`: how long an agent may take to end after SIGTERM. Then it is killed, and the \
              step fails. Default: 90 s",
         ),
@@ -36,16 +36,19 @@ pub(super) const FORM: Form = Form {
   on = leader
 }"#,
     build: |statement| {
-        let (fault, on) = (statement.fault(), Pick::of(statement.args.word("on")));
+        let (fault, on) = (
+            statement.fault(),
+            AgentSelector::of(statement.args.word("on")),
+        );
         with_options(Step::inject(fault, on), &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     fault: AnyFault,
-    on: &Pick,
+    on: &AgentSelector,
 ) -> Result<String, StepError> {
     let picked = scene.pick_for_fault(on).await?;
     inject_into(scene, fault, &picked).await
@@ -53,9 +56,9 @@ pub(super) async fn run(
 
 /// Injects a fault that stays, and checks its effect at once. Returns the agents.
 pub(crate) async fn inject_and_check(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     fault: AnyFault,
-    on: &Pick,
+    on: &AgentSelector,
 ) -> Result<Vec<AgentName>, StepError> {
     let picked = scene.pick_for_fault(on).await?;
     if let Some(active) = scene
@@ -83,7 +86,7 @@ pub(crate) async fn inject_and_check(
 
 /// Injects a fault into these agents.
 pub(super) async fn inject_into(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     fault: AnyFault,
     picked: &[AgentName],
 ) -> Result<String, StepError> {
@@ -133,7 +136,7 @@ pub(super) async fn inject_into(
         if fault.can_end_contact() && fault != Fault::Restart {
             scene.ledger.disturb(agent);
         }
-        recorder.record(Kind::Injected, Some(agent), fault.name());
+        recorder.record(TimelineEventKind::Injected, Some(agent), fault.name());
         match unchecked {
             Some(unchecked) => unchecked.injected(scene).await,
             None => Ok(()),
@@ -147,7 +150,7 @@ pub(super) async fn inject_into(
 }
 
 /// Returns whether this fault separates a running leader from most servers.
-async fn cuts_off_leader(scene: &Scene<'_>, fault: AnyFault, picked: &[AgentName]) -> bool {
+async fn cuts_off_leader(scene: &StepContext<'_>, fault: AnyFault, picked: &[AgentName]) -> bool {
     if !fault.is_of_network() && !fault.is_one_of(&[Fault::Pause, Fault::Starve]) {
         return false;
     }
@@ -160,7 +163,7 @@ async fn cuts_off_leader(scene: &Scene<'_>, fault: AnyFault, picked: &[AgentName
         return true;
     }
     match leader::look(&working).await {
-        Look::Done(leader) => picked.contains(&leader),
+        PollOutcome::Done(leader) => picked.contains(&leader),
         // Any of them may be the leader.
         _ => true,
     }

@@ -5,20 +5,20 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::guard::Guard;
-use crate::job::{Application, OwnJob};
+use crate::guard::LiveRunGuard;
+use crate::job::{ScenarioJob, ScenarioJobs};
 
 /// The part of a `RunRequest` that steps read. The fields are documented there.
 #[derive(Default)]
 pub(crate) struct StepInputs {
     /// Where steps save files.
     pub(crate) folder_path: Option<PathBuf>,
-    pub(crate) application: Option<Application>,
+    pub(crate) application: Option<ScenarioJobs>,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,
-    pub(crate) guard: Option<Arc<Guard>>,
-    pub(crate) agent_files: Vec<AgentFiles>,
+    pub(crate) guard: Option<Arc<LiveRunGuard>>,
+    pub(crate) agent_files: Vec<UserAgentConfig>,
     pub(crate) unsupported: Vec<String>,
     pub(crate) is_patient: bool,
     pub(crate) effect_within: Option<Duration>,
@@ -27,7 +27,7 @@ pub(crate) struct StepInputs {
 
 impl StepInputs {
     /// Returns the user's jobs, if the scenario runs them.
-    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &OwnJob> {
+    pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &ScenarioJob> {
         self.application.iter().flat_map(|all| &all.jobs)
     }
 
@@ -40,7 +40,7 @@ impl StepInputs {
 
 /// The configuration of one of the user's agents.
 #[derive(Clone)]
-pub struct AgentFiles {
+pub struct UserAgentConfig {
     /// Its name in messages.
     pub name: String,
     /// Paths and texts, in the order in which the agent reads them.

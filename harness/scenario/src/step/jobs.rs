@@ -4,13 +4,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::journal::JournalError;
 use serde_json::Value;
 
 use super::submitted::replaces_deployment;
-use super::{AddedStep, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
+use super::{AddedStep, Step, StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 use crate::job::JobName;
 use crate::job::adapt::json::{list, services, text};
 use crate::probe::{AnyProbe, Condition};
@@ -18,7 +18,7 @@ use crate::workload::Workload;
 
 /// A job that must be removed at the end of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Left {
+pub struct JobToRemove {
     /// Its ID.
     pub id: String,
     /// Its region, unless it is the cluster's first.
@@ -27,12 +27,12 @@ pub struct Left {
     pub before: Option<Value>,
 }
 
-/// A [`Left`] with its namespace.
+/// A [`JobToRemove`] with its namespace.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct RunJob {
     /// `None` for that of the whole run: `default`, or the one that a live cluster was opened with.
     pub namespace: Option<String>,
-    pub left: Left,
+    pub left: JobToRemove,
 }
 
 /// What the steps have made of a job that the servers have accepted.
@@ -43,12 +43,12 @@ pub(crate) struct Registered {
     services: BTreeSet<String>,
     /// Whether `sample_job` has built it.
     pub is_sample: bool,
-    pub lifetime: Lifetime,
+    pub lifetime: JobLifetime,
 }
 
 /// What it means if the servers no longer have a job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Lifetime {
+pub(crate) enum JobLifetime {
     /// Only a fault can have removed it.
     Lasting,
     /// Nobody can tell how it has ended: garbage collection removes a batch job, and a user's command any job.
@@ -57,10 +57,10 @@ pub(crate) enum Lifetime {
     Stopped,
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Returns the jobs that the run registered.
     #[must_use]
-    pub fn jobs(&self) -> Vec<Left> {
+    pub fn jobs(&self) -> Vec<JobToRemove> {
         self.run_jobs().into_iter().map(|job| job.left).collect()
     }
 
@@ -93,7 +93,7 @@ impl Scene<'_> {
     }
 
     /// Returns these agents with lists of all namespaces. A run on a live cluster stays in its own.
-    pub(crate) fn in_all_namespaces(&self, agents: &Directory) -> Directory {
+    pub(crate) fn in_all_namespaces(&self, agents: &AgentDirectory) -> AgentDirectory {
         agents.in_namespace(if self.target.is_live() {
             &self.home
         } else {
@@ -115,7 +115,7 @@ impl Scene<'_> {
         let namespace = self.agents.namespace();
         let job = RunJob {
             namespace: (namespace != self.home).then(|| namespace.to_owned()),
-            left: Left {
+            left: JobToRemove {
                 id: id.to_owned(),
                 region: self.region_of_agents(),
                 before,
@@ -161,11 +161,11 @@ impl Scene<'_> {
         let is_batch = text(job, "Type").ends_with("batch");
         let is_parent = job["Periodic"].is_object() || job["ParameterizedJob"].is_object();
         let lifetime = if job["Stop"] == true {
-            Lifetime::Stopped
+            JobLifetime::Stopped
         } else if is_batch && !is_parent {
-            Lifetime::Unknown
+            JobLifetime::Unknown
         } else {
-            Lifetime::Lasting
+            JobLifetime::Lasting
         };
         let registered = &mut self.lock().registered;
         registered.retain(|job| job.name != name || job.region != region);
@@ -184,18 +184,18 @@ impl Scene<'_> {
     pub(super) fn note_effect_on_jobs(&self, step: &Step) {
         let sample = step.sample_job().map(|sample| self.job_name(&sample.job));
         let effect_on = |job: &JobName| match step {
-            Step::StopJob { job: id, .. } if self.job_name(id) == *job => Lifetime::Stopped,
+            Step::StopJob { job: id, .. } if self.job_name(id) == *job => JobLifetime::Stopped,
             // An older version may be a stopped one.
-            Step::Revert { job: id, .. } if self.job_name(id) == *job => Lifetime::Unknown,
+            Step::Revert { job: id, .. } if self.job_name(id) == *job => JobLifetime::Unknown,
             Step::Call(call) | Step::CallAndSave { call, .. } if replaces_deployment(call, job) => {
                 if call.method == "DELETE" {
-                    Lifetime::Stopped
+                    JobLifetime::Stopped
                 } else {
-                    Lifetime::Unknown
+                    JobLifetime::Unknown
                 }
             }
-            Step::Restore | Step::Exec { .. } | Step::Check { .. } => Lifetime::Unknown,
-            _ => Lifetime::Lasting,
+            Step::Restore | Step::Exec { .. } | Step::Check { .. } => JobLifetime::Unknown,
+            _ => JobLifetime::Lasting,
         };
         for job in &mut self.lock().registered {
             job.lifetime = job.lifetime.max(effect_on(&job.name));
@@ -304,10 +304,10 @@ fn resolve(written: &str, known: &BTreeSet<JobName>, home: &str) -> Result<JobNa
 
     match (JobName::find(written, known), written.rsplit_once('@')) {
         (Ok(Some(name)), _) => Ok(name),
-        (Err(ambiguous), _) => Err(FailureKind::NotFound.error(ambiguous.to_string())),
+        (Err(ambiguous), _) => Err(StepFailureKind::NotFound.error(ambiguous.to_string())),
         (Ok(None), Some((id, namespace))) if known.iter().any(|name| name.id == id) => {
             let why = format!("no step has submitted `{id}` to the namespace `{namespace}`");
-            Err(FailureKind::NotFound.error(why))
+            Err(StepFailureKind::NotFound.error(why))
         }
         (Ok(None), _) => Ok(at_home),
     }

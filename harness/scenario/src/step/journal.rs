@@ -5,13 +5,13 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Mutex;
 
-use rehearse_nomad::journal::{self, JournalError, Numbered};
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::journal::{self, JournalError, NumberedJournalEntry};
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{ActiveFault, Left, RunJob};
+use super::{ActiveFault, JobToRemove, RunJob};
 use crate::fault::{AnyFault, Fault};
 use crate::mutex::lock;
 
@@ -20,7 +20,7 @@ pub use crate::compat::in_step_journal::*;
 /// A change that a run made.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "did")]
-pub enum Change {
+pub enum JournalChange {
     /// The run started.
     Begin {
         /// The process.
@@ -48,7 +48,7 @@ pub enum Change {
     },
 }
 
-/// Like [`Change`], for any fault.
+/// Like [`JournalChange`], for any fault.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "did")]
@@ -64,7 +64,7 @@ pub enum RunChange {
     },
     /// It began, or registered a job.
     #[serde(untagged)]
-    Other(Change),
+    Other(JournalChange),
 }
 
 /// A line of the journal.
@@ -77,13 +77,13 @@ pub struct RunEntry {
     pub change: RunChange,
 }
 
-impl Numbered for RunEntry {
+impl NumberedJournalEntry for RunEntry {
     fn number(&self) -> u64 {
         self.number
     }
 }
 
-impl fmt::Display for Change {
+impl fmt::Display for JournalChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Begin { scenario, .. } => write!(f, "the run of `{scenario}`"),
@@ -112,7 +112,7 @@ impl RunChange {
     }
 
     fn submit(job: &RunJob) -> Self {
-        let Left { id, region, before } = job.left.clone();
+        let JobToRemove { id, region, before } = job.left.clone();
         match job.namespace.clone() {
             Some(namespace) => Self::SubmitTo {
                 namespace,
@@ -120,7 +120,7 @@ impl RunChange {
                 region,
                 before,
             },
-            None => Self::Other(Change::Submit { id, region, before }),
+            None => Self::Other(JournalChange::Submit { id, region, before }),
         }
     }
 
@@ -132,9 +132,9 @@ impl RunChange {
                 id,
                 region,
                 before,
-            } => (Some(namespace), Left { id, region, before }),
-            Self::Other(Change::Submit { id, region, before }) => {
-                (None, Left { id, region, before })
+            } => (Some(namespace), JobToRemove { id, region, before }),
+            Self::Other(JournalChange::Submit { id, region, before }) => {
+                (None, JobToRemove { id, region, before })
             }
             _ => return None,
         };
@@ -144,15 +144,15 @@ impl RunChange {
 
 /// The journal of a run that is in progress, or that is being undone.
 #[derive(Debug)]
-pub struct Journal(Mutex<journal::Journal<RunEntry>>);
+pub struct RunJournal(Mutex<journal::JournalFile<RunEntry>>);
 
-impl Journal {
+impl RunJournal {
     /// Opens the journal. It may still contain entries of earlier runs.
     ///
     /// # Errors
     /// [`JournalError`]; it is `Busy` while a run is in progress.
     pub fn open(path: &Path) -> Result<Self, JournalError> {
-        journal::Journal::open(path).map(Mutex::new).map(Self)
+        journal::JournalFile::open(path).map(Mutex::new).map(Self)
     }
 
     /// Records that this process starts to run a scenario.
@@ -160,9 +160,9 @@ impl Journal {
     /// # Errors
     /// [`JournalError`]. The run must not change anything then.
     pub fn begin(&self, scenario: &str) -> Result<(), JournalError> {
-        let owner = Owner::this().to_string();
+        let owner = OwnerProcess::this().to_string();
         let scenario = scenario.to_owned();
-        self.record(RunChange::Other(Change::Begin { owner, scenario }))
+        self.record(RunChange::Other(JournalChange::Begin { owner, scenario }))
     }
 
     /// Returns the changes that are not undone yet, the newest first.
@@ -194,8 +194,10 @@ impl Journal {
     /// purpose do not.
     pub(crate) fn end(&self, keeps_jobs: bool) {
         let is_over = |change: &RunChange| match change {
-            RunChange::Other(Change::Begin { .. }) => true,
-            RunChange::Other(Change::Submit { .. }) | RunChange::SubmitTo { .. } => keeps_jobs,
+            RunChange::Other(JournalChange::Begin { .. }) => true,
+            RunChange::Other(JournalChange::Submit { .. }) | RunChange::SubmitTo { .. } => {
+                keeps_jobs
+            }
             _ => false,
         };
         while self.mark_undone(is_over) {}
@@ -229,7 +231,7 @@ pub fn left_by_dead_runs(path: &Path) -> Result<Vec<RunEntry>, JournalError> {
     let left: Vec<RunEntry> = journal::look(path)?;
     // Only one run at a time can open the journal, so the newest entry shows which process has it open.
     let owner = left.iter().find_map(|entry| match &entry.change {
-        RunChange::Other(Change::Begin { owner, .. }) => owner.parse::<Owner>().ok(),
+        RunChange::Other(JournalChange::Begin { owner, .. }) => owner.parse::<OwnerProcess>().ok(),
         _ => None,
     });
     match owner.and_then(|owner| owner.lives()) {

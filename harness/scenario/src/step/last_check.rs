@@ -5,20 +5,20 @@ use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::directory::{Directory, Entry};
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::Role;
 
 use super::agreement::{self, Comparison, INTERVAL, RaftState};
-use super::{Scene, StepError};
+use super::{StepContext, StepError};
 
 /// How long agents may need after a start. This includes an election.
 const WITHIN: Duration = Duration::from_secs(60);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// Finds the agents whose API this machine does not reach, e.g. because of a firewall. It comes before the first step.
-pub(crate) async fn prepare(scene: &Scene<'_>) {
+pub(crate) async fn prepare(scene: &StepContext<'_>) {
     let agents = scene.everywhere();
     let silent = agents.all().iter().map(|agent| async move {
         let is_silent = match answers(&api(scene, agent)).await {
@@ -34,7 +34,7 @@ pub(crate) async fn prepare(scene: &Scene<'_>) {
 }
 
 /// Checks a run whose steps have all passed.
-pub(crate) async fn run(scene: &Scene<'_>) -> Result<(), StepError> {
+pub(crate) async fn run(scene: &StepContext<'_>) -> Result<(), StepError> {
     let agents = working(scene);
     let check = async {
         try_join_all(agents.all().iter().map(|agent| wait_for(scene, agent))).await?;
@@ -47,7 +47,7 @@ pub(crate) async fn run(scene: &Scene<'_>) -> Result<(), StepError> {
 }
 
 /// Returns how the servers disagree, which may be why a step has waited in vain.
-pub(crate) async fn disagreement(scene: &Scene<'_>) -> Option<String> {
+pub(crate) async fn disagreement(scene: &StepContext<'_>) -> Option<String> {
     for region in working(scene).by_region() {
         let compared = async { Ok(agreement::compare_now(scene, &region).await) };
         if let Err(difference) = scene.unless_cut(compared).await.ok()? {
@@ -58,12 +58,12 @@ pub(crate) async fn disagreement(scene: &Scene<'_>) -> Option<String> {
 }
 
 /// Returns the agents that have no active fault, and can be asked.
-fn working(scene: &Scene<'_>) -> Directory {
+fn working(scene: &StepContext<'_>) -> AgentDirectory {
     let left_out = &scene.ledger.touched() | &scene.lock().out_of_reach;
     scene.everywhere().without(&left_out)
 }
 
-fn api(scene: &Scene<'_>, agent: &Entry) -> Api {
+fn api(scene: &StepContext<'_>, agent: &AgentWithApi) -> Api {
     agent.api.stale().timeout(scene.allowed(ANSWER_WITHIN))
 }
 
@@ -81,39 +81,42 @@ async fn answers(api: &Api) -> Result<(), ApiError> {
 }
 
 /// Waits until an agent answers, and has applied what it knows to be committed.
-async fn wait_for(scene: &Scene<'_>, agent: &Entry) -> Result<(), StepError> {
+async fn wait_for(scene: &StepContext<'_>, agent: &AgentWithApi) -> Result<(), StepError> {
     let api = api(scene, agent);
     let what = format!("`{}` works after the last step", agent.info.name);
     let look = || async {
         if let Err(error) = answers(&api).await {
-            return Look::Silent(error.to_string());
+            return PollOutcome::Silent(error.to_string());
         }
         if agent.info.role != Role::Server {
-            return Look::Done(());
+            return PollOutcome::Done(());
         }
         match RaftState::read(&api).await {
-            Ok(raft) if !raft.has_applied(raft.committed) => Look::NotYet(format!(
+            Ok(raft) if !raft.has_applied(raft.committed) => PollOutcome::NotYet(format!(
                 "it has applied its log up to index {} of {}",
                 raft.applied, raft.committed
             )),
             // A server that has just started does not know the token. The comparison waits for that.
-            Err(error) if !is_answer(&error) => Look::Silent(error.to_string()),
-            _ => Look::Done(()),
+            Err(error) if !is_answer(&error) => PollOutcome::Silent(error.to_string()),
+            _ => PollOutcome::Done(()),
         }
     };
     Ok(scene.wait(limit(scene), INTERVAL, &what, look).await?)
 }
 
-fn limit(scene: &Scene<'_>) -> Duration {
+fn limit(scene: &StepContext<'_>) -> Duration {
     scene.allowed(scene.inputs.last_check_within.unwrap_or(WITHIN))
 }
 
-async fn compare_servers(scene: &Scene<'_>, region: &Directory) -> Result<(), StepError> {
+async fn compare_servers(
+    scene: &StepContext<'_>,
+    region: &AgentDirectory,
+) -> Result<(), StepError> {
     let Some(comparison) = Comparison::of(scene, region) else {
         return Ok(());
     };
     let not_tested = |why: &str| {
-        scene.add_finding(Kind::Warning.with(format!(
+        scene.add_finding(RunFindingKind::Warning.with(format!(
             "it was not tested whether the servers that have started again apply their log: {why}"
         )));
         Ok(())

@@ -4,20 +4,20 @@ use std::fmt;
 
 use rehearse_nomad::measure::Measure;
 
-use super::{Choice, Form, Label, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{ArgumentDependency, BlockLabelKind, Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::joined;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "measure",
     about: "checks a measured number against limits; if it was measured several times, every value must pass",
-    label: Label::Measure,
+    label: BlockLabelKind::Measure,
     args: &[
-        Arg::optional("at_most", Type::Limit, "the highest value allowed"),
-        Arg::optional("at_least", Type::Limit, "the lowest value allowed"),
+        ArgumentSyntax::optional("at_most", ArgumentType::Limit, "the highest value allowed"),
+        ArgumentSyntax::optional("at_least", ArgumentType::Limit, "the lowest value allowed"),
     ],
-    choice: Choice::AtLeastOne(&["at_most", "at_least"]),
+    choice: ArgumentDependency::AtLeastOne(&["at_most", "at_least"]),
     steps: false,
     example: r#"measure "leaderless_ms" {
   at_most = "15s"
@@ -47,7 +47,7 @@ pub(super) fn write_description(
 }
 
 pub(super) fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     name: &str,
     at_most: Option<f64>,
     at_least: Option<f64>,
@@ -74,9 +74,9 @@ pub(super) fn run(
     allowed.extend(at_most.map(|limit| format!("at most {limit}")));
     let mut outside = limited.iter().filter(|measure| !measure.is_within());
     let kind = if outside.all(is_like_on_slow_machine) {
-        FailureKind::TooLate
+        StepFailureKind::TooLate
     } else {
-        FailureKind::BrokenPromise
+        StepFailureKind::BrokenPromise
     };
     Err(kind.error(format!("{seen}, expected {}", allowed.join(" and "))))
 }

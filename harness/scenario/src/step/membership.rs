@@ -5,32 +5,36 @@ use std::collections::BTreeMap;
 use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
-use super::{ActiveFault, AddedStep, Form, Scene, Step, StepError, configure, inject};
+use super::{ActiveFault, AddedStep, Step, StepContext, StepError, StepSyntax, configure, inject};
 use crate::fault::Fault;
-use crate::grammar::{Arg, Args, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
-pub(super) const ADD_CLIENT: Form = Form {
+pub(super) const ADD_CLIENT: StepSyntax = StepSyntax {
     name: "add_client",
     about: "starts one more client; its arguments need real Nomad. This cannot be undone: the next scenario gets a new cluster",
     args: &[
-        Arg::optional(
+        ArgumentSyntax::optional(
             "version",
-            Type::Choice(&["first", "next"]),
+            ArgumentType::Choice(&["first", "next"]),
             "the cluster's own, or that of `--upgrade-to`; default: `\"first\"`",
         ),
-        Arg::optional("set", Type::Texts, "its own settings, as for `configure`"),
+        ArgumentSyntax::optional(
+            "set",
+            ArgumentType::Texts,
+            "its own settings, as for `configure`",
+        ),
     ],
     example: "add_client {}",
     build: |statement| match NewAgent::of(Role::Client, &statement.args) {
         new if new.is_next || !new.set.is_empty() => Step::carrying(AddedStep::AddAgent(new)),
         _ => Step::AddClient,
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const ADD_SERVER: Form = Form {
+pub(super) const ADD_SERVER: StepSyntax = StepSyntax {
     name: "add_server",
     about: "starts one more server of real Nomad, up to `server-9`. The files of other agents do not name it. \
             It is skipped with `--on`",
@@ -44,22 +48,22 @@ pub(super) const ADD_SERVER: Form = Form {
     ..ADD_CLIENT
 };
 
-pub(super) const REMOVE_SERVER: Form = Form {
+pub(super) const REMOVE_SERVER: StepSyntax = StepSyntax {
     name: "remove_server",
     about: "stops servers of real Nomad with SIGTERM for good, as when their machines are terminated. Later steps leave \
             them out. It is skipped with `--on`",
-    args: &[Arg::required(
+    args: &[ArgumentSyntax::required(
         "on",
-        Type::Agents,
+        ArgumentType::Agents,
         "which servers, all at once",
     )],
     example: "remove_server {\n  on = follower\n}",
     build: |statement| {
         Step::carrying(AddedStep::RemoveServer {
-            on: Pick::of(statement.args.word("on")),
+            on: AgentSelector::of(statement.args.word("on")),
         })
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -70,7 +74,7 @@ pub(super) struct NewAgent {
 }
 
 impl NewAgent {
-    fn of(role: Role, args: &Args) -> Self {
+    fn of(role: Role, args: &KeywordArguments) -> Self {
         Self {
             role,
             is_next: args.opt_text("version").as_deref() == Some("next"),
@@ -79,14 +83,14 @@ impl NewAgent {
     }
 }
 
-pub(super) async fn add_client(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn add_client(scene: &StepContext<'_>) -> Result<String, StepError> {
     scene.record_permanent_change("a client was added");
     let agent = scene.target.add_client().await?;
     scene.ledger.record_new_agent(&agent, scene.everywhere());
     Ok(format!("`{agent}` has started"))
 }
 
-pub(super) async fn add(scene: &Scene<'_>, new: &NewAgent) -> Result<String, StepError> {
+pub(super) async fn add(scene: &StepContext<'_>, new: &NewAgent) -> Result<String, StepError> {
     scene.record_permanent_change(&format!("a {} was added", new.role));
     configure::warn_if_unsecured(scene, &new.set);
     let agent = scene
@@ -109,7 +113,10 @@ pub(super) async fn add(scene: &Scene<'_>, new: &NewAgent) -> Result<String, Ste
     Ok(format!("`{agent}` has started"))
 }
 
-pub(super) async fn remove(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn remove(
+    scene: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     let working = scene.untouched();
     for name in &picked {

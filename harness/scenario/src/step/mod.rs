@@ -1,5 +1,5 @@
 //! The steps of a scenario. A step is plain data: it can be printed, stored in a report and parsed from a
-//! script. Running it changes the [`Scene`].
+//! script. Running it changes the [`StepContext`].
 
 mod active_faults;
 mod agreement;
@@ -87,34 +87,34 @@ use self::expect::When;
 use self::table::steps;
 use crate::fault::{AnyFault, Fault};
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::{AnyProbe, Condition, Probe};
-use crate::workload::{Load, Workload};
+use crate::workload::{HttpLoad, Workload};
 
 pub use crate::compat::in_step::*;
 pub(crate) use active_faults::ActiveFault;
-pub use active_faults::Ledger;
-pub use call::{Call, Certificate, TokenSent};
-pub use check::Phase;
+pub use active_faults::ActiveFaults;
+pub use call::{ApiCallStep, ClientCertificateChoice, TokenSent};
+pub use check::CheckPhase;
 pub use cluster::ExactCluster;
-pub use context::{Cut, Scene};
+pub use context::{Cut, StepContext};
 pub(crate) use disturb::Disturbance;
 pub(crate) use dropped::DroppedJob;
 pub use error::StepError;
 pub use heal::heal_all;
 pub(crate) use heartbeats::last_heartbeat;
 pub(crate) use inject::inject_and_check;
-pub use jobs::Left;
-pub(crate) use jobs::{Lifetime, RunJob};
+pub use jobs::JobToRemove;
+pub(crate) use jobs::{JobLifetime, RunJob};
 pub use json_path::check_path;
 pub use options::StepOptions;
 pub(crate) use output_marks::OutputMark;
 pub(crate) use panic::has_panicked_natively;
 pub use play::StepPosition;
-pub(crate) use poststop::Poststop;
+pub(crate) use poststop::PoststopCheck;
 pub use region::measure_in;
 pub(crate) use saved::placeholder;
-pub use syntax::{Choice, Form, Label, Object, Statement};
+pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock, StepSyntax};
 
 // `table.rs` explains the parts of an entry.
 steps! {
@@ -234,7 +234,7 @@ steps! {
         /// The fault.
         fault: Fault,
         /// The agents.
-        on: Pick,
+        on: AgentSelector,
     } as inject::FORM,
     needs: fault.needs().into_iter().chain(on.needs()),
     interruptible: false,
@@ -261,7 +261,7 @@ steps! {
     /// Stops agents cleanly and starts them again. There is nothing to heal.
     Restart {
         /// The agents.
-        on: Pick,
+        on: AgentSelector,
     } as restart::FORM,
     needs: Fault::Restart.needs().into_iter().chain(on.needs()),
     interruptible: false,
@@ -273,7 +273,7 @@ steps! {
     /// Upgrades agents to the cluster's second version.
     Upgrade {
         /// The agents.
-        on: Pick,
+        on: AgentSelector,
     } as upgrade::FORM,
     needs: [Capability::Upgrade],
     interruptible: false,
@@ -303,7 +303,7 @@ steps! {
     says: write!(f, "start {workload}");
 
     /// Starts a load with a request of its own, or on a service of the user.
-    Load(load: Box<Load>),
+    Load(load: Box<HttpLoad>),
     jobs: [&load.job],
     does: Ok(background::start_load(scene, load).await),
     says: write!(f, "start {load}");
@@ -464,7 +464,7 @@ steps! {
     /// Drains nodes. It is healed like the fault `drain`.
     Drain {
         /// The agents whose nodes are drained.
-        on: Pick,
+        on: AgentSelector,
         /// Allocations that have not moved by then are stopped.
         #[serde(skip_serializing_if = "Option::is_none", default)]
         deadline: Option<Duration>,
@@ -482,7 +482,7 @@ steps! {
     /// Transfers the leadership to another server.
     TransferLeadership {
         /// The new leader.
-        to: Pick,
+        to: AgentSelector,
     } as transfer::FORM,
     disturbs: true,
     agents: *to,
@@ -522,7 +522,7 @@ steps! {
     /// Gives agents new certificates.
     RotateCertificate {
         /// The agents.
-        on: Pick,
+        on: AgentSelector,
     } as rotate::CERTIFICATE,
     needs: [Capability::Reconfigure],
     interruptible: false,
@@ -559,7 +559,7 @@ steps! {
     /// Restarts servers with other addresses.
     Readdress {
         /// The servers.
-        on: Pick,
+        on: AgentSelector,
     } as readdress::FORM,
     needs: [Capability::Readdress],
     interruptible: false,
@@ -571,7 +571,7 @@ steps! {
     /// Replaces servers by new ones.
     Replace {
         /// The servers to replace.
-        on: Pick,
+        on: AgentSelector,
     } as replace::FORM,
     needs: [Capability::Readdress, Capability::Wipe],
     interruptible: false,
@@ -591,7 +591,7 @@ steps! {
     /// Runs a command in agents' containers.
     Exec {
         /// The agents.
-        on: Pick,
+        on: AgentSelector,
         /// The program and its arguments.
         command: Vec<String>,
         /// The expected exit code.
@@ -611,7 +611,7 @@ steps! {
         command: String,
         /// What the command is told; default: whether there was a fault so far.
         #[serde(skip_serializing_if = "Option::is_none", default)]
-        phase: Option<Phase>,
+        phase: Option<CheckPhase>,
         /// The time limit.
         #[serde(with = "seconds")]
         within: Duration,
@@ -620,7 +620,7 @@ steps! {
     says: write!(f, "check with `{command}`");
 
     /// Calls the HTTP API and checks the answer.
-    Call(call: Call) as call::FORM,
+    Call(call: ApiCallStep) as call::FORM,
     jobs: call.jobs(),
     does: call::run(scene, call, &BTreeMap::new()).await,
     says: write!(f, "{call}");
@@ -628,7 +628,7 @@ steps! {
     /// Like [`Step::Call`], and keeps values of the answer for later steps.
     CallAndSave {
         /// The call.
-        call: Call,
+        call: ApiCallStep,
         /// The names of the values, and their paths in the answer.
         save: BTreeMap<String, String>,
     },
@@ -648,7 +648,7 @@ steps! {
     /// Runs steps for one agent after the other.
     ForEach {
         /// The agents.
-        agents: Pick,
+        agents: AgentSelector,
         /// The steps.
         steps: Vec<Step>,
     } as for_each::FORM,
@@ -687,7 +687,7 @@ steps! {
     /// `inject` with an added fault.
     Inject {
         fault: AnyFault,
-        on: Pick,
+        on: AgentSelector,
     },
     needs: fault.needs().iter().copied().chain(on.needs().map(ClusterNeed::from)),
     interruptible: false,
@@ -736,7 +736,7 @@ steps! {
     says: write!(f, "{disturbance}");
 
     /// Runs the `poststop` tasks of a job of the user.
-    Poststop(stop: Poststop),
+    Poststop(stop: PoststopCheck),
     jobs: [&stop.job],
     does: Box::pin(stop.run(scene)).await,
     says: write!(f, "{stop}");
@@ -750,7 +750,7 @@ steps! {
 
     /// Stops servers for good. Only a cluster that can get new agents may lose one, so never a live one.
     RemoveServer {
-        on: Pick,
+        on: AgentSelector,
     } as membership::REMOVE_SERVER,
     needs: [Capability::RealNomad, Capability::AddClient],
     interruptible: false,
@@ -761,7 +761,7 @@ steps! {
 
     /// Takes an upgrade back.
     Downgrade {
-        on: Pick,
+        on: AgentSelector,
     } as upgrade::DOWNGRADE,
     needs: [Capability::RealNomad, Capability::Upgrade],
     interruptible: false,

@@ -4,37 +4,44 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, Query, segment};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde_json::{Value, json};
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
 /// How long the scheduler may take to begin a deployment.
 const BEGINS_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(super) const PAUSE: Form = Form {
+pub(super) const PAUSE: StepSyntax = StepSyntax {
     name: "pause_deployment",
     about: "pauses the deployment of the job's newest version",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::optional("resume", Type::Flag, "`true`: lets it continue instead"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::optional(
+            "resume",
+            ArgumentType::Flag,
+            "`true`: lets it continue instead",
+        ),
     ],
     example: "pause_deployment {\n  job = \"whoami\"\n}",
     build: |statement| Step::PauseDeployment {
         job: statement.args.text("job"),
         resume: statement.args.is_on("resume"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const FORCE: Form = Form {
+pub(super) const FORCE: StepSyntax = StepSyntax {
     name: "force_periodic",
     about: "starts a periodic job now",
-    args: &[Arg::required("job", Type::Job, "the job"), OPTIONAL],
+    args: &[
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        OPTIONAL,
+    ],
     example: "force_periodic {\n  job = \"whoami\"\n}",
     build: |statement| {
         let step = Step::Launch {
@@ -42,15 +49,15 @@ pub(super) const FORCE: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const VARIABLE: Form = Form {
+pub(super) const VARIABLE: StepSyntax = StepSyntax {
     name: "put_variable",
     about: "creates or replaces a variable of Nomad; it stays after the run",
     args: &[
-        Arg::required("path", Type::Text, "its path"),
-        Arg::required("items", Type::Texts, "the keys and their values"),
+        ArgumentSyntax::required("path", ArgumentType::Text, "its path"),
+        ArgumentSyntax::required("items", ArgumentType::Texts, "the keys and their values"),
     ],
     example: r#"put_variable {
   path  = "nomad/jobs/whoami"
@@ -60,14 +67,18 @@ pub(super) const VARIABLE: Form = Form {
         path: statement.args.text("path"),
         items: statement.args.texts("items"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn pause(scene: &Scene<'_>, job: &str, resume: bool) -> Result<String, StepError> {
+pub(super) async fn pause(
+    scene: &StepContext<'_>,
+    job: &str,
+    resume: bool,
+) -> Result<String, StepError> {
     let what = format!("a deployment of `{job}`");
     let agents = scene.agents_to_ask(&what)?;
     let deployment = eventually(scene.allowed(BEGINS_WITHIN), INTERVAL, &what, || {
-        super::promote::current_deployment(&agents, job, Look::Done)
+        super::promote::current_deployment(&agents, job, PollOutcome::Done)
     })
     .await?;
     let body = json!({ "DeploymentID": deployment.id, "Pause": !resume });
@@ -77,7 +88,7 @@ pub(super) async fn pause(scene: &Scene<'_>, job: &str, resume: bool) -> Result<
 }
 
 pub(super) async fn put_variable(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     path: &str,
     items: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
@@ -89,7 +100,7 @@ pub(super) async fn put_variable(
 }
 
 /// Starts a periodic job without waiting for its schedule.
-pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepError> {
+pub(super) async fn launch(scene: &StepContext<'_>, id: &str) -> Result<String, StepError> {
     let what = format!("starting `{id}`");
     let path = format!("job/{}/periodic/force", segment(id));
     put(scene, &what, Resend::IfNotApplied, &path, &json!({})).await?;
@@ -97,7 +108,7 @@ pub(super) async fn launch(scene: &Scene<'_>, id: &str) -> Result<String, StepEr
 }
 
 async fn put(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     what: &str,
     resend: Resend,
     path: &str,

@@ -6,26 +6,26 @@ use std::time::Duration;
 use rehearse_nomad::spec::AgentName;
 use serde::{Deserialize, Serialize};
 
-use super::{Scene, Step, StepError, goroutines};
-use crate::grammar::{Arg, Args, Type};
+use super::{Step, StepContext, StepError, goroutines};
+use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
 
 /// The argument of steps that stop agents.
-pub(super) const STOP_WITHIN: Arg = Arg::optional(
+pub(super) const STOP_WITHIN: ArgumentSyntax = ArgumentSyntax::optional(
     "within",
-    Type::Duration,
+    ArgumentType::Duration,
     "how long an agent may take to end after SIGTERM. Then it is killed, and the step fails. Default: 90 s",
 );
 
-pub(super) const KEEP_TASKS: Arg = Arg::optional(
+pub(super) const KEEP_TASKS: ArgumentSyntax = ArgumentSyntax::optional(
     "keep_tasks",
-    Type::Flag,
+    ArgumentType::Flag,
     "`true`: only a client's agent stops, as under systemd, and attaches to its tasks again when it starts. Default: \
      the tasks end, too, as when the machine stops",
 );
 
-pub(super) const OPTIONAL: Arg = Arg::optional(
+pub(super) const OPTIONAL: ArgumentSyntax = ArgumentSyntax::optional(
     "optional",
-    Type::Flag,
+    ArgumentType::Flag,
     "`true`: the run continues if Nomad rejects this, or does not respond",
 );
 
@@ -53,7 +53,7 @@ pub struct StepOptions {
 impl StepOptions {
     pub(super) fn excuse(
         self,
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         outcome: Result<String, StepError>,
     ) -> Result<String, StepError> {
         match outcome {
@@ -87,12 +87,12 @@ impl std::fmt::Display for StepOptions {
 }
 
 /// Returns whether the current step leaves the tasks of this agent running.
-pub(super) fn keeps_tasks(scene: &Scene<'_>, agent: &AgentName) -> bool {
+pub(super) fn keeps_tasks(scene: &StepContext<'_>, agent: &AgentName) -> bool {
     scene.options.keep_tasks && scene.target.runs_tasks(agent)
 }
 
 /// Returns the step with the options among these arguments.
-pub(super) fn with_options(step: Step, args: &Args) -> Step {
+pub(super) fn with_options(step: Step, args: &KeywordArguments) -> Step {
     let options = StepOptions {
         within: args.opt_duration("within"),
         paced: args.is_on("paced"),
@@ -110,7 +110,7 @@ pub(super) fn with_options(step: Step, args: &Args) -> Step {
 }
 
 /// Stops an agent with SIGTERM, within the limit of the current step.
-pub(super) async fn stop(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
+pub(super) async fn stop(scene: &StepContext<'_>, agent: &AgentName) -> Result<(), StepError> {
     let target = scene.target;
     let within = scene.options.within;
     let limit = scene.allowed(within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));

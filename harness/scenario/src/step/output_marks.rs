@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use rehearse_nomad::client::{Api, Stream};
 
-use super::{Scene, Step};
+use super::{Step, StepContext};
 use crate::probe::Condition;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
@@ -28,7 +28,7 @@ impl OutputMark {
     }
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Chooses the jobs that get marks: those whose output one of these steps searches.
     pub(crate) fn watch_outputs_for(&self, steps: &[&Step]) {
         for step in steps {

@@ -4,8 +4,8 @@ use rehearse_nomad::cause_of_end;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target};
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 
 /// The exit code of a Go program that has panicked.
 const EXIT_CODE: i64 = 2;
@@ -20,7 +20,10 @@ pub(crate) async fn has_panicked_natively(target: &dyn Target, agent: &AgentName
 }
 
 /// Fails if an agent that a step has just stopped has panicked on the way. Its next start would hide that.
-pub(super) async fn check_stopped(scene: &Scene<'_>, agent: &AgentName) -> Result<(), StepError> {
+pub(super) async fn check_stopped(
+    scene: &StepContext<'_>,
+    agent: &AgentName,
+) -> Result<(), StepError> {
     let target = scene.target;
     // The state of a machine has no exit code.
     if target.is_live() {
@@ -34,7 +37,7 @@ pub(super) async fn check_stopped(scene: &Scene<'_>, agent: &AgentName) -> Resul
         && has_panicked_natively(target, agent).await
         && let Some(how) = cause_of_end::describe(target, agent, &state).await
     {
-        return Err(FailureKind::BrokenPromise.error(format!("after SIGTERM, {how}")));
+        return Err(StepFailureKind::BrokenPromise.error(format!("after SIGTERM, {how}")));
     }
     Ok(())
 }

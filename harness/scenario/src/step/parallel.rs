@@ -2,9 +2,9 @@
 
 use futures::future::join_all;
 
-use super::{Form, Scene, Step, StepError, StepPosition};
+use super::{Step, StepContext, StepError, StepPosition, StepSyntax};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "parallel",
     about: "runs its steps at the same time, and waits for all of them",
     steps: true,
@@ -19,11 +19,11 @@ pub(super) const FORM: Form = Form {
     build: |statement| Step::Parallel {
         steps: statement.steps,
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     steps: &[Step],
     place: &StepPosition,
 ) -> Result<String, StepError> {

@@ -3,9 +3,9 @@
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
-use super::{Scene, Step, StepError};
+use super::{Step, StepContext, StepError};
 
 /// The position of a step in a scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ impl std::fmt::Display for StepPosition {
 impl Step {
     async fn run_guarded(
         &self,
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         place: &StepPosition,
     ) -> Result<String, StepError> {
         if let Some(guard) = scene.guard() {
@@ -64,7 +64,11 @@ impl Step {
     }
 
     /// Runs the step in the scene of its job, and keeps what later steps must know.
-    async fn run_in(&self, scene: &Scene<'_>, place: &StepPosition) -> Result<String, StepError> {
+    async fn run_in(
+        &self,
+        scene: &StepContext<'_>,
+        place: &StepPosition,
+    ) -> Result<String, StepError> {
         scene.record_changes_of(self.plain()).boxed().await;
         let running = async {
             let running = Box::pin(self.run_guarded(scene, place));
@@ -93,23 +97,27 @@ impl Step {
     /// [`StepError`].
     pub fn play<'a>(
         &'a self,
-        scene: &'a Scene<'_>,
+        scene: &'a StepContext<'_>,
         place: StepPosition,
     ) -> BoxFuture<'a, Result<String, StepError>> {
         async move {
             let scene = &scene.with_all_agents();
             let recorder = &scene.recorder;
-            recorder.record(Kind::StepStarted, None, format!("{place}: {self}"));
+            recorder.record(
+                TimelineEventKind::StepStarted,
+                None,
+                format!("{place}: {self}"),
+            );
             let outcome = match scene.follow_job(self) {
                 Ok((scene, step)) => step.run_in(&scene, &place).boxed().await,
                 Err(error) => Err(error),
             };
             match &outcome {
-                Ok(seen) => recorder.record(Kind::StepPassed, None, seen.clone()),
+                Ok(seen) => recorder.record(TimelineEventKind::StepPassed, None, seen.clone()),
                 Err(error) => {
                     let kind = match error {
-                        StepError::Failed { .. } => Kind::StepFailed,
-                        StepError::Inconclusive { .. } => Kind::StepCut,
+                        StepError::Failed { .. } => TimelineEventKind::StepFailed,
+                        StepError::Inconclusive { .. } => TimelineEventKind::StepCut,
                     };
                     recorder.record(kind, None, with_causes(error));
                 }

@@ -4,31 +4,31 @@ use std::fmt;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::write::{Resend, write};
-use super::{AddedStep, Scene, Step, StepError};
+use super::{AddedStep, Step, StepContext, StepError};
 use crate::plural::counted;
 use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Poststop {
+pub(crate) struct PoststopCheck {
     pub(crate) job: String,
     pub(crate) groups: Vec<String>,
     #[serde(with = "super::seconds")]
     pub(crate) within: Duration,
 }
 
-impl Poststop {
+impl PoststopCheck {
     pub(crate) fn into_step(self) -> Step {
         Step::carrying(AddedStep::Poststop(self))
     }
 
-    pub(super) async fn run(&self, scene: &Scene<'_>) -> Result<String, StepError> {
+    pub(super) async fn run(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
         let (what, job) = (&self.to_string(), &self.job);
         let all = write(scene, what, Resend::Always, |api| async move {
             api.job_allocations(job).await
@@ -57,11 +57,11 @@ impl Poststop {
     }
 
     /// Checks that these allocations have ended, and that no task that was still waiting has failed.
-    async fn look(&self, scene: &Scene<'_>, stopped: &[&AllocStub]) -> Look<String> {
+    async fn look(&self, scene: &StepContext<'_>, stopped: &[&AllocStub]) -> PollOutcome<String> {
         let all = answer!(scene.agents.job_allocations(&self.job).await);
         for before in stopped {
             let Some(now) = all.iter().find(|alloc| alloc.id == before.id) else {
-                return Look::Never(format!("`{}` is gone", before.name));
+                return PollOutcome::Never(format!("`{}` is gone", before.name));
             };
             for (name, task) in &now.task_states {
                 let has_waited = before.task_states.get(name);
@@ -72,18 +72,21 @@ impl Poststop {
                     event.event_type == "Terminated" && code.is_some_and(|code| code != "0")
                 });
                 if has_waited && (task.failed || has_crashed) {
-                    return Look::Never(format!("task `{name}` of `{}` has failed", now.name));
+                    return PollOutcome::Never(format!(
+                        "task `{name}` of `{}` has failed",
+                        now.name
+                    ));
                 }
             }
             if now.task_states.values().any(|task| task.state != "dead") {
-                return Look::NotYet(format!("`{}` has not ended", now.name));
+                return PollOutcome::NotYet(format!("`{}` has not ended", now.name));
             }
         }
-        Look::Done(format!("{} ended", counted(stopped.len(), "allocation")))
+        PollOutcome::Done(format!("{} ended", counted(stopped.len(), "allocation")))
     }
 }
 
-impl fmt::Display for Poststop {
+impl fmt::Display for PoststopCheck {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "run the `poststop` tasks of `{}`", self.job)
     }

@@ -3,22 +3,25 @@
 use std::time::Duration;
 
 use rehearse_nomad::client::types::Deployment;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries, needs_promotion};
 
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "promote",
     about: "promotes all canaries of the job's newest deployment",
-    args: &[Arg::required("job", Type::Job, "the job"), OPTIONAL],
+    args: &[
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        OPTIONAL,
+    ],
     example: r#"promote {
   job = "whoami"
 }"#,
@@ -28,10 +31,10 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, job: &str) -> Result<String, StepError> {
     if let Some(guard) = scene.guard() {
         guard
             .require_own_job(&scene.untouched(), job, false)
@@ -43,7 +46,9 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepErro
     })
     .await?;
     let Some(deployment) = deployment else {
-        return Err(FailureKind::NotFound.error(format!("`{job}` has no deployment to promote")));
+        return Err(
+            StepFailureKind::NotFound.error(format!("`{job}` has no deployment to promote"))
+        );
     };
     let id = deployment.id.as_str();
     write(scene, &what, Resend::IfNotApplied, |api| async move {
@@ -54,7 +59,7 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str) -> Result<String, StepErro
 }
 
 pub(super) async fn when_healthy(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     job: &str,
     within: Duration,
 ) -> Result<String, StepError> {
@@ -72,27 +77,27 @@ pub(super) async fn when_healthy(
 }
 
 /// Is done when all canaries are healthy, and then says whether there are any to promote.
-fn look_at_canaries(deployment: Deployment) -> Look<bool> {
+fn look_at_canaries(deployment: Deployment) -> PollOutcome<bool> {
     if deployment.status == "failed" {
-        return Look::Never(in_words(&deployment));
+        return PollOutcome::Never(in_words(&deployment));
     }
     if lacks_healthy_canaries(&deployment) {
-        return Look::NotYet(in_words(&deployment));
+        return PollOutcome::NotYet(in_words(&deployment));
     }
-    Look::Done(needs_promotion(&deployment))
+    PollOutcome::Done(needs_promotion(&deployment))
 }
 
 /// Judges the deployment of a job's newest version, once there is one.
 pub(super) async fn current_deployment<T>(
-    agents: &Directory,
+    agents: &AgentDirectory,
     job: &str,
-    judge: impl FnOnce(Deployment) -> Look<T>,
-) -> Look<T> {
+    judge: impl FnOnce(Deployment) -> PollOutcome<T>,
+) -> PollOutcome<T> {
     let answers = agents
         .ask(|api| async move { Ok((api.job(job).await?, api.latest_deployment(job).await?)) });
     match answers.await {
         Ok((job, Some(deployment))) if deployment.job_version == job.version => judge(deployment),
-        Ok(_) => Look::NotYet("its deployment has not begun".to_owned()),
-        Err(error) => Look::failed(&error),
+        Ok(_) => PollOutcome::NotYet("its deployment has not begun".to_owned()),
+        Err(error) => PollOutcome::failed(&error),
     }
 }

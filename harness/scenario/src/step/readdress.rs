@@ -4,36 +4,40 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
 use crate::fault::Fault;
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(50);
 const TIMELINE_NAME: &str = "readdress";
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "readdress",
     about: "stops servers with SIGTERM and starts them at new addresses, with the same data and name. Raft still has \
             the old addresses. This cannot be undone: the next scenario gets a new cluster",
-    args: &[Arg::required("on", Type::Agents, "which servers")],
+    args: &[ArgumentSyntax::required(
+        "on",
+        ArgumentType::Agents,
+        "which servers",
+    )],
     example: r#"readdress {
   on = all(server)
 }"#,
     build: |statement| Step::Readdress {
-        on: Pick::of(statement.args.word("on")),
+        on: AgentSelector::of(statement.args.word("on")),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     let names = quoted(&picked);
     scene.record_permanent_change(&format!("{names} have new addresses"));
@@ -45,19 +49,19 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
         let what = "a response at the new address";
         let answered = eventually(scene.allowed(ANSWERS_WITHIN), INTERVAL, what, || async {
             match api.leader().await {
-                Err(error) if error.status().is_none() => Look::Silent(error.to_string()),
-                _ => Look::Done(()),
+                Err(error) if error.status().is_none() => PollOutcome::Silent(error.to_string()),
+                _ => PollOutcome::Done(()),
             }
         })
         .await;
-        answered.map_err(|error| FailureKind::NoAnswer.error(error.to_string()))?;
+        answered.map_err(|error| StepFailureKind::NoAnswer.error(error.to_string()))?;
     }
     Ok(format!("new addresses: {names}"))
 }
 
 /// Stops agents, runs `action` and starts them again.
 pub(super) async fn while_stopped(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agents: &[AgentName],
     timeline_name: &str,
     action: impl Future<Output = Result<(), StepError>>,
@@ -79,14 +83,14 @@ pub(super) async fn while_stopped(
         outcome?;
     }
     for agent in agents {
-        recorder.record(Kind::Injected, Some(agent), timeline_name);
+        recorder.record(TimelineEventKind::Injected, Some(agent), timeline_name);
     }
     action.await?;
     for outcome in join_all(agents.iter().map(|agent| target.start(agent))).await {
         outcome?;
     }
     for agent in agents {
-        recorder.record(Kind::Healed, Some(agent), timeline_name);
+        recorder.record(TimelineEventKind::Healed, Some(agent), timeline_name);
         scene.mark_restarted(agent);
     }
     Ok(())

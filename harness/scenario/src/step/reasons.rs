@@ -3,13 +3,13 @@
 use std::time::{Duration, SystemTime};
 
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::client::cause::Reason;
+use rehearse_nomad::client::cause::AllocationFailureReason;
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::AgentName;
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 use crate::probe::{Condition, Probe};
 
 /// The types of events with which a client reports that it cannot start a task.
@@ -27,10 +27,10 @@ const AROUND_LOSS: Duration = Duration::from_secs(10);
 /// Adds to a failure why allocations of the probe's job do not work, or are missing. A slow machine does not explain a
 /// task that cannot start, or a job that cannot be read.
 pub(super) async fn with_reasons(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     error: StepError,
     that: &dyn Probe,
-    agents: &Directory,
+    agents: &AgentDirectory,
 ) -> StepError {
     let (StepError::Failed { why, timed }, Some(job)) = (&error, job_of(scene, that)) else {
         return error;
@@ -42,13 +42,13 @@ pub(super) async fn with_reasons(
             let mut current = agents.job_allocations(job).await.unwrap_or_default();
             current.retain(|alloc| alloc.job_version == registered.version);
             if current.iter().any(cannot_start) {
-                timed = FailureKind::CannotRun.load_can_explain();
+                timed = StepFailureKind::CannotRun.load_can_explain();
             }
         }
         Err(error) if error.is_retryable() || matches!(error, ApiError::NoServer) => {
             return StepError::Failed { why, timed };
         }
-        Err(_) => timed = FailureKind::Refused.load_can_explain(),
+        Err(_) => timed = StepFailureKind::Refused.load_can_explain(),
     }
 
     // A broken rule has its reasons already.
@@ -59,7 +59,7 @@ pub(super) async fn with_reasons(
     StepError::Failed { why, timed }
 }
 
-fn job_of(scene: &Scene<'_>, that: &dyn Probe) -> Option<String> {
+fn job_of(scene: &StepContext<'_>, that: &dyn Probe) -> Option<String> {
     if let Some(Condition::Registered { service, .. }) = that.released()
         && let Some(job) = scene.job_with_service(service)
     {
@@ -77,13 +77,13 @@ fn cannot_start(alloc: &AllocStub) -> bool {
     })
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Returns the end of a message: each reason after a semicolon.
-    pub(crate) fn reasons_in_words(&self, reasons: &[Reason]) -> String {
+    pub(crate) fn reasons_in_words(&self, reasons: &[AllocationFailureReason]) -> String {
         let mut text = String::new();
         for reason in reasons {
             text += &format!("; {reason}");
-            if let Reason::Pending { created, .. } = reason
+            if let AllocationFailureReason::Pending { created, .. } = reason
                 && let Some(server) = self.server_that_may_hold(*created)
             {
                 let seconds = NACK_TIMEOUT.as_secs();

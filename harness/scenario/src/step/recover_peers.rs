@@ -4,21 +4,21 @@
 use rehearse_nomad::spec::Role;
 
 use super::readdress::while_stopped;
-use super::{Form, Scene, Step, StepError};
+use super::{Step, StepContext, StepError, StepSyntax};
 use crate::pick::agent_names;
 
 const TIMELINE_NAME: &str = "recover peers";
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "recover_peers",
     about: "writes `peers.json` for all servers, with their current addresses, and restarts them. Use it if \
             Raft has only their old addresses",
     example: "recover_peers {}",
     build: |_| Step::RecoverPeers,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
     let names = agent_names(&scene.untouched(), Role::Server);
     let mut addresses = Vec::new();
     let write_peers = async {

@@ -1,14 +1,14 @@
 //! Runs steps in one of the cluster's regions: they only choose and ask agents of that region. All other
 //! steps run in the first region.
 
-use super::{Form, Label, Scene, Step, StepError, StepPosition};
+use super::{BlockLabelKind, Step, StepContext, StepError, StepPosition, StepSyntax};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "region",
     about: "runs its steps in this region: they choose and ask only its agents. Measurements of \
             workloads started inside begin with the region's name, e.g. `west_leaderless_ms`. Steps \
             outside belong to the first region of `needs`",
-    label: Label::Region,
+    label: BlockLabelKind::Region,
     steps: true,
     example: r#"region "west" {
   inject "kill" {
@@ -22,7 +22,7 @@ pub(super) const FORM: Form = Form {
         region: statement.region(),
         steps: statement.steps,
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 /// Returns the name of a measurement that was made in a region.
@@ -35,7 +35,7 @@ pub fn measure_in(region: Option<&str>, name: &str) -> String {
 }
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     region: &str,
     steps: &[Step],
     place: &StepPosition,

@@ -1,28 +1,32 @@
 //! Removes servers permanently and starts new ones in their place.
 
 use super::readdress::while_stopped;
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 const TIMELINE_NAME: &str = "replace";
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "replace",
     about: "stops servers with SIGTERM for good, and starts new ones in their place: without data, and with another \
             address and another name in Nomad. This cannot be undone: the next scenario gets a new cluster",
-    args: &[Arg::required("on", Type::Agents, "which servers")],
+    args: &[ArgumentSyntax::required(
+        "on",
+        ArgumentType::Agents,
+        "which servers",
+    )],
     example: r#"replace {
   on = follower
 }"#,
     build: |statement| Step::Replace {
-        on: Pick::of(statement.args.word("on")),
+        on: AgentSelector::of(statement.args.word("on")),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     let names = quoted(&picked);
     scene.record_permanent_change(&format!("there are new servers in place of {names}"));

@@ -2,17 +2,17 @@
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "revert",
     about: "goes back to an older version of a job, which Nomad registers as a new version",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required(
             "version",
-            Type::Count,
+            ArgumentType::Count,
             "the version to go back to; the first one is 0",
         ),
         OPTIONAL,
@@ -28,10 +28,14 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, job: &str, version: u64) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &StepContext<'_>,
+    job: &str,
+    version: u64,
+) -> Result<String, StepError> {
     let what = format!("reverting `{job}`");
     let reply = write(scene, &what, Resend::IfNotApplied, |api| async move {
         api.revert_job(job, version).await

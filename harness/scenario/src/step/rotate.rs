@@ -5,15 +5,15 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD as BASE64;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::CertificateKind;
 
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::look::{answer, answered, done_if};
 
 /// How long an agent may take to use its new certificate. A reload takes only a moment.
@@ -23,38 +23,42 @@ const USED_WITHIN: Duration = Duration::from_secs(15);
 const AGREED_WITHIN: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const GOSSIP_KEY: Form = Form {
+pub(super) const GOSSIP_KEY: StepSyntax = StepSyntax {
     name: "rotate_gossip_key",
     about: "replaces the servers' gossip key: installs the new one, switches to it, removes the old \
             one, and updates their configuration",
     example: "rotate_gossip_key {}",
     build: |_| Step::RotateGossipKey,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const CERTIFICATE: Form = Form {
+pub(super) const CERTIFICATE: StepSyntax = StepSyntax {
     name: "rotate_certificate",
     about: "gives agents new certificates from the same CA; they load them on SIGHUP, without a restart",
-    args: &[Arg::required("on", Type::Agents, "which agents")],
+    args: &[ArgumentSyntax::required(
+        "on",
+        ArgumentType::Agents,
+        "which agents",
+    )],
     example: r#"rotate_certificate {
   on = leader
 }"#,
     build: |statement| Step::RotateCertificate {
-        on: Pick::of(statement.args.word("on")),
+        on: AgentSelector::of(statement.args.word("on")),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const ROOT_KEY: Form = Form {
+pub(super) const ROOT_KEY: StepSyntax = StepSyntax {
     name: "rotate_root_key",
     about: "makes a new root key, which signs allocations and encrypts variables; does nothing \
             before Nomad 1.4, which has no root keys",
     example: "rotate_root_key {}",
     build: |_| Step::RotateRootKey,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn root_key(scene: &StepContext<'_>) -> Result<String, StepError> {
     let rotate = |api: Api| async move {
         match api.rotate_root_key().await {
             Ok(()) => Ok("a new root key is active".to_owned()),
@@ -65,7 +69,7 @@ pub(super) async fn root_key(scene: &Scene<'_>) -> Result<String, StepError> {
     write(scene, "rotating the root key", Resend::Always, rotate).await
 }
 
-pub(super) async fn gossip_key(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn gossip_key(scene: &StepContext<'_>) -> Result<String, StepError> {
     let old = scene.target.gossip_key();
     let old = old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
     let new = BASE64.encode(rand::random::<[u8; 32]>());
@@ -94,7 +98,7 @@ pub(super) async fn gossip_key(scene: &Scene<'_>) -> Result<String, StepError> {
 }
 
 /// Waits until all servers have only this key.
-async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String, StepError> {
+async fn wait_for_new_gossip_key(scene: &StepContext<'_>, key: &str) -> Result<String, StepError> {
     let agents = scene.untouched();
     let what = "every server has the new gossip key, and no other";
     let seen = poll::eventually(scene.allowed(AGREED_WITHIN), INTERVAL, what, || async {
@@ -116,7 +120,10 @@ async fn wait_for_new_gossip_key(scene: &Scene<'_>, key: &str) -> Result<String,
     Ok(seen)
 }
 
-pub(super) async fn certificate(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn certificate(
+    scene: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     renew_certificates(scene, &picked).await?;
     Ok(format!("new certificates on {}", quoted(&picked)))
@@ -124,7 +131,7 @@ pub(super) async fn certificate(scene: &Scene<'_>, on: &Pick) -> Result<String, 
 
 /// Gives agents new certificates, one after the other.
 pub(super) async fn renew_certificates(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agents: &[AgentName],
 ) -> Result<(), StepError> {
     let target = scene.target;
@@ -141,9 +148,9 @@ pub(super) async fn renew_certificates(
         let what = format!("{} uses its new certificate", target.called(agent));
         poll::eventually(scene.allowed(USED_WITHIN), INTERVAL, &what, || async {
             match served_certificate(scene, agent, (&shown, &key)).await {
-                Ok(now) if now != before => Look::Done(()),
-                Ok(_) => Look::NotYet("it uses the old one".to_owned()),
-                Err(error) => Look::failed(&error),
+                Ok(now) if now != before => PollOutcome::Done(()),
+                Ok(_) => PollOutcome::NotYet("it uses the old one".to_owned()),
+                Err(error) => PollOutcome::failed(&error),
             }
         })
         .await?;
@@ -154,7 +161,7 @@ pub(super) async fn renew_certificates(
 
 /// Returns the certificate that an agent uses for a new connection.
 async fn served_certificate(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     shown: (&str, &str),
 ) -> Result<Vec<u8>, ApiError> {

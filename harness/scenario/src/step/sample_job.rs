@@ -5,60 +5,64 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{AddedStep, Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Args, Type};
+use super::{AddedStep, Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType, KeywordArguments};
 
 pub(crate) const GROUPS: [&str; 2] = ["a", "b"];
 const SECOND: u64 = 1_000_000_000;
 const SMALL_CPU: u64 = 20;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "sample_job",
     about: "on a local cluster of real Nomad, submits a job whose tasks only sleep, or a new version of it. Its timers \
             are short, and what the version of Nomad lacks is left out",
     args: &[
-        Arg::required("job", Type::Text, "its ID"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Text, "its ID"),
+        ArgumentSyntax::optional(
             "type",
-            Type::Choice(&["service", "system", "batch", "periodic"]),
+            ArgumentType::Choice(&["service", "system", "batch", "periodic"]),
             "default: `\"service\"`. A periodic job runs only at `force_periodic`",
         ),
-        Arg::optional("count", Type::Count, "of the group `a`; default: 1"),
-        Arg::optional(
+        ArgumentSyntax::optional("count", ArgumentType::Count, "of the group `a`; default: 1"),
+        ArgumentSyntax::optional(
             "second_group",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: there is also a group `b`, with one small task and no constraint",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "release",
-            Type::Count,
+            ArgumentType::Count,
             "an environment variable, so a change is a destructive update",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "tag",
-            Type::Count,
+            ArgumentType::Count,
             "a service tag, so a change is an in-place update",
         ),
-        Arg::optional("cpu", Type::Rate, "MHz for each task of `a`; default: 20"),
-        Arg::optional("max_parallel", Type::Rate, "in updates; default: 1"),
-        Arg::optional(
+        ArgumentSyntax::optional(
+            "cpu",
+            ArgumentType::Rate,
+            "MHz for each task of `a`; default: 20",
+        ),
+        ArgumentSyntax::optional("max_parallel", ArgumentType::Rate, "in updates; default: 1"),
+        ArgumentSyntax::optional(
             "canary",
-            Type::Count,
+            ArgumentType::Count,
             "how many canaries; for a system job, on how many thirds of the nodes",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "auto_promote",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: healthy canaries are promoted",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "restarts",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: a task that exits is restarted; default: it is rescheduled",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "disconnect",
-            Type::Choice(&[
+            ArgumentType::Choice(&[
                 "best_score",
                 "keep_original",
                 "keep_replacement",
@@ -66,26 +70,30 @@ pub(super) const FORM: Form = Form {
             ]),
             "allocations outlast an hour without their client's heartbeats, with this strategy",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "lifecycle",
-            Type::Choice(&["prestart", "sidecar", "poststart", "poststop"]),
+            ArgumentType::Choice(&["prestart", "sidecar", "poststart", "poststop"]),
             "`a` has a second task of this kind",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "distinct_hosts",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: `a` has this constraint",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "only_on",
-            Type::Text,
+            ArgumentType::Text,
             "a constraint of `a`: a regular expression for node names",
         ),
-        Arg::optional("prefers", Type::Text, "an affinity of `a`: a node's name"),
+        ArgumentSyntax::optional(
+            "prefers",
+            ArgumentType::Text,
+            "an affinity of `a`: a node's name",
+        ),
     ],
     example: "sample_job {\n  job   = \"web\"\n  count = 3\n}",
     build: |statement| Step::carrying(AddedStep::SampleJob(SampleJob::of(&statement.args))),
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -100,7 +108,7 @@ pub(crate) enum JobType {
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Disconnect {
+pub(crate) enum DisconnectStrategy {
     BestScore,
     KeepOriginal,
     KeepReplacement,
@@ -109,7 +117,7 @@ pub(crate) enum Disconnect {
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Lifecycle {
+pub(crate) enum SampleTaskLifecycle {
     Prestart,
     Sidecar,
     Poststart,
@@ -131,15 +139,15 @@ pub(crate) struct SampleJob {
     pub canary: Option<u64>,
     pub auto_promote: bool,
     pub restarts: bool,
-    pub disconnect: Option<Disconnect>,
-    pub lifecycle: Option<Lifecycle>,
+    pub disconnect: Option<DisconnectStrategy>,
+    pub lifecycle: Option<SampleTaskLifecycle>,
     pub distinct_hosts: bool,
     pub only_on: Option<String>,
     pub prefers: Option<String>,
 }
 
 impl SampleJob {
-    fn of(args: &Args) -> Self {
+    fn of(args: &KeywordArguments) -> Self {
         Self {
             job: args.text("job"),
             job_type: args.opt_choice("type").unwrap_or_default(),
@@ -170,7 +178,7 @@ impl SampleJob {
         set.map(|(name, value)| (name, value.to_string())).collect()
     }
 
-    pub(super) async fn submit(&self, scene: &Scene<'_>) -> Result<String, StepError> {
+    pub(super) async fn submit(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
         let version = scene
             .target
             .engine()
@@ -248,7 +256,7 @@ impl SampleJob {
             Some(_) if (version.major, version.minor) < (1, 8) => {
                 group["MaxClientDisconnect"] = json!(hour)
             }
-            Some(Disconnect::NoReplacement) => {
+            Some(DisconnectStrategy::NoReplacement) => {
                 group["Disconnect"] = json!({ "LostAfter": hour, "Replace": false })
             }
             Some(strategy) => {
@@ -283,10 +291,10 @@ impl SampleJob {
         let mut tasks = vec![self.task("main", if self.is_batch() { "4" } else { FOREVER })];
         if let Some(lifecycle) = self.lifecycle {
             let (hook, is_sidecar) = match lifecycle {
-                Lifecycle::Prestart => ("prestart", false),
-                Lifecycle::Sidecar => ("prestart", true),
-                Lifecycle::Poststart => ("poststart", true),
-                Lifecycle::Poststop => ("poststop", false),
+                SampleTaskLifecycle::Prestart => ("prestart", false),
+                SampleTaskLifecycle::Sidecar => ("prestart", true),
+                SampleTaskLifecycle::Poststart => ("poststart", true),
+                SampleTaskLifecycle::Poststop => ("poststop", false),
             };
             let mut task = self.task(hook, if is_sidecar { FOREVER } else { "0" });
             task["Lifecycle"] = json!({ "Hook": hook, "Sidecar": is_sidecar });

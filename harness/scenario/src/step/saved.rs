@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::{Call, Scene, json_path};
+use super::{ApiCallStep, StepContext, json_path};
 
 pub(crate) fn placeholder(name: &str) -> String {
     format!("${{saved.{name}}}")
@@ -12,7 +12,7 @@ pub(crate) fn placeholder(name: &str) -> String {
 
 /// Keeps the values at these paths of an answer.
 pub(super) fn save(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     paths: &BTreeMap<String, String>,
     answer: &str,
 ) -> Result<(), String> {
@@ -28,7 +28,7 @@ pub(super) fn save(
     Ok(())
 }
 
-pub(super) fn fill(scene: &Scene<'_>, text: &str) -> String {
+pub(super) fn fill(scene: &StepContext<'_>, text: &str) -> String {
     let mut text = text.to_owned();
     for (placeholder, value) in &scene.lock().saved {
         text = text.replace(placeholder, value);
@@ -36,7 +36,7 @@ pub(super) fn fill(scene: &Scene<'_>, text: &str) -> String {
     text
 }
 
-pub(super) fn fill_call(scene: &Scene<'_>, call: &Call) -> Call {
+pub(super) fn fill_call(scene: &StepContext<'_>, call: &ApiCallStep) -> ApiCallStep {
     let mut call = call.clone();
     let mut texts: Vec<&mut String> = call.contains.iter_mut().chain([&mut call.path]).collect();
     let mut values: Vec<&mut Value> = call

@@ -2,17 +2,17 @@
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "scale",
     about: "changes the count of a group; each change makes a new version of the job, and Nomad \
             rejects it during a deployment",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("group", Type::Group, "the group"),
-        Arg::required("count", Type::Count, "the new number of instances"),
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("group", ArgumentType::Group, "the group"),
+        ArgumentSyntax::required("count", ArgumentType::Count, "the new number of instances"),
         OPTIONAL,
     ],
     example: r#"scale {
@@ -28,11 +28,11 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     job: &str,
     group: &str,
     count: u32,

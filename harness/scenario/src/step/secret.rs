@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::companion::Product;
 
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "secret",
     about: "sets keys of a secret in Vault; the secret stays after the run",
     args: &[
-        Arg::required(
+        ArgumentSyntax::required(
             "path",
-            Type::Text,
+            ArgumentType::Text,
             "`STORE/NAME`, or `STORE/data/NAME` for a store of version 2",
         ),
-        Arg::required("values", Type::Texts, "the keys and their values"),
+        ArgumentSyntax::required("values", ArgumentType::Texts, "the keys and their values"),
     ],
     example: r#"secret {
   path   = "kv/data/shop"
@@ -26,11 +26,11 @@ pub(super) const FORM: Form = Form {
         path: statement.args.text("path"),
         values: statement.args.texts("values"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     path: &str,
     values: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {

@@ -3,28 +3,28 @@
 use std::time::Duration;
 
 use rehearse_nomad::client::types::{AllocStub, TaskState};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::probe::look::answer;
 
 /// A client reports its allocations five times a second.
 const REPORTED_WITHIN: Duration = Duration::from_secs(15);
 const INTERVAL: Duration = Duration::from_millis(50);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "signal",
     about: "sends a signal to the tasks of a job's first running allocation: `\"SIGKILL\"` for a \
             crash, `\"SIGSTOP\"` for a task that hangs until it gets `\"SIGCONT\"`",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required(
             "signal",
-            Type::Choice(&[
+            ArgumentType::Choice(&[
                 "SIGKILL", "SIGSTOP", "SIGCONT", "SIGTERM", "SIGINT", "SIGHUP", "SIGUSR1",
             ]),
             "which",
@@ -42,10 +42,14 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &StepContext<'_>,
+    job: &str,
+    signal: &str,
+) -> Result<String, StepError> {
     let what = format!("sending {signal} to a task of `{job}`");
     let out_of_contact = &scene.clients_out_of_contact();
     // A signal that may have arrived is not sent again, because the task may already have been restarted.
@@ -68,7 +72,7 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<St
     })
     .await?;
     let Some(alloc) = alloc else {
-        return Err(FailureKind::TooLate.error(format!(
+        return Err(StepFailureKind::TooLate.error(format!(
             "no running allocation of `{job}` that could get {signal}"
         )));
     };
@@ -83,14 +87,14 @@ pub(super) async fn run(scene: &Scene<'_>, job: &str, signal: &str) -> Result<St
 }
 
 /// Waits until the servers know that a task has ended. Until then, the next step would see it running.
-async fn wait_for_end(scene: &Scene<'_>, before: &AllocStub) -> Result<(), StepError> {
+async fn wait_for_end(scene: &StepContext<'_>, before: &AllocStub) -> Result<(), StepError> {
     let what = format!("the end of a task of `{}` is reported", before.name);
     let agents = scene.untouched();
     let look = || async {
         let all = answer!(agents.job_allocations(&before.job_id).await);
         match all.iter().find(|alloc| alloc.id == before.id) {
-            Some(now) if !has_ended_since(now, before) => Look::NotYet("it runs".to_owned()),
-            _ => Look::Done(()),
+            Some(now) if !has_ended_since(now, before) => PollOutcome::NotYet("it runs".to_owned()),
+            _ => PollOutcome::Done(()),
         }
     };
     let limit = scene.allowed(REPORTED_WITHIN);

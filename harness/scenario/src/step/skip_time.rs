@@ -4,24 +4,28 @@ use std::time::Duration;
 
 use futures::future::join_all;
 
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "skip_time",
     about: "sets the clocks of all agents ahead, as if this time had passed; simulated agents only, and no machine's \
             clock is set. This cannot be undone: the next scenario gets a new cluster",
-    args: &[Arg::required("by", Type::Duration, "how much time")],
+    args: &[ArgumentSyntax::required(
+        "by",
+        ArgumentType::Duration,
+        "how much time",
+    )],
     example: r#"skip_time {
   by = "17h"
 }"#,
     build: |statement| Step::SkipTime {
         by: statement.args.duration("by"),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, by: Duration) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, by: Duration) -> Result<String, StepError> {
     scene.lock().skipped += by;
     let ahead = scene.lock().skipped;
     let agents = scene.target.agents();

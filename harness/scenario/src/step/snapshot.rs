@@ -6,40 +6,40 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Token};
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
 use crate::mutex::lock;
 
 /// How long restoring may take. A cluster without state must first elect a leader.
 const RESTORED_WITHIN: Duration = Duration::from_secs(30);
 const INTERVAL: Duration = Duration::from_millis(200);
 
-pub(super) const SNAPSHOT: Form = Form {
+pub(super) const SNAPSHOT: StepSyntax = StepSyntax {
     name: "snapshot",
     about: "takes a snapshot of the servers' state, for `restore`",
     example: "snapshot {}",
     build: |_| Step::Snapshot,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const RESTORE: Form = Form {
+pub(super) const RESTORE: StepSyntax = StepSyntax {
     name: "restore",
     about: "restores the last snapshot; if the servers have lost everything, ACLs are bootstrapped \
             first, and the snapshot brings back the old tokens",
     example: "restore {}",
     build: |_| Step::Restore,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn take(scene: &StepContext<'_>) -> Result<String, StepError> {
     let take = |api: Api| async move { api.snapshot().await };
     let snapshot = write(scene, "taking a snapshot", Resend::Always, take).await?;
     // The first bytes of a gzip file. A server that fails half-way sends something else.
     if !snapshot.starts_with(&[0x1f, 0x8b]) {
-        return Err(FailureKind::WrongAnswer.error(format!(
+        return Err(StepFailureKind::WrongAnswer.error(format!(
             "the snapshot ({} bytes) is not a gzip archive",
             snapshot.len()
         )));
@@ -49,7 +49,7 @@ pub(super) async fn take(scene: &Scene<'_>) -> Result<String, StepError> {
     Ok(seen)
 }
 
-pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn restore(scene: &StepContext<'_>) -> Result<String, StepError> {
     let Some(snapshot) = scene.lock().snapshot.clone() else {
         return Err(StepError::inconclusive("there is no snapshot to restore"));
     };
@@ -62,11 +62,11 @@ pub(super) async fn restore(scene: &Scene<'_>) -> Result<String, StepError> {
             let mut last = "no server to ask".to_owned();
             for entry in agents.servers() {
                 match restore_or_bootstrap(&entry.api, &snapshot, &bootstrap_token).await {
-                    Ok(seen) => return Look::Done(seen),
+                    Ok(seen) => return PollOutcome::Done(seen),
                     Err(error) => last = error.to_string(),
                 }
             }
-            Look::NotYet(last)
+            PollOutcome::NotYet(last)
         })
         .await?;
     scene.disturb_servers();

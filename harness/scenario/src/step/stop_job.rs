@@ -2,17 +2,17 @@
 
 use super::options::{OPTIONAL, with_options};
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::grammar::{Arg, Type};
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "stop_job",
     about: "stops a job; its tasks get their `kill_signal` and have their `kill_timeout` to end",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::optional(
             "purge",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: the servers forget the job, too; default: `false`",
         ),
         OPTIONAL,
@@ -27,10 +27,14 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, job: &str, purge: bool) -> Result<String, StepError> {
+pub(super) async fn run(
+    scene: &StepContext<'_>,
+    job: &str,
+    purge: bool,
+) -> Result<String, StepError> {
     let what = format!("stopping `{job}`");
     let reply = write(scene, &what, Resend::Always, |api| async move {
         api.stop_job(job, purge).await

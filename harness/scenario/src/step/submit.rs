@@ -8,34 +8,34 @@ use serde_json::{Value, json};
 use super::error::NOT_IMPLEMENTED;
 use super::options::with_options;
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
-use crate::guard::Ownership;
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::guard::JobOwnership;
 use crate::scenario::is_built_in_job;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "submit",
     about: "submits a job, or a new version of it; the job is removed at the end of the run",
     args: &[
-        Arg::required(
+        ArgumentSyntax::required(
             "job",
-            Type::JobFile,
+            ArgumentType::JobFile,
             "the job file, relative to the scenario's directory, or a built-in job",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "variables",
-            Type::JobVariables,
+            ArgumentType::JobVariables,
             "values for the job's `variable` blocks",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "to",
-            Type::Region,
+            ArgumentType::Region,
             "the region to run the job in, like `nomad job run -region`; default: the region of the step",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "refused",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: Nomad must respond with an error instead of accepting the job",
         ),
     ],
@@ -51,11 +51,11 @@ pub(super) const FORM: Form = Form {
         };
         with_options(step, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
 pub(super) async fn run(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     name: &str,
     hcl: &str,
     to: Option<&str>,
@@ -84,9 +84,10 @@ pub(super) async fn run(
             Err(error) if scene.options.refused && is_refusal(&error) => {
                 Ok(Ok(format!("refused: {error}")))
             }
-            Ok(Ok(seen)) if scene.options.refused => Ok(Err(
-                FailureKind::WrongAnswer.error(format!("`{name}` was not rejected: {seen}"))
-            )),
+            Ok(Ok(seen)) if scene.options.refused => {
+                Ok(Err(StepFailureKind::WrongAnswer
+                    .error(format!("`{name}` was not rejected: {seen}"))))
+            }
             outcome => outcome,
         }
     })
@@ -103,7 +104,7 @@ fn is_refusal(error: &ApiError) -> bool {
 
 /// Registers a job that was already parsed.
 pub(super) async fn register(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     id: &str,
     job: &Value,
 ) -> Result<String, StepError> {
@@ -118,7 +119,7 @@ pub(super) async fn register(
 
 /// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
 /// read there.
-fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
+fn submission_of(scene: &StepContext<'_>, id: &str, job: &Value) -> Value {
     let Some(own) = scene.inputs.own_jobs().find(|own| own.id == id) else {
         return Value::Null;
     };
@@ -131,7 +132,7 @@ fn submission_of(scene: &Scene<'_>, id: &str, job: &Value) -> Value {
 }
 
 /// Records a registration, and returns a description of the servers' reply.
-fn accepted(scene: &Scene<'_>, id: &str, job: &Value, reply: &JobRegistered) -> String {
+fn accepted(scene: &StepContext<'_>, id: &str, job: &Value, reply: &JobRegistered) -> String {
     scene.note_registered(id, job);
     scene.await_deployment(id, reply.job_modify_index);
     scene.record_registration(id, job, reply.job_modify_index);
@@ -145,7 +146,7 @@ fn accepted(scene: &Scene<'_>, id: &str, job: &Value, reply: &JobRegistered) -> 
 /// Registers a job, unless it is somebody else's. The servers also store its file, unless that exceeds their
 /// `job_max_source_size`: then they warn.
 async fn send(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     api: &Api,
     id: &str,
     job: &Value,
@@ -162,8 +163,8 @@ async fn send(
         return api.register_at(body, None).await.map(Ok);
     };
     let index = match guard.check_job(api, id, true).await? {
-        Ownership::Ours(index) => index,
-        Ownership::Theirs(why) => return Ok(Err(StepError::Inconclusive { why })),
+        JobOwnership::Ours(index) => index,
+        JobOwnership::Theirs(why) => return Ok(Err(StepError::Inconclusive { why })),
     };
     let registered = api.register_at(body, index).await;
     match &registered {
@@ -176,7 +177,11 @@ async fn send(
 }
 
 /// Records a job before it is registered, together with the one that it replaces.
-async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), StepError>, ApiError> {
+async fn claim(
+    scene: &StepContext<'_>,
+    api: &Api,
+    id: &str,
+) -> Result<Result<(), StepError>, ApiError> {
     // At a second attempt, the existing job may be ours.
     if scene.has_recorded_job(id) {
         return Ok(Ok(()));
@@ -198,7 +203,11 @@ async fn claim(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Result<(), Step
 }
 
 /// Returns the existing job with this ID, unless it is dead. On a live cluster, a dead one is kept, too.
-async fn existing_job(scene: &Scene<'_>, api: &Api, id: &str) -> Result<Option<Value>, ApiError> {
+async fn existing_job(
+    scene: &StepContext<'_>,
+    api: &Api,
+    id: &str,
+) -> Result<Option<Value>, ApiError> {
     match api.job_whole(id).await {
         Ok(job) => Ok((job["Status"] != "dead" || scene.target.is_live()).then_some(job)),
         Err(ApiError::Status { status: 404, .. }) => Ok(None),

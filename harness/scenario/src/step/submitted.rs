@@ -3,11 +3,11 @@
 //! With `auto_revert`, a failed deployment is followed at once by a successful one of the old job. That one counts only
 //! after the scenario has expected the failure, or has changed the job again.
 
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::PollOutcome;
 use serde_json::Value;
 
-use super::{Call, Scene, Step};
+use super::{ApiCallStep, Step, StepContext};
 use crate::job::JobName;
 use crate::job::adapt::json::text;
 use crate::probe::look::answer;
@@ -21,7 +21,7 @@ pub(super) struct Submission {
     expected_version: Option<u64>,
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Remembers the index at which a job was registered.
     pub(super) fn await_deployment(&self, job: &str, index: u64) {
         let key = (self.region_of_agents(), self.job_name(job));
@@ -69,7 +69,7 @@ impl Scene<'_> {
 }
 
 /// Returns whether a call changes this job, or fails a deployment on purpose.
-pub(super) fn replaces_deployment(call: &Call, job: &JobName) -> bool {
+pub(super) fn replaces_deployment(call: &ApiCallStep, job: &JobName) -> bool {
     if call.method == "GET" || call.status != Some(200) {
         return false;
     }
@@ -87,11 +87,11 @@ pub(super) fn replaces_deployment(call: &Call, job: &JobName) -> bool {
 
 /// Checks a job's deployment. If that of the submitted version has failed, no later one counts.
 pub(super) async fn look(
-    scene: &Scene<'_>,
-    agents: &Directory,
+    scene: &StepContext<'_>,
+    agents: &AgentDirectory,
     job: &str,
     wanted: &str,
-) -> Look<String> {
+) -> PollOutcome<String> {
     let latest = deployment::look(agents, job, wanted).await;
     let key = (scene.region_of_agents(), scene.job_name(job));
     let Some(submission) = scene.lock().submitted.get(&key).copied() else {

@@ -1,39 +1,38 @@
 //! The syntax of a step in a script: a block with the name of the step, a label for some steps, and the
 //! arguments of the step and its label.
 
+use super::Step;
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Arg, Args};
+use crate::grammar::{ArgumentSyntax, KeywordArguments};
 use crate::probe::{ADDED_PROBES, AnyProbe, Condition};
 use crate::workload::Workload;
 
-use super::Step;
-
 /// The syntax of a kind of step.
-pub struct Form {
+pub struct StepSyntax {
     /// The block's type.
     pub name: &'static str,
     /// What it does, in one sentence.
     pub about: &'static str,
     /// The kind of its label.
-    pub label: Label,
+    pub label: BlockLabelKind,
     /// Its own arguments, without those of its label.
-    pub args: &'static [Arg],
+    pub args: &'static [ArgumentSyntax],
     /// Which arguments depend on each other.
-    pub choice: Choice,
+    pub choice: ArgumentDependency,
     /// Whether it contains other steps.
     pub steps: bool,
     /// An example as it could be in a script.
     pub example: &'static str,
     /// Creates the step from a block that was already checked.
-    pub build: fn(Statement) -> Step,
+    pub build: fn(ParsedStepBlock) -> Step,
 }
 
-impl Form {
+impl StepSyntax {
     /// A block without a label, arguments or steps inside. Each form sets the last four fields itself.
     pub(super) const USUAL: Self = Self {
-        label: Label::None,
+        label: BlockLabelKind::None,
         args: &[],
-        choice: Choice::Free,
+        choice: ArgumentDependency::Free,
         steps: false,
         name: "",
         about: "",
@@ -44,7 +43,7 @@ impl Form {
 
 /// What a block's label contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Label {
+pub enum BlockLabelKind {
     /// It has no label.
     None,
     /// The name of a probe. The block also has the probe's arguments.
@@ -61,7 +60,7 @@ pub enum Label {
 
 /// Which arguments depend on each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Choice {
+pub enum ArgumentDependency {
     /// None.
     Free,
     /// Exactly one of these must be given.
@@ -72,7 +71,7 @@ pub enum Choice {
 
 /// The parsed label of a block.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Object {
+pub enum BlockLabel {
     /// A probe with its arguments.
     Probe(Condition),
     /// A fault.
@@ -87,11 +86,11 @@ pub enum Object {
 
 /// A block that was parsed and checked.
 #[derive(Clone, Debug, Default)]
-pub struct Statement {
+pub struct ParsedStepBlock {
     /// Its parsed label.
-    pub object: Option<Object>,
+    pub object: Option<BlockLabel>,
     /// Its own arguments.
-    pub args: Args,
+    pub args: KeywordArguments,
     /// The steps that it contains.
     pub steps: Vec<Step>,
 }
@@ -100,26 +99,26 @@ macro_rules! objects {
     ($($get:ident, $variant:ident, $of:ty;)*) => {$(
         pub(super) fn $get(&self) -> $of {
             match &self.object {
-                Some(Object::$variant(value)) => value.clone(),
+                Some(BlockLabel::$variant(value)) => value.clone(),
                 other => panic!("the reader rules out {other:?} here"),
             }
         }
     )*};
 }
 
-impl Statement {
-    /// The key of the label in `args`. [`Object`] cannot hold an added fault or probe.
+impl ParsedStepBlock {
+    /// The key of the label in `args`. [`BlockLabel`] cannot hold an added fault or probe.
     pub(crate) const LABEL: &str = "(label)";
 
     pub(crate) fn fault(&self) -> AnyFault {
-        if let Some(Object::Fault(fault)) = self.object {
+        if let Some(BlockLabel::Fault(fault)) = self.object {
             return fault.into();
         }
         AnyFault::named(&self.args.text(Self::LABEL)).expect("the reader has found it")
     }
 
     pub(crate) fn probe(&self) -> AnyProbe {
-        if let Some(Object::Probe(condition)) = &self.object {
+        if let Some(BlockLabel::Probe(condition)) = &self.object {
             return AnyProbe::Released(condition.clone());
         }
         let label = self.args.text(Self::LABEL);

@@ -1,13 +1,13 @@
 //! The macro for the tables of steps in `mod.rs`.
 
 use crate::need::ClusterNeed;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 
 /// What a table says about a step, without the steps inside it.
 pub(super) trait Entry {
     fn own_needs(&self) -> Vec<ClusterNeed>;
     fn own_jobs(&self) -> Vec<String>;
-    fn own_agents(&mut self) -> Option<&mut Pick>;
+    fn own_agents(&mut self) -> Option<&mut AgentSelector>;
     fn is_disturbing(&self) -> bool;
     fn can_be_interrupted(&self) -> bool;
 }
@@ -88,7 +88,7 @@ macro_rules! steps {
                 jobs
             }
 
-            fn own_agents(&mut self) -> Option<&mut Pick> {
+            fn own_agents(&mut self) -> Option<&mut AgentSelector> {
                 match self {
                     $(Self::$name $({ $($field,)+ })? $(($whole))? => { $(return Some(&mut $agents);)? })+
                 }

@@ -1,17 +1,17 @@
 //! Adapts steps to clusters with faster timers and to slow agents. Scripts contain times as on a normal Nomad
 //! cluster. They are converted here.
 
-use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::slowness::EmulationSlowdown;
 use rehearse_nomad::time_scale::TimeScale;
 
-use super::{AddedStep, Scene, Step, When};
+use super::{AddedStep, Step, StepContext, When};
 use crate::probe::Condition;
 
 /// Measurements whose name ends like this are times. The others are counts, which do not depend on the time
 /// scale.
 const MILLIS: &str = "_ms";
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Returns the factor by which upper limits of time get shorter.
     pub(crate) fn scale_of_limits(&self) -> TimeScale {
         if self.inputs.is_patient {
@@ -32,13 +32,13 @@ impl Scene<'_> {
 impl Step {
     /// Returns the step with its times adapted to a time scale and to the speed of the agents.
     #[must_use]
-    pub fn in_time_of(&self, scale: TimeScale, slowness: Slowness) -> Self {
+    pub fn in_time_of(&self, scale: TimeScale, slowness: EmulationSlowdown) -> Self {
         let mut step = self.clone();
         step.adapt(scale, scale, slowness);
         step
     }
 
-    fn adapt(&mut self, scale: TimeScale, of_limits: TimeScale, slowness: Slowness) {
+    fn adapt(&mut self, scale: TimeScale, of_limits: TimeScale, slowness: EmulationSlowdown) {
         let allowed = |limit| slowness.allowed(of_limits.allowed(limit));
         match self {
             Self::Expect {
@@ -118,8 +118,8 @@ mod tests {
             ],
         };
         let here = |scale, slowness| all(60, 300_000.0).in_time_of(scale, slowness);
-        assert_eq!(here(scale, Slowness::default()), all(6, 30_000.0));
-        let eight = Slowness::of_ratio(8.0);
+        assert_eq!(here(scale, EmulationSlowdown::default()), all(6, 30_000.0));
+        let eight = EmulationSlowdown::of_ratio(8.0);
         assert_eq!(here(TimeScale::default(), eight), all(60, 2_400_000.0));
         assert_eq!(here(scale, eight), all(6, 240_000.0));
     }

@@ -1,25 +1,29 @@
 //! Transfers the leadership to another server, as an operator does before maintenance.
 
 use super::write::{Resend, write};
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Type};
-use crate::pick::Pick;
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType};
+use crate::pick::AgentSelector;
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "transfer_leadership",
     about: "makes another server the leader without waiting for an election timeout; needs Nomad 1.7 or later",
-    args: &[Arg::required("to", Type::Agents, "the new leader")],
+    args: &[ArgumentSyntax::required(
+        "to",
+        ArgumentType::Agents,
+        "the new leader",
+    )],
     example: r#"transfer_leadership {
   to = follower
 }"#,
     build: |statement| Step::TransferLeadership {
-        to: Pick::of(statement.args.word("to")),
+        to: AgentSelector::of(statement.args.word("to")),
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, to: &AgentSelector) -> Result<String, StepError> {
     let picked = scene.pick(to).await?;
     let chosen = picked.first().and_then(|name| scene.agents.get(name));
     let Some(entry) = chosen else {
@@ -46,6 +50,8 @@ pub(super) async fn run(scene: &Scene<'_>, to: &Pick) -> Result<String, StepErro
     scene.disturb_servers();
     match peer {
         Some(_) => Ok(format!("transferred to `{name}`")),
-        None => Err(FailureKind::GivenUp.error(format!("`{name}` is not in Raft's configuration"))),
+        None => {
+            Err(StepFailureKind::GivenUp.error(format!("`{name}` is not in Raft's configuration")))
+        }
     }
 }

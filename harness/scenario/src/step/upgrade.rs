@@ -3,30 +3,30 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use rehearse_nomad::poll::Look;
+use rehearse_nomad::poll::PollOutcome;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::AgentState;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 
 use super::options::{self, KEEP_TASKS, STOP_WITHIN, with_options};
-use super::{AddedStep, Form, Scene, Step, StepError};
+use super::{AddedStep, Step, StepContext, StepError, StepSyntax};
 use crate::fault::Fault;
-use crate::grammar::{Arg, Type};
+use crate::grammar::{ArgumentSyntax, ArgumentType};
 use crate::lists::quoted;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::look::{answer, done_if};
 
 /// If a client's first registration fails, it tries again after 15 to 30 s.
 const REGISTERS_WITHIN: Duration = Duration::from_secs(60);
 const INTERVAL: Duration = Duration::from_millis(100);
 
-pub(super) const FORM: Form = Form {
+pub(super) const FORM: StepSyntax = StepSyntax {
     name: "upgrade",
     about: "stops agents with SIGTERM and starts them as the cluster's second version (`--upgrade-to`), \
             with the same data, address and name; simulated agents only report the next version \
             number. The next scenario gets a new cluster",
     args: &[
-        Arg::required("on", Type::Agents, "which agents"),
+        ArgumentSyntax::required("on", ArgumentType::Agents, "which agents"),
         STOP_WITHIN,
         KEEP_TASKS,
     ],
@@ -34,26 +34,30 @@ pub(super) const FORM: Form = Form {
   on = follower
 }"#,
     build: |statement| {
-        let on = Pick::of(statement.args.word("on"));
+        let on = AgentSelector::of(statement.args.word("on"));
         with_options(Step::Upgrade { on }, &statement.args)
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const DOWNGRADE: Form = Form {
+pub(super) const DOWNGRADE: StepSyntax = StepSyntax {
     name: "downgrade",
     about: "takes an `upgrade` of real Nomad back: the first version starts with the data that the next one has written",
-    args: &[Arg::required("on", Type::Agents, "which agents")],
+    args: &[ArgumentSyntax::required(
+        "on",
+        ArgumentType::Agents,
+        "which agents",
+    )],
     example: "downgrade {\n  on = follower\n}",
     build: |statement| {
         Step::carrying(AddedStep::Downgrade {
-            on: Pick::of(statement.args.word("on")),
+            on: AgentSelector::of(statement.args.word("on")),
         })
     },
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
     let Some(version) = scene.target.next_version() else {
         return Err(StepError::Inconclusive {
             why: format!("cluster `{}` has no second version", scene.target.name()),
@@ -65,7 +69,10 @@ pub(super) async fn run(scene: &Scene<'_>, on: &Pick) -> Result<String, StepErro
     start_as(scene, &picked, &version.to_string(), true).await
 }
 
-pub(super) async fn take_back(scene: &Scene<'_>, on: &Pick) -> Result<String, StepError> {
+pub(super) async fn take_back(
+    scene: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
     let picked = scene.pick(on).await?;
     for agent in &picked {
         if !scene.lock().on_next_version.remove(agent) {
@@ -78,7 +85,7 @@ pub(super) async fn take_back(scene: &Scene<'_>, on: &Pick) -> Result<String, St
 }
 
 async fn start_as(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     picked: &[AgentName],
     version: &str,
     is_next: bool,
@@ -110,8 +117,8 @@ async fn start_as(
         } else {
             target.downgrade(agent).await?;
         }
-        recorder.record(Kind::Injected, Some(agent), word);
-        recorder.record(Kind::Healed, Some(agent), word);
+        recorder.record(TimelineEventKind::Injected, Some(agent), word);
+        recorder.record(TimelineEventKind::Healed, Some(agent), word);
         Ok::<(), StepError>(())
     }))
     .await;
@@ -131,7 +138,7 @@ async fn start_as(
 
 /// Shows that the new program runs. A client attaches to its tasks before it registers.
 async fn wait_for_start(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     agent: &AgentName,
     version: &str,
 ) -> Result<(), StepError> {

@@ -4,19 +4,19 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::poll::{Look, PollError, eventually, rounded};
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually, rounded};
 use rehearse_nomad::timeline;
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 
 /// Below this slowdown, a limit holds as it is written.
 const SLOWDOWN_MIN: f64 = 2.0;
 const SLOWDOWN_MAX: f64 = 8.0;
 const EXTRA_MAX: Duration = Duration::from_secs(300);
 
-impl Scene<'_> {
+impl StepContext<'_> {
     /// Returns the time to add to a limit, for the load since `start`.
     pub(crate) fn extra_time(&self, limit: Duration, start: Instant) -> Duration {
         let slowdown = self.load.slowdown_since(start);
@@ -31,7 +31,7 @@ impl Scene<'_> {
     }
 
     /// Like [`eventually`], with extra time on a busy machine.
-    pub(super) async fn wait<T, Answer: Future<Output = Look<T>>>(
+    pub(super) async fn wait<T, Answer: Future<Output = PollOutcome<T>>>(
         &self,
         limit: Duration,
         interval: Duration,
@@ -48,10 +48,11 @@ impl Scene<'_> {
             return Err(late);
         }
         let note = format!("this machine is busy, so the step gets {extra:?} more");
-        self.recorder.record(timeline::Kind::Note, None, note);
+        self.recorder
+            .record(timeline::TimelineEventKind::Note, None, note);
         let mut outcome = eventually(extra, interval, what, &look).await;
         match &mut outcome {
-            Ok(_) => self.lock().findings.push(Kind::Warning.with(format!(
+            Ok(_) => self.lock().findings.push(RunFindingKind::Warning.with(format!(
                 "{what}: this took {:?}, which passed only because this machine was busy; the limit is {limit:?}",
                 rounded(start.elapsed())
             ))),
@@ -61,7 +62,7 @@ impl Scene<'_> {
     }
 
     /// Like [`Self::wait`], for what the scenario expects. If the last answer is still wrong, the load is no excuse.
-    pub(super) async fn wait_for_state<T, Answer: Future<Output = Look<T>>>(
+    pub(super) async fn wait_for_state<T, Answer: Future<Output = PollOutcome<T>>>(
         &self,
         limit: Duration,
         interval: Duration,
@@ -70,8 +71,9 @@ impl Scene<'_> {
     ) -> Result<T, PollError> {
         let is_wrong = AtomicBool::new(false);
         let noting = || {
-            look()
-                .inspect(|seen| is_wrong.store(matches!(seen, Look::NotYet(_)), Ordering::Relaxed))
+            look().inspect(|seen| {
+                is_wrong.store(matches!(seen, PollOutcome::NotYet(_)), Ordering::Relaxed)
+            })
         };
         let outcome = self.wait(limit, interval, what, noting).await;
         if is_wrong.into_inner() {
@@ -96,7 +98,7 @@ impl Scene<'_> {
             outcome = work => return outcome,
         };
         if self.ledger.is_death_failure() {
-            return Err(FailureKind::Refused.error(why));
+            return Err(StepFailureKind::Refused.error(why));
         }
         Err(StepError::Inconclusive { why })
     }

@@ -5,11 +5,11 @@ use std::future::Future;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spent;
 
-use super::{Scene, StepError};
-use crate::failure_kind::FailureKind;
+use super::{StepContext, StepError};
+use crate::failure_kind::StepFailureKind;
 
 /// How long to retry if the cluster has no leader. An election takes 1 to 4 s in
 /// Nomad, and more if the votes are split.
@@ -40,7 +40,7 @@ impl Resend {
 
 /// Repeats a write until a server accepts it.
 pub(super) async fn write<T, F, Fut>(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     what: &str,
     resend: Resend,
     call: F,
@@ -64,9 +64,9 @@ where
     let written = poll::eventually(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
         match agents.ask_while(harmless, timed).await {
             Err(error) if error.is_retryable() && harmless(&error) => {
-                Look::NotYet(format!("no server accepted it: {error}"))
+                PollOutcome::NotYet(format!("no server accepted it: {error}"))
             }
-            written => Look::Done(written),
+            written => PollOutcome::Done(written),
         }
     })
     .await?;
@@ -77,7 +77,7 @@ where
             }
         } else {
             let why = format!("{what}: {error}");
-            StepError::answered(scene, why, error.status(), FailureKind::Refused)
+            StepError::answered(scene, why, error.status(), StepFailureKind::Refused)
         }
     })
 }

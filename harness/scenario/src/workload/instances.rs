@@ -9,16 +9,16 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::Read;
+use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll;
 use tokio::sync::Notify;
 
-use super::{Context, Load};
-use crate::job::Endpoint;
-use crate::job::request::Question;
+use super::{HttpLoad, WorkloadContext};
+use crate::job::ServiceEndpoint;
+use crate::job::request::PortCheck;
 use crate::mutex::lock;
-use crate::probe::http::Port;
-use crate::probe::service::{self, Placed};
+use crate::probe::http::TaskPort;
+use crate::probe::service::{self, VersionedAllocation};
 
 /// How often the list is read.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -40,7 +40,7 @@ pub(super) struct Instance {
     pub(super) node: String,
     pub(super) at: (Ipv4Addr, u16),
     /// The load for its version of the job.
-    pub(super) load: Arc<Load>,
+    pub(super) load: Arc<HttpLoad>,
     /// Whether it belongs to a deployment, which determines its health.
     in_deployment: bool,
     /// Whether it was ever healthy. After an in-place update, the instance belongs to a new deployment that
@@ -82,8 +82,8 @@ impl Instance {
 
 /// The list, shared between the task that updates it and the one that sends requests.
 pub(super) struct Instances<'l> {
-    context: &'l Context,
-    load: &'l Load,
+    context: &'l WorkloadContext,
+    load: &'l HttpLoad,
     known: Mutex<BTreeMap<String, Instance>>,
     /// When the list was last read.
     last_refresh: Mutex<Option<Instant>>,
@@ -120,7 +120,7 @@ fn running_with_health(known: &BTreeMap<String, Instance>, health: Option<bool>)
 }
 
 impl<'l> Instances<'l> {
-    pub(super) fn of(context: &'l Context, load: &'l Load) -> Self {
+    pub(super) fn of(context: &'l WorkloadContext, load: &'l HttpLoad) -> Self {
         Self {
             context,
             load,
@@ -228,10 +228,10 @@ impl<'l> Instances<'l> {
         let checks = new.iter().map(|new| async move {
             let check = match &new.load.endpoint {
                 Some(endpoint) => &endpoint.check,
-                None if new.is_starting() => &Question::Open,
+                None if new.is_starting() => &PortCheck::Open,
                 None => return,
             };
-            let port = Port::of(&self.context.agents(), new.check_at.unwrap_or(new.at));
+            let port = TaskPort::of(&self.context.agents(), new.check_at.unwrap_or(new.at));
             let has_passed = port.ask(check, within).await.is_ok();
             if let Some(instance) = lock(&self.known).get_mut(&new.alloc) {
                 instance.has_passed_check = has_passed && instance.restarts == new.restarts;
@@ -257,7 +257,7 @@ impl<'l> Instances<'l> {
         else {
             return;
         };
-        let is_from_leader = matches!(list, Read::Consistent(_));
+        let is_from_leader = matches!(list, MaybeStale::Consistent(_));
         let list = list.into_value();
         // A server that has just been restarted may return an old state.
         let index = list.index.unwrap_or(0);
@@ -292,7 +292,7 @@ impl<'l> Instances<'l> {
     async fn add_new(&self) {
         let agents = &self.context.agents();
         let reads = self.without_address().into_iter().map(|alloc| async move {
-            let Ok(placed) = Placed::read(agents, &alloc.id).await else {
+            let Ok(placed) = VersionedAllocation::read(agents, &alloc.id).await else {
                 return;
             };
             let Some(instance) = self.instance_of(&alloc, &placed) else {
@@ -311,9 +311,9 @@ impl<'l> Instances<'l> {
     }
 
     /// In another version, the service may have another group, port or check.
-    fn load_for(&self, alloc: &AllocStub, placed: &Placed) -> Option<Load> {
+    fn load_for(&self, alloc: &AllocStub, placed: &VersionedAllocation) -> Option<HttpLoad> {
         if let Some(name) = &self.load.route {
-            let endpoint = Endpoint::named(&placed.job, name).ok()?;
+            let endpoint = ServiceEndpoint::named(&placed.job, name).ok()?;
             let mut load = self.load.clone();
             (load.port, load.endpoint) = (endpoint.service.port.clone(), Some(endpoint));
             return Some(load);
@@ -354,7 +354,7 @@ impl<'l> Instances<'l> {
     }
 
     /// Returns `None` if the allocation has no such service or port.
-    fn instance_of(&self, alloc: &AllocStub, placed: &Placed) -> Option<Instance> {
+    fn instance_of(&self, alloc: &AllocStub, placed: &VersionedAllocation) -> Option<Instance> {
         let load = self.load_for(alloc, placed)?;
         let place = placed.address(&load.port);
         let check_at = match &load.endpoint {
@@ -397,7 +397,7 @@ mod tests {
             name: String::new(),
             node: String::new(),
             at: (Ipv4Addr::LOCALHOST, 80),
-            load: Arc::new(Load::of_script(String::new(), String::new(), 1, false)),
+            load: Arc::new(HttpLoad::of_script(String::new(), String::new(), 1, false)),
             in_deployment: true,
             was_healthy: false,
             running,

@@ -10,29 +10,29 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::directory::Entry;
+use rehearse_nomad::directory::AgentWithApi;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Kind, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, millis};
 use tokio::sync::oneshot;
 use tokio::time::MissedTickBehavior;
 
-use super::{Context, Outcome, Workload};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Number, Word};
+use super::{Workload, WorkloadContext, WorkloadOutcome};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{Keyword, MeasurementDefinition};
 use crate::plural::counted;
 
 /// The syntax in scripts.
-pub(super) const WORD: Word<Workload> = Word {
+pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "leader_watch",
     about: "asks every server for the leader, every 20 ms",
     args: &[],
     takes: &[
-        Number {
+        MeasurementDefinition {
             name: "leaderless_ms",
             about: "longest time without a leader, or without a response from any server",
         },
-        Number {
+        MeasurementDefinition {
             name: "leader_changes",
             about: "how often another server took over",
         },
@@ -78,7 +78,10 @@ struct Window {
     end: Option<(Instant, AgentName)>,
 }
 
-pub(super) async fn run(context: Context, not_ready: oneshot::Sender<()>) -> Outcome {
+pub(super) async fn run(
+    context: WorkloadContext,
+    not_ready: oneshot::Sender<()>,
+) -> WorkloadOutcome {
     // It is dropped when each of the first servers has been asked once.
     let servers = context.agents().servers().count();
     let mut not_ready = Vec::from_iter(std::iter::repeat_n(Arc::new(not_ready), servers));
@@ -88,8 +91,8 @@ pub(super) async fn run(context: Context, not_ready: oneshot::Sender<()>) -> Out
 }
 
 async fn sample(
-    context: &Context,
-    server: Entry,
+    context: &WorkloadContext,
+    server: AgentWithApi,
     mut not_ready: Option<Arc<oneshot::Sender<()>>>,
 ) -> (AgentName, Vec<Stretch>) {
     let name = server.info.name.clone();
@@ -132,7 +135,7 @@ async fn sample(
 }
 
 fn parse_answer(
-    context: &Context,
+    context: &WorkloadContext,
     answer: Result<Option<String>, rehearse_nomad::client::ApiError>,
 ) -> View {
     match answer {
@@ -149,28 +152,37 @@ fn parse_answer(
 
 /// Records an answer that differs from the one before. If a server did not answer for a while and then gives
 /// the same answer as before, only its reachability is recorded.
-fn record_change(context: &Context, server: &AgentName, log: &[Stretch], view: &View) {
+fn record_change(context: &WorkloadContext, server: &AgentName, log: &[Stretch], view: &View) {
     let mut earlier = log.iter().rev();
     let before = earlier.next().map(|stretch| &stretch.view);
     let record = |kind, words: String| context.recorder.record(kind, Some(server), words);
     let before = match before {
         Some(View::Silent) => {
-            record(Kind::Reachability, "responds again".to_owned());
+            record(TimelineEventKind::Reachability, "responds again".to_owned());
             earlier.next().map(|stretch| &stretch.view)
         }
         before => before,
     };
     match view {
-        View::Silent => record(Kind::Reachability, "does not respond".to_owned()),
+        View::Silent => record(
+            TimelineEventKind::Reachability,
+            "does not respond".to_owned(),
+        ),
         same if Some(same) == before => {}
-        View::Leader(leader) => record(Kind::LeaderSeen, format!("reports `{leader}` as leader")),
-        View::NoLeader => record(Kind::LeaderSeen, "reports no leader".to_owned()),
+        View::Leader(leader) => record(
+            TimelineEventKind::LeaderSeen,
+            format!("reports `{leader}` as leader"),
+        ),
+        View::NoLeader => record(
+            TimelineEventKind::LeaderSeen,
+            "reports no leader".to_owned(),
+        ),
     }
 }
 
-fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -> Outcome {
+fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -> WorkloadOutcome {
     let windows = windows(logs, answer_within);
-    let mut outcome = Outcome::default();
+    let mut outcome = WorkloadOutcome::default();
     let (mut longest, mut changes) = (Duration::ZERO, 0);
     for window in &windows {
         match &window.end {
@@ -182,7 +194,7 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
                 let end = end_of_watch(logs).unwrap_or(window.from);
                 longest = longest.max(end.saturating_duration_since(window.from));
                 let what = format!("no server became leader after `{}`", window.old);
-                outcome.breaches.push(FailureKind::TooLate.breach(what));
+                outcome.breaches.push(StepFailureKind::TooLate.breach(what));
             }
         }
     }
@@ -193,7 +205,7 @@ fn evaluate(logs: &BTreeMap<AgentName, Vec<Stretch>>, answer_within: Duration) -
                 longest = end - start;
             }
             let what = "there was no leader at any time during the watch".to_owned();
-            outcome.breaches.push(FailureKind::TooLate.breach(what));
+            outcome.breaches.push(StepFailureKind::TooLate.breach(what));
         }
         // There was no leader when the watch started.
         (Some((_, led)), Some(without)) => {

@@ -11,11 +11,13 @@ use tokio::time::MissedTickBehavior;
 
 use super::instances::{Instance, Instances};
 use super::load_result::{Attempt, RequestLog};
-use super::{Context, Outcome, Workload};
-use crate::grammar::{Arg, Args, Number, Type, Word};
-use crate::job::Endpoint;
-use crate::job::request::{Question, Request};
-use crate::probe::http::{GetError, Port, Refusal};
+use super::{Workload, WorkloadContext, WorkloadOutcome};
+use crate::grammar::{
+    ArgumentSyntax, ArgumentType, Keyword, KeywordArguments, MeasurementDefinition,
+};
+use crate::job::ServiceEndpoint;
+use crate::job::request::{HttpCheck, PortCheck};
+use crate::probe::http::{GetError, HttpProbeFailure, TaskPort};
 use crate::probe::{own_services, service};
 
 /// How long to wait for a static port to accept a connection before the next instance is tried.
@@ -25,60 +27,60 @@ pub(super) const CONNECT_WITHIN: Duration = Duration::from_millis(500);
 pub(crate) const SPARSE_RATE: u32 = 2;
 
 /// The syntax in scripts.
-pub(super) const WORD: Word<Workload> = Word {
+pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "load",
     about: "sends requests to each healthy instance of a job in turn, each on a new connection; a \
             failed request fails the scenario, unless Nomad was stopping that instance",
     args: &[
-        Arg::required("job", Type::Job, "the job"),
-        Arg::required("port", Type::Port, "the label of the port"),
-        Arg::required("rate", Type::Rate, "requests per second"),
-        Arg::optional(
+        ArgumentSyntax::required("job", ArgumentType::Job, "the job"),
+        ArgumentSyntax::required("port", ArgumentType::Port, "the label of the port"),
+        ArgumentSyntax::required("rate", ArgumentType::Rate, "requests per second"),
+        ArgumentSyntax::optional(
             "tolerant",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: failed requests are counted and do not fail the scenario; use it when you kill \
              the clients that serve. Default: `false`",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "path",
-            Type::Text,
+            ArgumentType::Text,
             "the path of the requests; default: `\"/\"`. A status of 400 or more is a failure",
         ),
-        Arg::optional("method", Type::Text, "default: `\"GET\"`"),
-        Arg::optional(
+        ArgumentSyntax::optional("method", ArgumentType::Text, "default: `\"GET\"`"),
+        ArgumentSyntax::optional(
             "headers",
-            Type::Texts,
+            ArgumentType::Texts,
             "the headers, e.g. `{ Host = \"shop.test\" }`",
         ),
-        Arg::optional("body", Type::Text, "the body of the requests"),
-        Arg::optional(
+        ArgumentSyntax::optional("body", ArgumentType::Text, "the body of the requests"),
+        ArgumentSyntax::optional(
             "expect",
-            Type::Text,
+            ArgumentType::Text,
             "a text that each response must contain",
         ),
     ],
     takes: &[
-        Number {
+        MeasurementDefinition {
             name: "requests_answered",
             about: "requests that got a response",
         },
-        Number {
+        MeasurementDefinition {
             name: "requests_lost",
             about: "requests that failed or found no instance. Those lost to stops count only with `--request`, or if they fail the run",
         },
-        Number {
+        MeasurementDefinition {
             name: "requests_lost_to_stops",
             about: "requests that failed while Nomad was stopping the instance",
         },
-        Number {
+        MeasurementDefinition {
             name: "request_ms_p50",
             about: "median time of a request",
         },
-        Number {
+        MeasurementDefinition {
             name: "request_ms_p99",
             about: "99 % of the requests were at least this fast. One that waited in vain counts with that time",
         },
-        Number {
+        MeasurementDefinition {
             name: "service_gap_ms",
             about: "longest time in which no instance responded. If only some of them fail, it stays small: use \
                     `requests_lost`",
@@ -98,10 +100,10 @@ pub(crate) fn measure_names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Returns the request that a script describes, if it describes one.
-pub(crate) fn request_of(args: &Args) -> Option<Request> {
+pub(crate) fn request_of(args: &KeywordArguments) -> Option<HttpCheck> {
     let names = ["path", "method", "headers", "body", "expect"];
     names.iter().any(|name| args.has(name)).then(|| {
-        let mut request = Request::get(&args.opt_text("path").unwrap_or("/".to_owned()));
+        let mut request = HttpCheck::get(&args.opt_text("path").unwrap_or("/".to_owned()));
         request.method = args
             .opt_text("method")
             .unwrap_or(request.method)
@@ -118,14 +120,14 @@ pub(crate) fn request_of(args: &Args) -> Option<Request> {
 /// Which requests may fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Loss {
+pub(crate) enum AllowedRequestLoss {
     Nothing,
     /// Any, as long as some instance answers all the time. Nomad needs time to notice that a client is lost.
     NoGap,
     Any,
 }
 
-impl Loss {
+impl AllowedRequestLoss {
     pub(crate) fn of(tolerant: bool) -> Self {
         if tolerant { Self::Any } else { Self::Nothing }
     }
@@ -133,16 +135,16 @@ impl Loss {
 
 /// Requests at a fixed rate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Load {
+pub struct HttpLoad {
     pub(crate) job: String,
     /// The label of the port.
     pub(super) port: String,
     /// Requests per second.
     pub(crate) rate: u32,
-    pub(crate) question: Question,
-    pub(crate) loss: Loss,
+    pub(crate) question: PortCheck,
+    pub(crate) loss: AllowedRequestLoss,
     /// The service, if it is one of the user's.
-    pub(super) endpoint: Option<Endpoint>,
+    pub(super) endpoint: Option<ServiceEndpoint>,
     /// Whether it only repeats the service's health check.
     pub(crate) is_check: bool,
     /// The beginning of the names of its measurements.
@@ -154,14 +156,14 @@ pub struct Load {
     pub(super) route: Option<String>,
 }
 
-impl Load {
+impl HttpLoad {
     pub(crate) fn of_script(job: String, port: String, rate: u32, tolerant: bool) -> Self {
         Self {
             job,
             port,
             rate,
-            question: Question::Sample,
-            loss: Loss::of(tolerant),
+            question: PortCheck::Sample,
+            loss: AllowedRequestLoss::of(tolerant),
             endpoint: None,
             is_check: false,
             prefix: String::new(),
@@ -172,11 +174,11 @@ impl Load {
 
     /// Without a question, it asks the service's health check.
     pub(crate) fn of_user(
-        endpoint: &Endpoint,
-        question: Option<Question>,
+        endpoint: &ServiceEndpoint,
+        question: Option<PortCheck>,
         prefix: String,
         rate: u32,
-        loss: Loss,
+        loss: AllowedRequestLoss,
     ) -> Self {
         let is_check = question.is_none();
         let service = &endpoint.service;
@@ -198,7 +200,7 @@ impl Load {
     /// Returns the name of what gets the requests.
     pub(super) fn name(&self) -> String {
         match &self.endpoint {
-            Some(Endpoint { service, .. }) if service.name != self.job => {
+            Some(ServiceEndpoint { service, .. }) if service.name != self.job => {
                 format!("{}: {}", self.job, service.name)
             }
             _ => self.job.clone(),
@@ -206,19 +208,23 @@ impl Load {
     }
 }
 
-impl fmt::Display for Load {
+impl fmt::Display for HttpLoad {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (rate, name) = (self.rate, self.name());
         match &self.question {
             _ if self.is_check => write!(f, "{rate} health checks/s of `{name}`"),
-            Question::Http(request) => write!(f, "{rate} requests/s to `{name}`: `{request}`"),
-            Question::Sample | Question::Open => write!(f, "{rate} requests/s to `{name}`"),
+            PortCheck::Http(request) => write!(f, "{rate} requests/s to `{name}`: `{request}`"),
+            PortCheck::Sample | PortCheck::Open => write!(f, "{rate} requests/s to `{name}`"),
         }
     }
 }
 
 /// Sends requests until it is stopped. Drops `not_ready` when it knows the instances.
-pub(crate) async fn run(context: Context, load: Load, not_ready: oneshot::Sender<()>) -> Outcome {
+pub(crate) async fn run(
+    context: WorkloadContext,
+    load: HttpLoad,
+    not_ready: oneshot::Sender<()>,
+) -> WorkloadOutcome {
     let instances = Instances::of(&context, &load);
     instances.refresh().await;
     instances.check_new().await;
@@ -231,9 +237,9 @@ pub(crate) async fn run(context: Context, load: Load, not_ready: oneshot::Sender
             "`{}` has no check and accepts no TCP, so it was not asked",
             load.name()
         );
-        return Outcome {
+        return WorkloadOutcome {
             summary,
-            ..Outcome::default()
+            ..WorkloadOutcome::default()
         };
     }
     let mut log = RequestLog::default();
@@ -247,7 +253,12 @@ pub(crate) async fn run(context: Context, load: Load, not_ready: oneshot::Sender
 }
 
 /// Sends requests until the workload is stopped. Then waits for the remaining answers.
-async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &mut RequestLog) {
+async fn send(
+    context: &WorkloadContext,
+    load: &HttpLoad,
+    instances: &Instances<'_>,
+    log: &mut RequestLog,
+) {
     let mut ticks = tokio::time::interval(super::interval_for(load.rate));
     ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
     let stopped = context.stopped();
@@ -256,8 +267,8 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
     let mut turn = 0_usize;
     let began = Instant::now();
     let within = context.allowed(match load.question {
-        Question::Sample => service::ANSWER_WITHIN,
-        Question::Open | Question::Http(_) => own_services::ANSWER_WITHIN,
+        PortCheck::Sample => service::ANSWER_WITHIN,
+        PortCheck::Open | PortCheck::Http(_) => own_services::ANSWER_WITHIN,
     });
     let is_static = load.endpoint.iter().any(|to| to.is_static);
     let mut left = None;
@@ -291,7 +302,7 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
         routable.truncate(if is_static { usize::MAX } else { 1 });
         let ports = routable
             .into_iter()
-            .map(|instance| (Port::of(&context.agents(), instance.at), instance));
+            .map(|instance| (TaskPort::of(&context.agents(), instance.at), instance));
         pending.spawn(attempt(ports.collect(), within, is_blind));
     }
     log.time = Some((began, Instant::now()));
@@ -301,7 +312,11 @@ async fn send(context: &Context, load: &Load, instances: &Instances<'_>, log: &m
 }
 
 /// Asks the first of these instances that accepts a connection, like a load balancer. There is at least one.
-async fn attempt(instances: Vec<(Port, Instance)>, within: Duration, is_blind: bool) -> Attempt {
+async fn attempt(
+    instances: Vec<(TaskPort, Instance)>,
+    within: Duration,
+    is_blind: bool,
+) -> Attempt {
     let sent = Instant::now();
     let (last, others) = instances.split_last().expect("the caller has an instance");
     let mut to = &last.1;
@@ -317,14 +332,15 @@ async fn attempt(instances: Vec<(Port, Instance)>, within: Duration, is_blind: b
             .await
     };
     let answer = tokio::time::timeout(within, answer).await;
-    let error: Option<Refusal> = match answer.unwrap_or(Err(GetError::TimedOut(within).into())) {
-        // If the answer comes from another allocation, that one has got the port in the meantime.
-        Ok(body) if to.load.question == Question::Sample => service::said(&body, "alloc")
-            .filter(|alloc| *alloc != to.alloc)
-            .map(|alloc| GetError::Broken(format!("answered by allocation {alloc}")).into()),
-        Ok(_) => None,
-        Err(error) => Some(error),
-    };
+    let error: Option<HttpProbeFailure> =
+        match answer.unwrap_or(Err(GetError::TimedOut(within).into())) {
+            // If the answer comes from another allocation, that one has got the port in the meantime.
+            Ok(body) if to.load.question == PortCheck::Sample => service::said(&body, "alloc")
+                .filter(|alloc| *alloc != to.alloc)
+                .map(|alloc| GetError::Broken(format!("answered by allocation {alloc}")).into()),
+            Ok(_) => None,
+            Err(error) => Some(error),
+        };
     Attempt {
         to: to.clone(),
         sent,

@@ -8,17 +8,19 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::measure::{Measure, longest_pause};
-use rehearse_nomad::timeline::{Kind, Recorder, Sample, Series, millis};
+use rehearse_nomad::timeline::{
+    RequestSample, RequestSeries, TimelineEventKind, TimelineRecorder, millis,
+};
 use serde::{Deserialize, Serialize};
 
 use super::instances::{Instance, Instances};
-use super::load::{Load, Loss};
-use super::{Context, Outcome};
-use crate::failure_kind::FailureKind;
-use crate::job::Endpoint;
+use super::load::{AllowedRequestLoss, HttpLoad};
+use super::{WorkloadContext, WorkloadOutcome};
+use crate::failure_kind::StepFailureKind;
+use crate::job::ServiceEndpoint;
 use crate::lists::{joined, tally};
 use crate::mutex::lock;
-use crate::probe::http::{GetError, Refusal};
+use crate::probe::http::{GetError, HttpProbeFailure};
 
 /// The longest time without an answer that does not count as a gap. Nomad needs at least 10 s to notice a lost client.
 const GAP_MAX: Duration = Duration::from_secs(3);
@@ -32,14 +34,16 @@ pub(super) struct Attempt {
     pub(super) ended: Instant,
     /// Whether its instance was chosen from a list that was outdated, because the API was slow.
     pub(super) is_blind: bool,
-    pub(super) error: Option<Refusal>,
+    pub(super) error: Option<HttpProbeFailure>,
 }
 
 impl Attempt {
     /// Returns how long it has waited for its answer, also in vain. A quick refusal has no such time.
     fn time_waited(&self) -> Option<Duration> {
         match self.error {
-            None | Some(Refusal::Error(GetError::TimedOut(_))) => Some(self.ended - self.sent),
+            None | Some(HttpProbeFailure::Error(GetError::TimedOut(_))) => {
+                Some(self.ended - self.sent)
+            }
             Some(_) => None,
         }
     }
@@ -47,23 +51,23 @@ impl Attempt {
 
 /// A request that has failed.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Failure {
+pub(crate) struct FailedRequest {
     pub(crate) sent_ms: f64,
     pub(crate) ended_ms: f64,
     /// The allocation that got it, and what went wrong; `None` if there was no instance.
-    pub(crate) answer: Option<(String, Refusal)>,
+    pub(crate) answer: Option<(String, HttpProbeFailure)>,
 }
 
 /// The failed requests of a load on a service of the user.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Sent {
-    pub(crate) to: Endpoint,
+pub(crate) struct ServiceLoadResult {
+    pub(crate) to: ServiceEndpoint,
     pub(crate) began_ms: f64,
     pub(crate) is_check: bool,
-    pub(crate) loss: Loss,
+    pub(crate) loss: AllowedRequestLoss,
     /// Whether more have failed than the scenario allows.
     pub(crate) is_breach: bool,
-    pub(crate) failures: Vec<Failure>,
+    pub(crate) failures: Vec<FailedRequest>,
     /// The longest time without an answer.
     #[serde(default)]
     pub(crate) gap_ms: f64,
@@ -73,14 +77,14 @@ pub(crate) struct Sent {
 
 /// Collects what the loads of a run have sent. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct Losses(Arc<Mutex<Vec<Sent>>>);
+pub(crate) struct LoadResults(Arc<Mutex<Vec<ServiceLoadResult>>>);
 
-impl Losses {
-    pub(crate) fn take(&self) -> Vec<Sent> {
+impl LoadResults {
+    pub(crate) fn take(&self) -> Vec<ServiceLoadResult> {
         std::mem::take(&mut lock(&self.0))
     }
 
-    fn add(&self, sent: Sent) {
+    fn add(&self, sent: ServiceLoadResult) {
         lock(&self.0).push(sent);
     }
 }
@@ -102,7 +106,7 @@ pub(super) struct RequestLog {
 impl RequestLog {
     pub(super) fn record(
         &mut self,
-        context: &Context,
+        context: &WorkloadContext,
         request: Result<Attempt, tokio::task::JoinError>,
     ) {
         let Ok(request) = request else { return };
@@ -113,7 +117,9 @@ impl RequestLog {
             }
             Some(error) if self.failing.insert(to.alloc.clone()) => {
                 let words = format!("a request to `{}` on `{}` fails: {error}", to.name, to.node);
-                context.recorder.record(Kind::Workload, None, words);
+                context
+                    .recorder
+                    .record(TimelineEventKind::Workload, None, words);
             }
             Some(_) => {}
         }
@@ -123,10 +129,10 @@ impl RequestLog {
     /// Leaves out the requests that failed only because the API had not yet told of a stop.
     pub(super) fn summarize(
         mut self,
-        context: &Context,
-        load: &Load,
+        context: &WorkloadContext,
+        load: &HttpLoad,
         instances: &Instances<'_>,
-    ) -> Outcome {
+    ) -> WorkloadOutcome {
         let sent = self.done.len();
         self.done.retain(|request| {
             !(request.is_blind
@@ -140,19 +146,24 @@ impl RequestLog {
         }
         // An outage could hide in so long a time.
         let unsent_for = super::interval_for(load.rate).mul_f64(self.unsent_for_api as f64);
-        if load.loss != Loss::Any && unsent_for > longest_allowed_gap(context, load) {
+        if load.loss != AllowedRequestLoss::Any && unsent_for > longest_allowed_gap(context, load) {
             let (name, seconds) = (load.name(), unsent_for.as_secs_f64());
             let why = format!(
                 "for {seconds:.1} s, Nomad's API gave no address of an instance of `{name}`"
             );
-            outcome.breaches.push(FailureKind::NoAnswer.breach(why));
+            outcome.breaches.push(StepFailureKind::NoAnswer.breach(why));
         }
         outcome
     }
 
-    fn judge(&self, context: &Context, load: &Load, instances: &Instances<'_>) -> Outcome {
+    fn judge(
+        &self,
+        context: &WorkloadContext,
+        load: &HttpLoad,
+        instances: &Instances<'_>,
+    ) -> WorkloadOutcome {
         let (name, recorder) = (load.name(), &context.recorder);
-        recorder.keep_series(Series::of(
+        recorder.keep_series(RequestSeries::of(
             format!("requests to `{name}`"),
             samples(recorder, self),
         ));
@@ -169,17 +180,19 @@ impl RequestLog {
         let gap = self.longest_gap(&answered);
         let gap_max = longest_allowed_gap(context, load);
         let mut measure = Measure::new("service_gap_ms", millis(gap));
-        measure.at_most = (load.loss == Loss::NoGap).then(|| millis(gap_max));
+        measure.at_most = (load.loss == AllowedRequestLoss::NoGap).then(|| millis(gap_max));
         measures.push(measure);
 
         let are_real = load.endpoint.is_some() && !load.is_check;
         let mut breaches = Vec::new();
         // Without any request, `requests_lost` would be 0.
-        if answered.is_empty() && (load.loss != Loss::Any || self.done.len() + unsent == 0) {
+        if answered.is_empty()
+            && (load.loss != AllowedRequestLoss::Any || self.done.len() + unsent == 0)
+        {
             breaches.push(format!("`{name}` responded to no request"));
         }
         match load.loss {
-            Loss::Nothing => {
+            AllowedRequestLoss::Nothing => {
                 let counted = if are_real { &failed } else { &lost };
                 breaches.extend(describe_failed(recorder, load, counted));
                 if unsent > 0 {
@@ -188,13 +201,13 @@ impl RequestLog {
                     ));
                 }
             }
-            Loss::NoGap if gap > gap_max => {
+            AllowedRequestLoss::NoGap if gap > gap_max => {
                 breaches.push(format!(
                     "`{name}` responded to no request for {:.1} s",
                     gap.as_secs_f64()
                 ));
             }
-            Loss::NoGap | Loss::Any => {}
+            AllowedRequestLoss::NoGap | AllowedRequestLoss::Any => {}
         }
         self.keep_failures(context, load, instances, gap, !breaches.is_empty());
         let stops_count = are_real || load.endpoint.is_some() && !breaches.is_empty();
@@ -208,7 +221,7 @@ impl RequestLog {
         for measure in &mut measures {
             measure.name.insert_str(0, &load.prefix);
         }
-        Outcome {
+        WorkloadOutcome {
             measures,
             breaches: breaches
                 .into_iter()
@@ -234,8 +247,8 @@ impl RequestLog {
     /// Passes the failed requests on, so that their causes can be found.
     fn keep_failures(
         &self,
-        context: &Context,
-        load: &Load,
+        context: &WorkloadContext,
+        load: &HttpLoad,
         instances: &Instances<'_>,
         gap: Duration,
         is_breach: bool,
@@ -245,18 +258,18 @@ impl RequestLog {
         };
         let recorder = &context.recorder;
         let refused = self.done.iter().filter_map(|request| {
-            Some(Failure {
+            Some(FailedRequest {
                 sent_ms: recorder.at_ms(request.sent),
                 ended_ms: recorder.at_ms(request.ended),
                 answer: Some((request.to.alloc.clone(), request.error.clone()?)),
             })
         });
-        let unsent = self.without_instance.iter().map(|due| Failure {
+        let unsent = self.without_instance.iter().map(|due| FailedRequest {
             sent_ms: recorder.at_ms(*due),
             ended_ms: recorder.at_ms(*due),
             answer: None,
         });
-        context.losses.add(Sent {
+        context.losses.add(ServiceLoadResult {
             to,
             began_ms: self.time.map_or(0.0, |(began, _)| recorder.at_ms(began)),
             is_check: load.is_check,
@@ -271,22 +284,26 @@ impl RequestLog {
 
 /// A proxy answers with an error status while it does not know its instances, or they are late. But no load makes a
 /// request invalid, or changes the content of a successful answer.
-fn kind_of(failed: &[&Attempt]) -> FailureKind {
+fn kind_of(failed: &[&Attempt]) -> StepFailureKind {
     for refusal in failed.iter().filter_map(|request| request.error.as_ref()) {
-        if matches!(refusal, Refusal::Lacks { .. })
+        if matches!(refusal, HttpProbeFailure::Lacks { .. })
             || matches!(refusal.status(), Some(400 | 401 | 403 | 405))
         {
-            return FailureKind::WrongAnswer;
+            return StepFailureKind::WrongAnswer;
         }
     }
-    FailureKind::NoAnswer
+    StepFailureKind::NoAnswer
 }
 
-fn describe_failed(recorder: &Recorder, load: &Load, failed: &[&Attempt]) -> Option<String> {
+fn describe_failed(
+    recorder: &TimelineRecorder,
+    load: &HttpLoad,
+    failed: &[&Attempt],
+) -> Option<String> {
     let first = failed.first()?;
     let timeline = recorder.timeline();
     let mut with_faults = timeline
-        .of(Kind::Injected)
+        .of(TimelineEventKind::Injected)
         .filter_map(|event| event.agent.as_ref());
     let hint = if load.endpoint.is_none()
         && with_faults.any(|agent| agent.as_str() == first.to.node)
@@ -306,10 +323,10 @@ fn describe_failed(recorder: &Recorder, load: &Load, failed: &[&Attempt]) -> Opt
     ))
 }
 
-fn samples(recorder: &Recorder, log: &RequestLog) -> Vec<Sample> {
+fn samples(recorder: &TimelineRecorder, log: &RequestLog) -> Vec<RequestSample> {
     log.done
         .iter()
-        .map(|request| Sample {
+        .map(|request| RequestSample {
             at_ms: recorder.at_ms(request.ended),
             took_ms: match request.error {
                 Some(_) => None,
@@ -324,16 +341,16 @@ fn by_node(answered: &[&Attempt]) -> String {
     joined(counts.iter().map(|(node, count)| format!("{node} {count}")))
 }
 
-fn longest_allowed_gap(context: &Context, load: &Load) -> Duration {
+fn longest_allowed_gap(context: &WorkloadContext, load: &HttpLoad) -> Duration {
     context
         .allowed(context.scale_of_limits.exact(GAP_MAX))
         .max(super::interval_for(load.rate) * GAP_REQUESTS_MAX)
 }
 
-fn counts(load: &Load, [answered, lost, to_stops]: [usize; 3]) -> [Measure; 3] {
+fn counts(load: &HttpLoad, [answered, lost, to_stops]: [usize; 3]) -> [Measure; 3] {
     let mut lost = Measure::count("requests_lost", lost);
     // A run that has lost some ends before the step that sets this limit.
-    if load.endpoint.is_some() && load.loss == Loss::Nothing {
+    if load.endpoint.is_some() && load.loss == AllowedRequestLoss::Nothing {
         lost.at_most = Some(0.0);
     }
     [

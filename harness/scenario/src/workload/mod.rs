@@ -19,32 +19,33 @@ use std::future::Future;
 use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt as _};
-use rehearse_nomad::directory::{Directory, Entry};
+use rehearse_nomad::directory::{AgentDirectory, AgentWithApi};
 use rehearse_nomad::measure::{Measure, quantile};
-use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::slowness::EmulationSlowdown;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::time_scale::TimeScale;
-use rehearse_nomad::timeline::{Kind, Recorder, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
 
-use crate::failure_kind::FailureKind;
-use crate::grammar::Word;
-use crate::job::{Endpoint, OwnService};
-use crate::step::Ledger;
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::Keyword;
+use crate::job::{OwnService, ServiceEndpoint};
+use crate::step::ActiveFaults;
 
-pub use load::Load;
-pub(crate) use load_result::{Failure, Losses, Sent};
+pub use crate::compat::in_workload::*;
+pub use load::HttpLoad;
+pub(crate) use load_result::{FailedRequest, LoadResults, ServiceLoadResult};
 #[doc(hidden)]
-pub use route::{Requests, route};
+pub use route::{RequestOrigin, route};
 pub use writer::JOB_PREFIX as WRITER_JOB_PREFIX;
 
 /// How often a watch looks for servers that were added.
 const LOOK_FOR_SERVERS: Duration = Duration::from_millis(20);
 
 /// The syntax of all workloads.
-pub const WORKLOADS: &[Word<Workload>] = &[
+pub const WORKLOADS: &[Keyword<Workload>] = &[
     writer::WORD,
     load::WORD,
     leader_watch::WORD,
@@ -153,7 +154,7 @@ pub struct Breach {
 
 /// The result of a workload.
 #[derive(Clone, Debug, Default)]
-pub struct Outcome {
+pub struct WorkloadOutcome {
     /// Its measurements.
     pub measures: Vec<Measure>,
     /// The failures that it saw.
@@ -164,20 +165,20 @@ pub struct Outcome {
 
 /// What all tasks of a workload share.
 #[derive(Clone)]
-pub(crate) struct Context {
+pub(crate) struct WorkloadContext {
     /// The agents of its region when it started.
-    first_agents: Directory,
-    pub(crate) recorder: Recorder,
-    slowness: Slowness,
+    first_agents: AgentDirectory,
+    pub(crate) recorder: TimelineRecorder,
+    slowness: EmulationSlowdown,
     time_scale: TimeScale,
     /// The factor by which upper limits of time get shorter.
     pub(crate) scale_of_limits: TimeScale,
     /// On a live cluster, the word by which the run knows its jobs.
     pub(crate) run: String,
     /// Gets the requests to the user's services that have failed.
-    pub(crate) losses: Losses,
+    pub(crate) losses: LoadResults,
     /// What the steps have done to the agents.
-    pub(crate) ledger: Ledger,
+    pub(crate) ledger: ActiveFaults,
     stop: watch::Sender<Option<StopReason>>,
 }
 
@@ -188,18 +189,18 @@ pub(crate) enum StopReason {
     RunEndedEarly,
 }
 
-impl Context {
+impl WorkloadContext {
     /// Creates the context of one workload, for agents with the normal speed.
-    pub(crate) fn new(agents: &Directory, recorder: &Recorder) -> Self {
+    pub(crate) fn new(agents: &AgentDirectory, recorder: &TimelineRecorder) -> Self {
         Self {
             first_agents: agents.clone(),
             recorder: recorder.clone(),
-            slowness: Slowness::default(),
+            slowness: EmulationSlowdown::default(),
             time_scale: TimeScale::default(),
             scale_of_limits: TimeScale::default(),
             run: String::new(),
-            losses: Losses::default(),
-            ledger: Ledger::default(),
+            losses: LoadResults::default(),
+            ledger: ActiveFaults::default(),
             stop: watch::Sender::new(None),
         }
     }
@@ -212,7 +213,7 @@ impl Context {
     }
 
     /// Returns the agents of its region, with those that steps have added since its start.
-    pub(crate) fn agents(&self) -> Directory {
+    pub(crate) fn agents(&self) -> AgentDirectory {
         match (self.ledger.grown_cluster(), self.first_agents.all().first()) {
             (Some(all), Some(first)) => all
                 .of_region(first.info.region.as_deref())
@@ -224,7 +225,7 @@ impl Context {
     /// Runs a watch for each server, also for those that are added later, until all watches have ended.
     async fn watch_each_server<Watch: Future>(
         &self,
-        mut watch: impl FnMut(Entry) -> Watch,
+        mut watch: impl FnMut(AgentWithApi) -> Watch,
     ) -> Vec<Watch::Output> {
         let (mut known, mut results) = (BTreeSet::new(), Vec::new());
         let mut running = FuturesUnordered::new();
@@ -263,12 +264,12 @@ impl Context {
     }
 }
 
-/// A running workload. If it is dropped without [`Running::stop`], it ends without a result.
-pub struct Running {
+/// A running workload. If it is dropped without [`RunningWorkload::stop`], it ends without a result.
+pub struct RunningWorkload {
     what: String,
     stop: watch::Sender<Option<StopReason>>,
-    task: JoinHandle<Outcome>,
-    recorder: Recorder,
+    task: JoinHandle<WorkloadOutcome>,
+    recorder: TimelineRecorder,
     /// Closed as soon as it works.
     ready: oneshot::Receiver<()>,
 }
@@ -276,12 +277,12 @@ pub struct Running {
 impl Workload {
     /// Starts the workload on agents that are not emulated.
     #[must_use]
-    pub fn start(&self, agents: &Directory, recorder: &Recorder) -> Running {
-        self.start_in(Context::new(agents, recorder))
+    pub fn start(&self, agents: &AgentDirectory, recorder: &TimelineRecorder) -> RunningWorkload {
+        self.start_in(WorkloadContext::new(agents, recorder))
     }
 
-    pub(crate) fn start_in(&self, context: Context) -> Running {
-        Running::start(self, context, |context, not_ready| match self.clone() {
+    pub(crate) fn start_in(&self, context: WorkloadContext) -> RunningWorkload {
+        RunningWorkload::start(self, context, |context, not_ready| match self.clone() {
             Self::Writer { rate } => tokio::spawn(writer::run(context, rate, not_ready)),
             Self::Load {
                 job,
@@ -289,7 +290,7 @@ impl Workload {
                 rate,
                 tolerant,
             } => {
-                let load = Load::of_script(job, port, rate, tolerant);
+                let load = HttpLoad::of_script(job, port, rate, tolerant);
                 tokio::spawn(load::run(context, load, not_ready))
             }
             Self::Service {
@@ -297,8 +298,17 @@ impl Workload {
                 rate,
                 tolerant,
             } => {
-                let (endpoint, label) = (Endpoint::of_service(&service), service.measure_name(""));
-                let load = Load::of_user(&endpoint, None, label, rate, load::Loss::of(tolerant));
+                let (endpoint, label) = (
+                    ServiceEndpoint::of_service(&service),
+                    service.measure_name(""),
+                );
+                let load = HttpLoad::of_user(
+                    &endpoint,
+                    None,
+                    label,
+                    rate,
+                    load::AllowedRequestLoss::of(tolerant),
+                );
                 tokio::spawn(load::run(context, load, not_ready))
             }
             Self::LeaderWatch => tokio::spawn(leader_watch::run(context, not_ready)),
@@ -310,12 +320,12 @@ impl Workload {
     }
 }
 
-impl Running {
+impl RunningWorkload {
     /// Starts a workload. Its task drops the sender as soon as it works.
     pub(crate) fn start(
         what: &dyn fmt::Display,
-        context: Context,
-        spawn: impl FnOnce(Context, oneshot::Sender<()>) -> JoinHandle<Outcome>,
+        context: WorkloadContext,
+        spawn: impl FnOnce(WorkloadContext, oneshot::Sender<()>) -> JoinHandle<WorkloadOutcome>,
     ) -> Self {
         let (not_ready, ready) = oneshot::channel();
         Self {
@@ -334,34 +344,34 @@ impl Running {
     }
 
     /// Stops the workload, waits for it and returns its result.
-    pub async fn stop(self) -> Outcome {
+    pub async fn stop(self) -> WorkloadOutcome {
         self.stop_because(StopReason::AsPlanned).await
     }
 
-    pub(crate) async fn stop_because(mut self, reason: StopReason) -> Outcome {
+    pub(crate) async fn stop_because(mut self, reason: StopReason) -> WorkloadOutcome {
         self.stop.send_replace(Some(reason));
         let outcome = match (&mut self.task).await {
             Ok(outcome) => outcome,
-            Err(error) => Outcome {
+            Err(error) => WorkloadOutcome {
                 breaches: vec![
-                    FailureKind::NoAnswer.breach(format!("{} failed: {error}", self.what)),
+                    StepFailureKind::NoAnswer.breach(format!("{} failed: {error}", self.what)),
                 ],
-                ..Outcome::default()
+                ..WorkloadOutcome::default()
             },
         };
         self.recorder
-            .record(Kind::Workload, None, outcome.summary.clone());
+            .record(TimelineEventKind::Workload, None, outcome.summary.clone());
         outcome
     }
 }
 
-impl Drop for Running {
+impl Drop for RunningWorkload {
     fn drop(&mut self) {
         self.task.abort();
     }
 }
 
-impl FailureKind {
+impl StepFailureKind {
     /// Returns the failure of a workload.
     pub(crate) fn breach(self, what: String) -> Breach {
         let timed = self.load_can_explain();

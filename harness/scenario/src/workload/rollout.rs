@@ -10,27 +10,31 @@ use rehearse_nomad::client::types::{AllocStub, Job};
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::Kind;
+use rehearse_nomad::timeline::TimelineEventKind;
 use tokio::sync::oneshot;
 
-use super::{Breach, Context, Outcome, StopReason, Workload};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Number, Type, Word};
+use super::{Breach, StopReason, Workload, WorkloadContext, WorkloadOutcome};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, MeasurementDefinition};
 
 pub(crate) const HEALTHY_LEAST: &str = "healthy_least";
 pub(crate) const REPLACING_MOST: &str = "replacing_most";
 
 /// The syntax in scripts.
-pub(super) const WORD: Word<Workload> = Word {
+pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "rollout_watch",
     about: "checks during a rollout that a job follows its `update` block; fails if nothing was rolled out",
-    args: &[Arg::required("job", Type::Job, "the job")],
+    args: &[ArgumentSyntax::required(
+        "job",
+        ArgumentType::Job,
+        "the job",
+    )],
     takes: &[
-        Number {
+        MeasurementDefinition {
             name: HEALTHY_LEAST,
             about: "fewest instances that Nomad reported as healthy at any time",
         },
-        Number {
+        MeasurementDefinition {
             name: REPLACING_MOST,
             about: "most instances that were being replaced at the same time",
         },
@@ -76,12 +80,12 @@ struct Watch {
 /// `prefix` is the beginning of the names of the measurements. With `is_changed`, the job's file is known to have changed,
 /// although Nomad may get the same job.
 pub(crate) async fn run(
-    context: Context,
+    context: WorkloadContext,
     job: String,
     prefix: String,
     is_changed: bool,
     not_ready: oneshot::Sender<()>,
-) -> Outcome {
+) -> WorkloadOutcome {
     let mut watch = Watch::default();
     let first = watch.read_state(&context, &job, 0).await;
     drop(not_ready);
@@ -93,7 +97,7 @@ pub(crate) async fn run(
     // The last query may have been cut off, or have failed for a long time.
     if let Err(error) = watch.read_state(&context, &job, 0).await {
         watch.breaches.push(
-            FailureKind::NoAnswer
+            StepFailureKind::NoAnswer
                 .breach(format!("the last state of `{job}` was not seen: {error}")),
         );
     }
@@ -109,7 +113,7 @@ pub(crate) async fn run(
 }
 
 impl Watch {
-    async fn watch_states(&mut self, context: &Context, job: &str, mut index: u64) {
+    async fn watch_states(&mut self, context: &WorkloadContext, job: &str, mut index: u64) {
         loop {
             index = match self.read_state(context, job, index).await {
                 // If the index decreases, an older state was restored, so start again.
@@ -127,7 +131,7 @@ impl Watch {
     /// Waits for a state after this index, checks it, and returns its index.
     async fn read_state(
         &mut self,
-        context: &Context,
+        context: &WorkloadContext,
         job: &str,
         index: u64,
     ) -> Result<u64, ApiError> {
@@ -139,7 +143,12 @@ impl Watch {
         Ok(reply.index.unwrap_or(0))
     }
 
-    async fn check_state(&mut self, context: &Context, job: &str, allocations: &[AllocStub]) {
+    async fn check_state(
+        &mut self,
+        context: &WorkloadContext,
+        job: &str,
+        allocations: &[AllocStub],
+    ) {
         let newest = allocations.iter().map(|alloc| alloc.job_version).max();
         let known = self.job.as_ref().map(|job| job.version);
         // The allocations that a lower `count` stops keep their version.
@@ -184,7 +193,7 @@ impl Watch {
                 .is_some_and(|(version, was_healthy)| *was_healthy && *version < alloc.job_version)
     }
 
-    fn record_changes(&mut self, context: &Context, allocations: &[AllocStub]) {
+    fn record_changes(&mut self, context: &WorkloadContext, allocations: &[AllocStub]) {
         for alloc in allocations {
             let health = if alloc.is_healthy() { ", healthy" } else { "" };
             let state = format!(
@@ -194,7 +203,7 @@ impl Watch {
             let before = self.states.insert(alloc.id.clone(), state.clone());
             if before.as_ref() != Some(&state) {
                 context.recorder.record(
-                    Kind::Allocation,
+                    TimelineEventKind::Allocation,
                     Some(&AgentName(alloc.node_name.clone())),
                     format!("`{}` version {}: {state}", alloc.name, alloc.job_version),
                 );
@@ -245,26 +254,26 @@ impl Watch {
     }
 
     fn add_breach(&mut self, what: String) {
-        let breach = FailureKind::BrokenPromise.breach(what);
+        let breach = StepFailureKind::BrokenPromise.breach(what);
         if self.breaches.len() < MAX_BREACHES && !self.breaches.contains(&breach) {
             self.breaches.push(breach);
         }
     }
 
-    fn summarize(mut self, job: &str, prefix: &str) -> Outcome {
+    fn summarize(mut self, job: &str, prefix: &str) -> WorkloadOutcome {
         if self.states_seen == 0 {
             self.breaches
-                .push(FailureKind::NoAnswer.breach(format!("no state of `{job}` was seen")));
+                .push(StepFailureKind::NoAnswer.breach(format!("no state of `{job}` was seen")));
         }
         let at_end = self
             .job
             .as_ref()
             .map(|job| (job.version, self.allocations.len()));
         if let Some((version, _)) = self.at_start.filter(|at_start| Some(*at_start) == at_end) {
-            self.breaches.push(FailureKind::NothingChanged.breach(format!("nothing was rolled out: `{job}` is still at version {version}, because Nomad got no job that differs from it")));
+            self.breaches.push(StepFailureKind::NothingChanged.breach(format!("nothing was rolled out: `{job}` is still at version {version}, because Nomad got no job that differs from it")));
         }
         let least = self.least_healthy.unwrap_or(0);
-        Outcome {
+        WorkloadOutcome {
             measures: vec![
                 Measure::count(format!("{prefix}{HEALTHY_LEAST}"), least),
                 Measure::count(format!("{prefix}{REPLACING_MOST}"), self.most_replacing),

@@ -8,24 +8,24 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use rehearse_nomad::client::types::AgentSelf;
-use rehearse_nomad::directory::Entry;
+use rehearse_nomad::directory::AgentWithApi;
 use rehearse_nomad::measure::Measure;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 
-use super::{Breach, Context, Outcome, Workload};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Number, Word};
+use super::{Breach, Workload, WorkloadContext, WorkloadOutcome};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{Keyword, MeasurementDefinition};
 use crate::lists::quoted;
 use crate::plural::counted;
 
 /// The syntax in scripts.
-pub(super) const WORD: Word<Workload> = Word {
+pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "term_watch",
     about: "asks every server for its Raft state and term, every 200 ms, and checks that no term has \
             two leaders",
     args: &[],
-    takes: &[Number {
+    takes: &[MeasurementDefinition {
         name: "terms_led",
         about: "terms in which a leader was seen",
     }],
@@ -60,12 +60,12 @@ impl LedTerms {
     }
 }
 
-pub(super) async fn run(context: Context) -> Outcome {
+pub(super) async fn run(context: WorkloadContext) -> WorkloadOutcome {
     let led_terms = context.watch_each_server(|server| watch(&context, server));
     evaluate(&led_terms.await)
 }
 
-async fn watch(context: &Context, server: Entry) -> (AgentName, LedTerms) {
+async fn watch(context: &WorkloadContext, server: AgentWithApi) -> (AgentName, LedTerms) {
     let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
     let mut led_terms = LedTerms::default();
     let polling = async {
@@ -94,7 +94,7 @@ fn led_term(agent: &AgentSelf) -> Option<u64> {
     agent.stat("raft", "term")?.parse().ok()
 }
 
-fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
+fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> WorkloadOutcome {
     let mut terms: BTreeMap<u64, Vec<&AgentName>> = BTreeMap::new();
     for (server, led_terms) in led_terms {
         for term in &led_terms.confirmed {
@@ -106,14 +106,14 @@ fn evaluate(led_terms: &[(AgentName, LedTerms)]) -> Outcome {
         if leaders.len() > 1 {
             let names = quoted(leaders);
             let what = format!("term {term} had {} leaders: {names}", leaders.len());
-            breaches.push(FailureKind::BrokenPromise.breach(what));
+            breaches.push(StepFailureKind::BrokenPromise.breach(what));
         }
     }
     if !led_terms.iter().any(|(_, terms)| terms.has_answered) {
         let what = "no server returned its term, so nothing is proved about leaders";
-        breaches.push(FailureKind::NoAnswer.breach(what.to_owned()));
+        breaches.push(StepFailureKind::NoAnswer.breach(what.to_owned()));
     }
-    Outcome {
+    WorkloadOutcome {
         breaches,
         measures: vec![Measure::count("terms_led", terms.len())],
         summary: format!(

@@ -9,43 +9,49 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use futures::{FutureExt as _, StreamExt as _, stream};
 use rehearse_nomad::client::{ApiError, SERVER_HOLD};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::measure::{Measure, longest_pause};
-use rehearse_nomad::poll::{self, Look};
-use rehearse_nomad::timeline::{Kind, Recorder, Sample, Series, millis};
+use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::timeline::{
+    RequestSample, RequestSeries, TimelineEventKind, TimelineRecorder, millis,
+};
 use tokio::sync::oneshot;
 
 use super::writer_book::JobWrites;
 use super::writer_lane::{Lane, Observations, SharedObservations};
-use super::{Breach, Context, Outcome, Workload};
-use crate::failure_kind::FailureKind;
-use crate::grammar::{Arg, Number, Type, Word};
+use super::{Breach, Workload, WorkloadContext, WorkloadOutcome};
+use crate::failure_kind::StepFailureKind;
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, MeasurementDefinition};
 use crate::plural::counted;
 
 /// The syntax in scripts.
-pub(super) const WORD: Word<Workload> = Word {
+pub(super) const WORD: Keyword<Workload> = Keyword {
     name: "writer",
     about: "writes counters through each server in turn; when stopped, checks that every \
             acknowledged write is stored",
-    args: &[Arg::required("rate", Type::Rate, "writes per second")],
+    args: &[ArgumentSyntax::required(
+        "rate",
+        ArgumentType::Rate,
+        "writes per second",
+    )],
     takes: &[
-        Number {
+        MeasurementDefinition {
             name: "writes_acknowledged",
             about: "writes that the cluster acknowledged",
         },
-        Number {
+        MeasurementDefinition {
             name: "writes_failed",
             about: "writes that failed",
         },
-        Number {
+        MeasurementDefinition {
             name: "write_gap_ms",
             about: "longest time without an acknowledged write",
         },
-        Number {
+        MeasurementDefinition {
             name: "write_ms_p50",
             about: "median time of a write",
         },
-        Number {
+        MeasurementDefinition {
             name: "write_ms_p99",
             about: "99 % of the writes were at least this fast. One that waited in vain counts with that time",
         },
@@ -62,7 +68,11 @@ const READ_WITHIN: Duration = Duration::from_secs(15);
 /// How many jobs are read at the same time. On a slow machine there may be hundreds.
 const READS_AT_ONCE: usize = 8;
 
-pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<()>) -> Outcome {
+pub(super) async fn run(
+    context: WorkloadContext,
+    rate: u32,
+    not_ready: oneshot::Sender<()>,
+) -> WorkloadOutcome {
     let servers: Vec<_> = context.agents().servers().cloned().collect();
     let lanes = u32::try_from(servers.len()).unwrap_or(1).max(1);
     let interval = super::interval_for(rate) * lanes;
@@ -112,17 +122,17 @@ pub(super) async fn run(context: Context, rate: u32, not_ready: oneshot::Sender<
     )
 }
 
-fn failed_to_start(error: &ApiError) -> Outcome {
+fn failed_to_start(error: &ApiError) -> WorkloadOutcome {
     let what = format!("the writer could not start: {error}");
-    Outcome {
+    WorkloadOutcome {
         summary: what.clone(),
-        breaches: vec![FailureKind::NoAnswer.breach(what)],
-        ..Outcome::default()
+        breaches: vec![StepFailureKind::NoAnswer.breach(what)],
+        ..WorkloadOutcome::default()
     }
 }
 
 /// Reads a job and its versions from the leader, and compares them with the acknowledged writes.
-async fn read_back(context: &Context, writes: &JobWrites) -> Vec<Breach> {
+async fn read_back(context: &WorkloadContext, writes: &JobWrites) -> Vec<Breach> {
     let job = &writes.job;
     let what = format!("reading back `{job}`");
     let within = context.allowed(READ_WITHIN);
@@ -135,9 +145,9 @@ async fn read_back(context: &Context, writes: &JobWrites) -> Vec<Breach> {
             })
             .await;
         match read {
-            Ok(found) => Look::Done(Some(found)),
-            Err(error) if error.status() == Some(404) => Look::Done(None),
-            Err(error) => Look::failed(&error),
+            Ok(found) => PollOutcome::Done(Some(found)),
+            Err(error) if error.status() == Some(404) => PollOutcome::Done(None),
+            Err(error) => PollOutcome::failed(&error),
         }
     })
     .await;
@@ -145,14 +155,14 @@ async fn read_back(context: &Context, writes: &JobWrites) -> Vec<Breach> {
         Ok(Some((stored, versions))) => writes
             .compare(&stored, &versions)
             .into_iter()
-            .map(|what| FailureKind::BrokenPromise.breach(what))
+            .map(|what| StepFailureKind::BrokenPromise.breach(what))
             .collect(),
         Ok(None) if writes.may_be_absent() => Vec::new(),
-        Ok(None) => vec![FailureKind::BrokenPromise.breach(format!(
+        Ok(None) => vec![StepFailureKind::BrokenPromise.breach(format!(
             "`{job}` no longer exists, so its {} acknowledged writes are lost",
             writes.acked
         ))],
-        Err(error) => vec![FailureKind::NoAnswer.breach(error.to_string())],
+        Err(error) => vec![StepFailureKind::NoAnswer.breach(error.to_string())],
     }
 }
 
@@ -166,7 +176,7 @@ fn with_one_timeout(failures: Vec<Breach>) -> Vec<Breach> {
             1 => format!("{}; the same for another job", first.what),
             more => format!("{}; the same for {more} other jobs", first.what),
         };
-        all.push(FailureKind::NoAnswer.breach(what));
+        all.push(StepFailureKind::NoAnswer.breach(what));
     }
     all
 }
@@ -181,7 +191,7 @@ fn purge_delay(run: &str, observations: &Observations) -> Duration {
     }
 }
 
-async fn purge_jobs(agents: &Directory, all_writes: &[JobWrites]) {
+async fn purge_jobs(agents: &AgentDirectory, all_writes: &[JobWrites]) {
     let purges = all_writes.iter().map(async |writes| {
         let job = &writes.job;
         let purged = agents
@@ -195,18 +205,20 @@ async fn purge_jobs(agents: &Directory, all_writes: &[JobWrites]) {
 }
 
 fn summarize(
-    context: &Context,
+    context: &WorkloadContext,
     mut observations: Observations,
     broken: Vec<Breach>,
     time: (Instant, Instant),
     jobs: usize,
-) -> Outcome {
+) -> WorkloadOutcome {
     let lost = broken.len();
     observations.breaches.extend(broken);
     observations.acks.sort_by_key(|(at, _)| *at);
     let name = "writes through all servers";
     let samples = samples(&context.recorder, &observations);
-    context.recorder.keep_series(Series::of(name, samples));
+    context
+        .recorder
+        .keep_series(RequestSeries::of(name, samples));
     let mut measures = vec![
         Measure::count("writes_acknowledged", observations.acks.len()),
         Measure::count("writes_failed", observations.failed.len()),
@@ -216,16 +228,16 @@ fn summarize(
     let words = format!("no write was acknowledged for {:.0} ms", millis(gap));
     context
         .recorder
-        .record_at(from, Kind::Measured, None, words);
+        .record_at(from, TimelineEventKind::Measured, None, words);
     if observations.acks.is_empty() {
         observations
             .breaches
-            .push(FailureKind::NoAnswer.breach("no write was acknowledged".to_owned()));
+            .push(StepFailureKind::NoAnswer.breach("no write was acknowledged".to_owned()));
     }
     let took = observations.acks.iter().map(|(_, took)| *took);
     let waited = observations.waited_in_vain.iter().copied();
     measures.extend(super::latencies("write", took.chain(waited)));
-    Outcome {
+    WorkloadOutcome {
         summary: format!(
             "{} writes acknowledged in {jobs} jobs, {} attempts failed, {}",
             observations.acks.len(),
@@ -237,7 +249,7 @@ fn summarize(
     }
 }
 
-fn samples(recorder: &Recorder, observations: &Observations) -> Vec<Sample> {
+fn samples(recorder: &TimelineRecorder, observations: &Observations) -> Vec<RequestSample> {
     let written = observations
         .acks
         .iter()
@@ -245,7 +257,7 @@ fn samples(recorder: &Recorder, observations: &Observations) -> Vec<Sample> {
     let failed = observations.failed.iter().map(|at| (*at, None));
     written
         .chain(failed)
-        .map(|(at, took_ms)| Sample {
+        .map(|(at, took_ms)| RequestSample {
             at_ms: recorder.at_ms(at),
             took_ms,
         })

@@ -11,18 +11,18 @@ use std::time::{Duration, Instant};
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use rehearse_nomad::client::{ApiError, SERVER_HOLD};
-use rehearse_nomad::directory::Entry;
+use rehearse_nomad::directory::AgentWithApi;
 use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Kind, Recorder, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineRecorder, millis};
 use rehearse_nomad::token_wait::TokenWait;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use super::writer_book::{COUNTER, JobWrites};
-use super::{Breach, Context};
-use crate::failure_kind::FailureKind;
+use super::{Breach, WorkloadContext};
+use crate::failure_kind::StepFailureKind;
 use crate::mutex::lock;
 
 /// The time limit of a write: as long as a server may hold it, plus one second.
@@ -54,7 +54,7 @@ pub(super) struct Observations {
 #[derive(Clone)]
 pub(super) struct SharedObservations {
     observations: Arc<Mutex<Observations>>,
-    recorder: Recorder,
+    recorder: TimelineRecorder,
 }
 
 /// A lane of the writer.
@@ -63,7 +63,7 @@ pub(super) struct Lane<'a> {
     pub(super) name: String,
     /// Its number, starting at 0. It determines the first server that it uses.
     pub(super) number: usize,
-    pub(super) servers: &'a [Entry],
+    pub(super) servers: &'a [AgentWithApi],
     pub(super) datacenter: &'a str,
     pub(super) observations: SharedObservations,
 }
@@ -92,7 +92,11 @@ enum Next {
 
 impl Lane<'_> {
     /// Writes until the workload is stopped. Returns the records of all its jobs.
-    pub(super) async fn write(&self, context: &Context, interval: Duration) -> Vec<JobWrites> {
+    pub(super) async fn write(
+        &self,
+        context: &WorkloadContext,
+        interval: Duration,
+    ) -> Vec<JobWrites> {
         let mut closed = Vec::new();
         let mut late = JoinSet::new();
         let mut number = 0;
@@ -154,7 +158,7 @@ impl Lane<'_> {
 
     /// A server that has just started refuses the token until it has loaded its state. Checks that this lane's first
     /// server does not keep refusing it, which the other servers would hide. Returns the job written for this.
-    pub(super) async fn confirm_token(&self, context: &Context) -> Option<JobWrites> {
+    pub(super) async fn confirm_token(&self, context: &WorkloadContext) -> Option<JobWrites> {
         let server = &self.servers[self.number].info.name;
         if !self.observations.lock().refusing.contains(server) {
             return None;
@@ -171,7 +175,7 @@ impl Lane<'_> {
             self.observations
                 .lock()
                 .breaches
-                .push(FailureKind::TooLate.breach(what));
+                .push(StepFailureKind::TooLate.breach(what));
         }
         Some(writes)
     }
@@ -180,7 +184,7 @@ impl Lane<'_> {
         JobWrites::new(format!("{}-{number}", self.name))
     }
 
-    fn attempt(&self, context: &Context, turn: usize, writes: &JobWrites) -> Attempt {
+    fn attempt(&self, context: &WorkloadContext, turn: usize, writes: &JobWrites) -> Attempt {
         let agents = context.agents();
         let servers = Vec::from_iter(agents.servers());
         let server = servers[turn % servers.len()];
@@ -211,7 +215,7 @@ async fn finish(
 }
 
 impl SharedObservations {
-    pub(super) fn new(context: &Context) -> Self {
+    pub(super) fn new(context: &WorkloadContext) -> Self {
         Self {
             observations: Arc::default(),
             recorder: context.recorder.clone(),
@@ -246,7 +250,9 @@ impl SharedObservations {
                 self.failed(server, &error);
                 if !error.is_of_this_server() {
                     let what = format!("a write was rejected: {error}");
-                    self.lock().breaches.push(FailureKind::Refused.breach(what));
+                    self.lock()
+                        .breaches
+                        .push(StepFailureKind::Refused.breach(what));
                     Next::End
                 } else if error.surely_not_applied() {
                     Next::Retry
@@ -266,17 +272,18 @@ impl SharedObservations {
         if let Err(what) = index_check {
             observations
                 .breaches
-                .push(FailureKind::BrokenPromise.breach(what));
+                .push(StepFailureKind::BrokenPromise.breach(what));
         }
         observations.refusing.remove(server);
         if observations.failing.remove(server) {
             let words = "accepts writes again";
             self.recorder
-                .record(Kind::Reachability, Some(server), words);
+                .record(TimelineEventKind::Reachability, Some(server), words);
         }
         if let Some(gap) = gap.filter(|gap| *gap > REPORTED_GAP) {
             let words = format!("writes are accepted again after {:.0} ms", millis(gap));
-            self.recorder.record(Kind::Workload, None, words);
+            self.recorder
+                .record(TimelineEventKind::Workload, None, words);
         }
     }
 
@@ -289,7 +296,7 @@ impl SharedObservations {
         if observations.failing.insert(server.clone()) {
             let words = format!("a write fails: {error}");
             self.recorder
-                .record(Kind::Reachability, Some(server), words);
+                .record(TimelineEventKind::Reachability, Some(server), words);
         }
     }
 }

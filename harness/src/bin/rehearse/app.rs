@@ -4,19 +4,19 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::Watched;
+use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun};
 use rehearse_nomad::escape;
 
 use crate::context::Context;
 use crate::print::output;
-use crate::print::terminal::Terminal;
+use crate::print::terminal::TerminalPrinter;
 
 /// How many other changed files are named.
 const NAMED_MAX: usize = 10;
 
 /// Names what has changed since the commit of `--since`.
-pub fn show_changes(watched: &Watched) {
+pub fn show_changes(watched: &JobsUnderTest) {
     let mut others = watched.other_changed_files().to_vec();
     if others.len() > NAMED_MAX {
         let more = others.split_off(NAMED_MAX).len();
@@ -36,9 +36,9 @@ pub fn show_changes(watched: &Watched) {
 }
 
 /// Ends a command for which `--since` has left no job to run.
-pub fn finish_without_run(watched: &Watched, reports: &Path, context: &Context) -> ExitCode {
+pub fn finish_without_run(watched: &JobsUnderTest, reports: &Path, context: &Context) -> ExitCode {
     // Later steps of a CI job expect the files.
-    Reporter::open(reports, &[], context.secrets(), Terminal::DETAILED);
+    Reporter::open(reports, &[], context.secrets(), TerminalPrinter::DETAILED);
     let why = if watched.has_changes_without_run() {
         "no job that can run here has changed"
     } else if watched.deleted().is_empty() {
@@ -47,8 +47,10 @@ pub fn finish_without_run(watched: &Watched, reports: &Path, context: &Context) 
         "no other job names a service of the deleted ones"
     };
     match context.format {
-        output::Format::Json => output::json(&[(); 0]),
-        output::Format::Text => output::line(&format!("{why}, so there is nothing to rehearse")),
+        output::OutputFormat::Json => output::json(&[(); 0]),
+        output::OutputFormat::Text => {
+            output::line(&format!("{why}, so there is nothing to rehearse"))
+        }
     }
     ExitCode::SUCCESS
 }
@@ -57,7 +59,7 @@ pub fn finish_without_run(watched: &Watched, reports: &Path, context: &Context) 
 pub async fn run_and_compare(
     options: &RunOptions<'_>,
     runs: Vec<ScenarioRun>,
-    terminal: Terminal,
+    terminal: TerminalPrinter,
 ) -> Result<Vec<String>, Failure> {
     let planned = options
         .watched

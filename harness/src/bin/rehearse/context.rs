@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::from::user_data::Workbench;
-use nomad_harness::host::Host;
+use nomad_harness::from::user_data::UserDataHost;
+use nomad_harness::host::CallingProgram;
 use nomad_harness::runs::{ClusterSource, NewClusters};
 use rehearse_cluster::docker::{self, Docker};
 use rehearse_cluster::local::{
-    DockerCluster, FolderError, Health, LifecycleError, StateRoot, check, list,
+    ClusterFolderError, LifecycleError, LocalCluster, LocalClusterState, StateRoot, check, list,
 };
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::secrets::RunSecrets;
@@ -18,16 +18,16 @@ use crate::command_line::settings;
 use crate::leftovers;
 use crate::live::Where;
 use crate::options::cluster::ClusterArgs;
-use crate::options::names::{self, ParsedNames, Selection};
-use crate::print::output::Format;
-use crate::print::terminal::Terminal;
+use crate::options::names::{self, AgentSelection, ParsedNames};
+use crate::print::output::OutputFormat;
+use crate::print::terminal::TerminalPrinter;
 
 /// Data that every command gets.
 pub struct Context {
     pub environment: Environment,
-    pub format: Format,
-    pub settings: settings::Settings,
-    pub invocation: crate::command_line::effect::Invocation,
+    pub format: OutputFormat,
+    pub settings: settings::ProjectSettings,
+    pub invocation: crate::command_line::effect::CommandInvocation,
     /// The options of this command that are needed to repeat a run.
     pub repeat_options: String,
     pub test: TestInputs,
@@ -45,17 +45,17 @@ impl Context {
         Ok(Arc::new(docker.waiting_at_least(timeout)))
     }
 
-    pub fn host(&self) -> Host<'_> {
-        Host {
+    pub fn host(&self) -> CallingProgram<'_> {
+        CallingProgram {
             environment: &self.environment,
-            printer: &Terminal::DETAILED,
+            printer: &TerminalPrinter::DETAILED,
             interrupted: || Box::pin(crate::signals::interrupted()),
             test: &self.test,
         }
     }
 
-    pub async fn workbench(&self) -> Result<Workbench<'_>, Failure> {
-        Ok(Workbench {
+    pub async fn workbench(&self) -> Result<UserDataHost<'_>, Failure> {
+        Ok(UserDataHost {
             docker: self.docker().await?,
             pull: self.invocation.get("pull").unwrap_or_default(),
             host: self.host(),
@@ -102,7 +102,7 @@ impl Context {
         &self,
         names: &[String],
         option: Option<&String>,
-    ) -> Result<Selection, Failure> {
+    ) -> Result<AgentSelection, Failure> {
         let typed = option.filter(|_| self.invocation.is_typed("cluster"));
         let likely = if let Some(name) = typed {
             name.clone()
@@ -115,7 +115,7 @@ impl Context {
         // An agent that is named like its cluster needs `--cluster`.
         adopted.retain(|agent| typed.is_some() || *agent != likely);
         let ParsedNames { cluster, agents } = names::parse(names, &adopted)?;
-        Ok(Selection {
+        Ok(AgentSelection {
             cluster: self.cluster_name_from(cluster, option)?,
             agents,
         })
@@ -147,7 +147,7 @@ impl Context {
     pub async fn check_exists(&self, name: &str) -> Result<(), Failure> {
         match self.root().cluster(name).read() {
             Ok(_) => Ok(()),
-            Err(error @ FolderError::Absent { .. }) => {
+            Err(error @ ClusterFolderError::Absent { .. }) => {
                 let other_folder = self.in_other_state_folder(name).await;
                 Err(other_folder.unwrap_or_else(|| error.into()))
             }
@@ -163,7 +163,9 @@ impl Context {
         let found = clusters.into_iter().find(|cluster| cluster.name == name)?;
         let (name, folder) = (name.to_owned(), found.folder?);
         Some(match found.health {
-            Health::Broken { missing } => LifecycleError::Broken { name, missing }.into(),
+            LocalClusterState::Broken { missing } => {
+                LifecycleError::Broken { name, missing }.into()
+            }
             _ => LifecycleError::Elsewhere { name, folder }.into(),
         })
     }
@@ -175,11 +177,11 @@ impl Context {
     }
 
     /// Opens a cluster for a run, or to undo what a run left behind. Fails if a part of it is missing.
-    pub async fn open_complete(&self, name: &str) -> Result<DockerCluster, Failure> {
+    pub async fn open_complete(&self, name: &str) -> Result<LocalCluster, Failure> {
         self.check_complete(name).await?;
         self.check_exists(name).await?;
         let docker = self.engine_of(name).await?;
-        let mut cluster = DockerCluster::open(name, &self.root(), docker).await?;
+        let mut cluster = LocalCluster::open(name, &self.root(), docker).await?;
         cluster.check_reach().await?;
         cluster.keep_journal();
         Ok(cluster)
@@ -213,15 +215,15 @@ impl Context {
     }
 
     /// Opens a cluster by name, or the only existing one if none was named.
-    pub async fn open_any(&self, name: String) -> Result<DockerCluster, Failure> {
+    pub async fn open_any(&self, name: String) -> Result<LocalCluster, Failure> {
         self.open(&self.or_only_cluster(name)).await
     }
 
     /// Opens an existing cluster. Prints a warning if a killed run left faults or jobs on it.
-    pub async fn open(&self, name: &str) -> Result<DockerCluster, Failure> {
+    pub async fn open(&self, name: &str) -> Result<LocalCluster, Failure> {
         self.check_exists(name).await?;
         leftovers::warn(&self.root().cluster(name));
         let docker = self.engine_of(name).await?;
-        Ok(DockerCluster::open(name, &self.root(), docker).await?)
+        Ok(LocalCluster::open(name, &self.root(), docker).await?)
     }
 }

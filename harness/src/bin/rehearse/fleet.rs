@@ -3,14 +3,14 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::fleet::{Fleet, FleetOptions, Share, Spread};
+use nomad_harness::fleet::{Fleet, FleetOptions, FleetRuns, WorkerShare};
 use nomad_harness::runs::{Reporter, ScenarioRun};
 
-use crate::command_line::effect::Invocation;
+use crate::command_line::effect::CommandInvocation;
 use crate::command_line::repeat;
 use crate::context::{self, Context};
-use crate::print::output::{self, Format};
-use crate::print::terminal::{self, StepArgs, Terminal};
+use crate::print::output::{self, OutputFormat};
+use crate::print::terminal::{self, StepArgs, TerminalPrinter};
 use crate::signals;
 
 /// The heading of these options in the help.
@@ -39,11 +39,11 @@ pub struct FleetArgs {
     workers: Option<u32>,
     /// The part of the runs that this worker takes.
     #[arg(long, value_name = "INDEX/COUNT", hide = true)]
-    pub share: Option<Share>,
+    pub share: Option<WorkerShare>,
 }
 
 /// Returns the options that are passed on to workers. The batch job sets the numbers itself.
-fn options_for_workers(invocation: &Invocation) -> Vec<repeat::Given<'_>> {
+fn options_for_workers(invocation: &CommandInvocation) -> Vec<repeat::GivenOption<'_>> {
     let mut options = repeat::changed_options(invocation);
     options.retain(|(option, _)| {
         // A worker never boots `--from`, but `cluster-upgrade` reads its files.
@@ -57,7 +57,7 @@ impl FleetArgs {
     /// Prints the batch job, or submits it and collects the reports. `before_summary` may print more about them.
     pub async fn run(
         &self,
-        spread: &Spread<'_>,
+        spread: &FleetRuns<'_>,
         submit: bool,
         before_summary: fn(&Reporter, &Context),
         context: &Context,
@@ -72,16 +72,16 @@ impl FleetArgs {
         let text = fleet.job_file()?;
         if !submit {
             match context.format {
-                Format::Json => {
+                OutputFormat::Json => {
                     output::json(&serde_json::json!({ "id": fleet.job_id(), "job": text }))
                 }
-                Format::Text => output::lines(&text),
+                OutputFormat::Text => output::lines(&text),
             }
             output::message("dry run: add `--yes` to submit this job and collect the reports");
             return Ok(ExitCode::SUCCESS);
         }
         fleet.check_cluster()?;
-        let terminal = Terminal::new(context.format, StepArgs::default());
+        let terminal = TerminalPrinter::new(context.format, StepArgs::default());
         let reporter = Reporter::open(spread.reports, &spread.runs, context.secrets(), terminal);
         let outcome = fleet.run(&reporter, signals::interrupt()).await;
         before_summary(&reporter, context);
@@ -136,7 +136,7 @@ pub fn command(name: &str, context: &Context, numbers: [(&str, u64); 2]) -> Vec<
 }
 
 /// Returns the command that repeats a soak.
-pub fn soak_command(seed: u64, invocation: &Invocation) -> String {
+pub fn soak_command(seed: u64, invocation: &CommandInvocation) -> String {
     let options = repeat::for_shell(&options_for_workers(invocation), invocation);
     format!("rehearse soak{options} --seed {seed}")
 }

@@ -2,18 +2,18 @@
 //! and the next run undo them.
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::Folder;
+use rehearse_cluster::local::ClusterFolder;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::fault::AnyFault;
 use rehearse_scenario::runner::{self, UndoScope};
-use rehearse_scenario::step::journal::{Change, RunChange, left_by_dead_runs};
+use rehearse_scenario::step::journal::{JournalChange, RunChange, left_by_dead_runs};
 
 use crate::print::output;
 
 /// Warns about faults and jobs that killed runs left on a cluster, and names the command that undoes them.
-pub fn warn(folder: &Folder) {
+pub fn warn(folder: &ClusterFolder) {
     let warning = match left_by_dead_runs(&folder.journal()) {
         Ok(left) if left.is_empty() => return,
         Ok(left) => {
@@ -28,7 +28,7 @@ pub fn warn(folder: &Folder) {
 
 fn warning(cluster: &str, left: &[RunChange]) -> String {
     let killed = left.iter().find_map(|change| match change {
-        RunChange::Other(Change::Begin { scenario, .. }) => Some(scenario),
+        RunChange::Other(JournalChange::Begin { scenario, .. }) => Some(scenario),
         _ => None,
     });
     let things = list(left);
@@ -47,7 +47,7 @@ fn warning(cluster: &str, left: &[RunChange]) -> String {
 pub fn list(left: &[RunChange]) -> String {
     let things = left
         .iter()
-        .filter(|change| !matches!(change, RunChange::Other(Change::Begin { .. })));
+        .filter(|change| !matches!(change, RunChange::Other(JournalChange::Begin { .. })));
     rehearse_plan::lists::joined(things, ", ")
 }
 
@@ -87,7 +87,7 @@ mod tests {
             fault: Fault::Isolate.into(),
             agent: AgentName::new(Role::Server, 1),
         };
-        let begin = RunChange::Other(Change::Begin {
+        let begin = RunChange::Other(JournalChange::Begin {
             owner: String::new(),
             scenario: "leader-isolated".to_owned(),
         });

@@ -8,19 +8,22 @@ use std::process::ExitCode;
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{data_dir, named_workspace};
-use nomad_harness::live_runs::{PlannedRun, Reporting, Request, Session};
+use nomad_harness::live_runs::{LiveReportOptions, LiveRunRequest, LiveSession, PlannedRun};
 use nomad_harness::runs::{Reporter, ScenarioRun};
 use nomad_harness::secrets;
-use rehearse_live::attach::{Attached, Description, Keys, MachineSearch, Operator, Survey};
+use rehearse_live::attach::{
+    ApiCredentials, AttachedMachines, DiscoveredCluster, MachineSearch, OperatorAccess,
+    TerraformDescription,
+};
 use rehearse_nomad::target::Target as _;
 use rehearse_terraform::workspace;
 use serde_json::{Value, json};
 
-use crate::command_line::effect::{Invocation, is_in};
+use crate::command_line::effect::{CommandInvocation, is_in};
 use crate::command_line::repeat;
 use crate::context::Context;
-use crate::print::output::{self, Format};
-use crate::print::terminal::{self, StepArgs, Terminal};
+use crate::print::output::{self, OutputFormat};
+use crate::print::terminal::{self, StepArgs, TerminalPrinter};
 use crate::signals;
 
 /// Where a cluster runs.
@@ -87,21 +90,24 @@ impl std::ops::Deref for AttachArgs {
 }
 
 impl MachineArgs {
-    pub fn operator(&self, context: &Context) -> Operator {
-        Operator {
+    pub fn operator(&self, context: &Context) -> OperatorAccess {
+        OperatorAccess {
             environment: context.environment.clone(),
-            variables: Keys::variables_of(|name| std::env::var(name).ok()),
+            variables: ApiCredentials::variables_of(|name| std::env::var(name).ok()),
             ssh_config: self.ssh_config.clone(),
         }
     }
 
     /// Reads the description of the cluster, and asks AWS for its machines.
-    pub async fn discover(&self, context: &Context) -> Result<Attached, Failure> {
+    pub async fn discover(&self, context: &Context) -> Result<AttachedMachines, Failure> {
         self.find(context, false).await
     }
 
     /// Like [`Self::discover`], but Nomad need not answer.
-    pub async fn discover_for_healing(&self, context: &Context) -> Result<Attached, Failure> {
+    pub async fn discover_for_healing(
+        &self,
+        context: &Context,
+    ) -> Result<AttachedMachines, Failure> {
         self.find(context, true).await
     }
 
@@ -113,9 +119,13 @@ impl MachineArgs {
         })
     }
 
-    async fn find(&self, context: &Context, is_for_healing: bool) -> Result<Attached, Failure> {
+    async fn find(
+        &self,
+        context: &Context,
+        is_for_healing: bool,
+    ) -> Result<AttachedMachines, Failure> {
         let source = self.search(is_for_healing)?;
-        let attached = Attached::find(&source, &self.operator(context)).await?;
+        let attached = AttachedMachines::find(&source, &self.operator(context)).await?;
         let used = &attached.attachment.aws_region;
         if let Some(region) = &context.environment.aws.region
             && region != used
@@ -129,7 +139,7 @@ impl MachineArgs {
 }
 
 /// Returns the command that heals the cluster of a run.
-pub fn heal_command(invocation: &Invocation) -> String {
+pub fn heal_command(invocation: &CommandInvocation) -> String {
     let mut options = repeat::changed_options(invocation);
     options.retain(|(name, _)| {
         is_in("target attach attach-tag ssh-config", name) && invocation.has_effect(name)
@@ -138,7 +148,7 @@ pub fn heal_command(invocation: &Invocation) -> String {
     format!("rehearse heal{options} --yes")
 }
 
-fn read(path: &Path) -> Result<Description, Failure> {
+fn read(path: &Path) -> Result<TerraformDescription, Failure> {
     let (file, name, bytes) = if path == Path::new("-") {
         let mut bytes = Vec::new();
         let read = std::io::stdin().read_to_end(&mut bytes);
@@ -166,7 +176,7 @@ fn read(path: &Path) -> Result<Description, Failure> {
         Failure::input(format!("cannot read `{file}`: {why}"))
             .hint("terraform show -json | rehearse ... --attach -")
     })?;
-    Ok(Description { text, file, name })
+    Ok(TerraformDescription { text, file, name })
 }
 
 /// Returns the name of the file, or that of its folder or workspace if the file has Terraform's usual name.
@@ -202,7 +212,7 @@ pub struct Listing {
 }
 
 impl Listing {
-    pub fn of_machines(attached: &Attached) -> Self {
+    pub fn of_machines(attached: &AttachedMachines) -> Self {
         Self {
             lines: attached.text().lines().map(str::to_owned).collect(),
             json: json!({
@@ -217,7 +227,7 @@ impl Listing {
         }
     }
 
-    pub fn of_address(survey: &Survey) -> Self {
+    pub fn of_address(survey: &DiscoveredCluster) -> Self {
         let (name, engine) = (&survey.name, survey.engine());
         Self {
             lines: vec![format!(
@@ -259,9 +269,9 @@ impl Listing {
         self.json["scenarios"] = scenarios.collect();
     }
 
-    pub fn print(&self, format: Format) {
+    pub fn print(&self, format: OutputFormat) {
         self.print_list(format);
-        if format == Format::Text {
+        if format == OutputFormat::Text {
             output::text("dry run: nothing was changed; add --yes to do it");
         }
     }
@@ -271,10 +281,10 @@ impl Listing {
         self.lines.iter().for_each(|line| output::progress(line));
     }
 
-    fn print_list(&self, format: Format) {
+    fn print_list(&self, format: OutputFormat) {
         match format {
-            Format::Json => output::json(&self.json),
-            Format::Text => self.lines.iter().for_each(|line| output::line(line)),
+            OutputFormat::Json => output::json(&self.json),
+            OutputFormat::Text => self.lines.iter().for_each(|line| output::line(line)),
         }
     }
 }
@@ -330,7 +340,7 @@ fn description(plan: &PlannedRun) -> String {
 pub struct LiveRun<'a> {
     pub target: Where,
     pub attach: &'a AttachArgs,
-    pub request: Request<'a>,
+    pub request: LiveRunRequest<'a>,
     pub reports: &'a Path,
     pub keep_failed: bool,
     pub steps: StepArgs,
@@ -343,15 +353,15 @@ impl LiveRun<'_> {
         let (session, mut listing) = if self.target == Where::Aws {
             let mut attached = self.attach.discover(context).await?;
             (
-                Session::on_aws(&mut attached, request).await,
+                LiveSession::on_aws(&mut attached, request).await,
                 Listing::of_machines(&attached),
             )
         } else {
             let operator = self.attach.operator(context);
-            let survey = Survey::of_address(&operator).await?;
+            let survey = DiscoveredCluster::of_address(&operator).await?;
             let listing = Listing::of_address(&survey);
             request.local_program = local_program(&operator, context).await;
-            (Session::by_address(survey, request).await, listing)
+            (LiveSession::by_address(survey, request).await, listing)
         };
         let mut session = session.inspect_err(|_| {
             if !self.attach.yes {
@@ -377,9 +387,9 @@ impl LiveRun<'_> {
         }
         listing.announce();
         warn_of_unbound(&plans);
-        let terminal = Terminal::new(context.format, self.steps);
+        let terminal = TerminalPrinter::new(context.format, self.steps);
         let reporter = Reporter::open(self.reports, &runs, secrets, terminal);
-        let reporting = Reporting {
+        let reporting = LiveReportOptions {
             reporter: &reporter,
             repeat_options: &context.repeat_options,
             keep_failed: self.keep_failed,
@@ -392,7 +402,7 @@ impl LiveRun<'_> {
 }
 
 /// Returns the path of the built-in program, if the variables are those of `rehearse env`.
-async fn local_program(operator: &Operator, context: &Context) -> Option<String> {
+async fn local_program(operator: &OperatorAccess, context: &Context) -> Option<String> {
     let authority = Path::new(operator.variables.get("NOMAD_CACERT")?);
     let name = authority
         .strip_prefix(&context.environment.state_root)

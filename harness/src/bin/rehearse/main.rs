@@ -24,9 +24,9 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use command_line::{effect, hints, repeat, settings, tips};
-use commands::{Command, dispatch};
+use commands::{RehearseCommand, dispatch};
 use context::Context;
-use print::output::{self, Format};
+use print::output::{self, OutputFormat};
 
 /// Test how a HashiCorp Nomad cluster handles failures, on local Docker, before you deploy it to
 /// AWS.
@@ -43,13 +43,13 @@ use print::output::{self, Format};
 #[command(name = "rehearse", version, arg_required_else_help = true)]
 struct Cli {
     /// Output format.
-    #[arg(long, global = true, display_order = 900, value_enum, default_value_t = Format::Text)]
-    format: Format,
+    #[arg(long, global = true, display_order = 900, value_enum, default_value_t = OutputFormat::Text)]
+    format: OutputFormat,
     /// Print only results, warnings and errors, no progress.
     #[arg(long, short, global = true, display_order = 901)]
     quiet: bool,
     #[command(subcommand)]
-    command: Command,
+    command: RehearseCommand,
 }
 
 /// Prints the log messages of libraries that `RUST_LOG` selects, e.g. `debug` or `hyper=info`.
@@ -88,7 +88,7 @@ fn run() -> Result<ExitCode, Failure> {
         .unwrap_or_else(|error| tips::with_tips(error, &command, &args).exit());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let settings = settings?;
-    let invocation = effect::Invocation::new(&matches, &settings);
+    let invocation = effect::CommandInvocation::new(&matches, &settings);
     if cli.quiet {
         output::set_quiet();
     }
@@ -117,7 +117,7 @@ fn run() -> Result<ExitCode, Failure> {
     Ok(code)
 }
 
-fn execute(command: Command, context: &Context) -> Result<ExitCode, Failure> {
+fn execute(command: RehearseCommand, context: &Context) -> Result<ExitCode, Failure> {
     output::each_message(&context.invocation.check()?);
     let runtime = tokio::runtime::Runtime::new().map_err(Failure::environment)?;
     let outcome = runtime.block_on(dispatch(command, context));

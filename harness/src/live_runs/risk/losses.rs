@@ -7,16 +7,19 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::spec::AgentName;
-use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
 use rehearse_scenario::job::adapt::json::list;
 
-use super::Risk;
+use super::ScenarioRisk;
 
 /// By default, Nomad accepts 100 connections from one address.
 const READS_AT_ONCE: usize = 16;
 
 /// Returns the jobs that are known to keep no data on a sticky disk.
-pub(in crate::live_runs) async fn read_disks(api: &Api, census: &Census) -> BTreeSet<JobName> {
+pub(in crate::live_runs) async fn read_disks(
+    api: &Api,
+    census: &ExistingJobs,
+) -> BTreeSet<JobName> {
     let mut names = Vec::new();
     for (name, job) in &census.jobs {
         if job.placed().next().is_some() {
@@ -39,7 +42,7 @@ pub(in crate::live_runs) async fn read_disks(api: &Api, census: &Census) -> BTre
     reads.filter_map(std::future::ready).collect().await
 }
 
-impl Risk<'_> {
+impl ScenarioRisk<'_> {
     /// Returns the jobs on the nodes that may be hit.
     pub(in crate::live_runs) fn announced(&self) -> Vec<(&JobName, &CountedJob)> {
         let (nodes, _) = self.reach.nodes();

@@ -5,8 +5,8 @@ mod losses;
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
-use rehearse_live::attach::{Abilities, Group};
-use rehearse_scenario::guard::{Census, CountedJob, JobName, listed};
+use rehearse_live::attach::{AutoscalingGroup, MachineCapabilities};
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
 
 pub(super) use self::losses::read_disks;
 use rehearse_nomad::spec::{AgentName, Role};
@@ -53,18 +53,18 @@ pub(super) async fn read_settings(target: &dyn Target) -> Vec<(AgentName, OnStop
 }
 
 /// One scenario on one cluster.
-pub(super) struct Risk<'a> {
+pub(super) struct ScenarioRisk<'a> {
     pub(super) reach: Reach,
-    pub(super) abilities: &'a Abilities,
+    pub(super) abilities: &'a MachineCapabilities,
     pub(super) settings: &'a [(AgentName, OnStop)],
-    pub(super) others: &'a Census,
+    pub(super) others: &'a ExistingJobs,
     /// See [`protected::nodes`].
     pub(super) spared: &'a BTreeSet<AgentName>,
     /// See [`read_disks`].
     pub(super) without_sticky_disk: &'a BTreeSet<JobName>,
 }
 
-impl Risk<'_> {
+impl ScenarioRisk<'_> {
     /// Returns why a fault does not work on a machine that it may hit.
     pub(super) fn obstacle(&self) -> Option<String> {
         let Agents {
@@ -213,7 +213,7 @@ impl Risk<'_> {
         self.agents_where(|hit, agent| self.stops_machine(hit, agent))
     }
 
-    fn groups(&self) -> BTreeMap<&str, &Group> {
+    fn groups(&self) -> BTreeMap<&str, &AutoscalingGroup> {
         let agents = self.agents_where(|_, _| true).into_iter();
         let groups = agents.filter_map(|agent| self.abilities.groups.get(agent));
         groups.map(|group| (group.name.as_str(), group)).collect()

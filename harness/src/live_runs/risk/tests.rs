@@ -7,8 +7,8 @@ use super::*;
 /// A job's namespace and ID, its type, and the numbers of its clients.
 type Placed<'a> = (&'a str, &'a str, &'a [u16]);
 
-fn census(jobs: &[Placed<'_>]) -> Census {
-    let mut census = Census::default();
+fn census(jobs: &[Placed<'_>]) -> ExistingJobs {
+    let mut census = ExistingJobs::default();
     for &(name, kind, clients) in jobs {
         let (namespace, id) = name.split_once('/').unwrap();
         let name = JobName {
@@ -48,8 +48,8 @@ fn reach(steps: &str, avoided: BTreeSet<AgentName>) -> Reach {
 
 /// A cluster with other people's jobs.
 struct Cluster {
-    abilities: Abilities,
-    others: Census,
+    abilities: MachineCapabilities,
+    others: ExistingJobs,
     spared: BTreeSet<AgentName>,
     without_sticky_disk: BTreeSet<JobName>,
 }
@@ -58,15 +58,15 @@ impl Cluster {
     fn new(jobs: &[Placed<'_>], is_named: bool) -> Self {
         let others = census(jobs);
         Self {
-            abilities: Abilities::default(),
+            abilities: MachineCapabilities::default(),
             spared: protected::nodes(&others, is_named),
             without_sticky_disk: others.jobs.keys().cloned().collect(),
             others,
         }
     }
 
-    fn risk(&self, steps: &str) -> Risk<'_> {
-        Risk {
+    fn risk(&self, steps: &str) -> ScenarioRisk<'_> {
+        ScenarioRisk {
             reach: reach(steps, self.spared.clone()),
             abilities: &self.abilities,
             settings: &[],
@@ -149,7 +149,7 @@ fn without_names_the_only_instance_of_a_system_job_is_not_hit() {
 fn a_health_check_that_could_not_be_read_counts_as_a_balancers() {
     let mut cluster = Cluster::new(&[("team/logs", "system", &[1, 2, 3])], false);
     for (follows_balancer, is_drastic) in [(Some(false), false), (Some(true), true), (None, true)] {
-        let group = Group {
+        let group = AutoscalingGroup {
             name: "workers".to_owned(),
             follows_balancer,
         };

@@ -11,10 +11,10 @@ use rehearse_hcl::functions::cleaned;
 use rehearse_hcl::value::{Unknown, Why};
 
 use super::{CalledModule, ModuleInstance, ModuleLocation};
-use crate::definition::{Declared, Definition};
+use crate::definition::{DeclaredItem, ModuleDefinition};
 use crate::provider::Providers;
-use crate::resource::{Key, eval_or_unknown};
-use crate::variables::{self, Variable, VariableError};
+use crate::resource::{InstanceKey, eval_or_unknown};
+use crate::variables::{self, TerraformVariable, VariableError};
 
 /// The maximum depth of modules. A deeper one probably contains itself.
 const DEPTH_MAX: usize = 16;
@@ -42,9 +42,9 @@ impl ModuleInstance {
     pub(super) fn call_module(
         &self,
         name: &str,
-        declared: &Declared<Block>,
+        declared: &DeclaredItem<Block>,
         scope: &Scope<'_>,
-        key: Option<Key>,
+        key: Option<InstanceKey>,
     ) -> Result<CalledModule, EvalError> {
         let address = format!(
             "{}module.{name}{}",
@@ -93,7 +93,7 @@ impl ModuleInstance {
     fn module_folder(
         &self,
         name: &str,
-        call: &Declared<Block>,
+        call: &DeclaredItem<Block>,
         source: &str,
     ) -> Option<(String, PathBuf)> {
         if source.starts_with("./") || source.starts_with("../") {
@@ -131,10 +131,10 @@ impl ModuleInstance {
 
     fn child_variables(
         &self,
-        definition: &Definition,
-        call: &Declared<Block>,
+        definition: &ModuleDefinition,
+        call: &DeclaredItem<Block>,
         scope: &Scope<'_>,
-    ) -> Result<BTreeMap<String, Variable>, EvalError> {
+    ) -> Result<BTreeMap<String, TerraformVariable>, EvalError> {
         definition
             .variables
             .iter()

@@ -10,12 +10,12 @@ use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Unknown, Value};
 
 use super::ModuleInstance;
-use crate::definition::Declared;
-use crate::resource::Key;
+use crate::definition::DeclaredItem;
+use crate::resource::InstanceKey;
 
 /// The instances of one resource or module block.
 #[derive(Clone)]
-pub(crate) enum Expanded<T> {
+pub(crate) enum ExpandedInstances<T> {
     /// Without `count` and `for_each`.
     Single(T),
     /// With `count`.
@@ -28,7 +28,7 @@ pub(crate) enum Expanded<T> {
     Unknown(Unknown),
 }
 
-impl<T> Expanded<T> {
+impl<T> ExpandedInstances<T> {
     pub(crate) fn instances(&self) -> Vec<&T> {
         match self {
             Self::Single(instance) => vec![instance],
@@ -58,13 +58,13 @@ impl ModuleInstance {
     /// Evaluates a block for each element of its `count` or `for_each`.
     pub(super) fn expand<T>(
         &self,
-        declared: &Declared<Block>,
-        make: impl Fn(&Scope<'_>, Option<Key>) -> Result<T, EvalError>,
-    ) -> Result<Expanded<T>, EvalError> {
+        declared: &DeclaredItem<Block>,
+        make: impl Fn(&Scope<'_>, Option<InstanceKey>) -> Result<T, EvalError>,
+    ) -> Result<ExpandedInstances<T>, EvalError> {
         let scope = self.scope();
         match self.is_enabled(declared, &scope)? {
             Value::Unknown(why) => return Ok(unknown_count(why, "enabled")),
-            Value::Bool(false) => return Ok(Expanded::None),
+            Value::Bool(false) => return Ok(ExpandedInstances::None),
             _ => {}
         }
         if let Some((count, origin)) = declared.argument("count") {
@@ -84,9 +84,12 @@ impl ModuleInstance {
             for index in 0..count {
                 let count = object([("index", Value::whole(index))]);
                 let bindings = BTreeMap::from([("count".to_owned(), count)]);
-                instances.push(make(&scope.with(&bindings), Some(Key::Index(index)))?);
+                instances.push(make(
+                    &scope.with(&bindings),
+                    Some(InstanceKey::Index(index)),
+                )?);
             }
-            return Ok(Expanded::Counted(instances));
+            return Ok(ExpandedInstances::Counted(instances));
         }
         if let Some((for_each, origin)) = declared.argument("for_each") {
             let site = origin.site(for_each.key.span());
@@ -113,17 +116,20 @@ impl ModuleInstance {
             for (name, value) in members {
                 let each = object([("key", Value::string(name.clone())), ("value", value)]);
                 let bindings = BTreeMap::from([("each".to_owned(), each)]);
-                let instance = make(&scope.with(&bindings), Some(Key::Name(name.clone())))?;
+                let instance = make(
+                    &scope.with(&bindings),
+                    Some(InstanceKey::Name(name.clone())),
+                )?;
                 instances.insert(name, instance);
             }
-            return Ok(Expanded::Keyed(instances));
+            return Ok(ExpandedInstances::Keyed(instances));
         }
         self.count_instances(1, &declared.site)?;
-        make(&scope, None).map(Expanded::Single)
+        make(&scope, None).map(ExpandedInstances::Single)
     }
 
     /// Returns the value of `lifecycle { enabled = ... }`, which OpenTofu supports since 1.11. The default is true.
-    fn is_enabled(&self, declared: &Declared<Block>, scope: &Scope<'_>) -> Evaluated {
+    fn is_enabled(&self, declared: &DeclaredItem<Block>, scope: &Scope<'_>) -> Evaluated {
         let blocks = declared.blocks("lifecycle").into_iter();
         let mut setting = blocks.filter_map(|(block, origin)| {
             let enabled = block.body.get_attribute("enabled")?;
@@ -165,8 +171,8 @@ impl ModuleInstance {
 }
 
 /// Returns the result for blocks with an unknown number of instances.
-fn unknown_count<T>(why: Unknown, what: &str) -> Expanded<T> {
-    Expanded::Unknown(why.within(format!("{what} of a block")))
+fn unknown_count<T>(why: Unknown, what: &str) -> ExpandedInstances<T> {
+    ExpandedInstances::Unknown(why.within(format!("{what} of a block")))
 }
 
 fn object<const N: usize>(members: [(&str, Value); N]) -> Value {

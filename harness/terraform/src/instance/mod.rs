@@ -15,32 +15,32 @@ use rehearse_hcl::order::compute;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Unknown, Value};
 
-use super::definition::{Definition, ResourceId};
-use super::order::{Cache, Part};
+use super::definition::{ModuleDefinition, ResourceId};
+use super::order::{EvaluationCache, ModulePart};
 use super::provider::{self, Providers};
 use super::resource::{Resource, eval_or_unknown};
-use super::variables::{Variable, VariableError};
+use super::variables::{TerraformVariable, VariableError};
 
-pub(super) use self::expansion::Expanded;
-pub(super) use self::shared::{DefinitionCache, SharedState};
+pub(super) use self::expansion::ExpandedInstances;
+pub(super) use self::shared::{DefinitionCache, SharedModuleState};
 
 /// A module with values.
 pub(super) struct ModuleInstance {
-    pub shared: Rc<SharedState>,
-    pub definition: Rc<Definition>,
+    pub shared: Rc<SharedModuleState>,
+    pub definition: Rc<ModuleDefinition>,
     /// Prefix of its addresses: `""` for the root module, or e.g. `module.nomad.`.
     pub prefix: String,
     /// Its folder, as in `path.module`.
     pub path: String,
-    pub variables: BTreeMap<String, Variable>,
+    pub variables: BTreeMap<String, TerraformVariable>,
     /// The addresses of its providers in the whole configuration, and their regions.
     pub providers: Providers,
     depth: usize,
-    locals: Cache<String, Rc<Value>>,
-    resources: Cache<ResourceId, Rc<Expanded<Resource>>>,
-    modules: Cache<String, Rc<Expanded<CalledModule>>>,
+    locals: EvaluationCache<String, Rc<Value>>,
+    resources: EvaluationCache<ResourceId, Rc<ExpandedInstances<Resource>>>,
+    modules: EvaluationCache<String, Rc<ExpandedInstances<CalledModule>>>,
     /// The values of resources and modules for other expressions.
-    cached_values: RefCell<HashMap<Part, Rc<Value>>>,
+    cached_values: RefCell<HashMap<ModulePart, Rc<Value>>>,
 }
 
 /// The address and folder of a module.
@@ -59,9 +59,9 @@ pub(super) enum CalledModule {
 
 impl ModuleInstance {
     pub(super) fn root(
-        shared: Rc<SharedState>,
-        definition: Rc<Definition>,
-        variables: BTreeMap<String, Variable>,
+        shared: Rc<SharedModuleState>,
+        definition: Rc<ModuleDefinition>,
+        variables: BTreeMap<String, TerraformVariable>,
     ) -> Self {
         let location = ModuleLocation {
             prefix: String::new(),
@@ -78,10 +78,10 @@ impl ModuleInstance {
     }
 
     fn new(
-        shared: Rc<SharedState>,
-        definition: Rc<Definition>,
+        shared: Rc<SharedModuleState>,
+        definition: Rc<ModuleDefinition>,
         location: ModuleLocation,
-        variables: BTreeMap<String, Variable>,
+        variables: BTreeMap<String, TerraformVariable>,
         passed: Providers,
     ) -> Self {
         for (site, message) in &definition.outdated {
@@ -105,9 +105,9 @@ impl ModuleInstance {
             path: location.path,
             variables,
             depth: location.depth,
-            locals: Cache::default(),
-            resources: Cache::default(),
-            modules: Cache::default(),
+            locals: EvaluationCache::default(),
+            resources: EvaluationCache::default(),
+            modules: EvaluationCache::default(),
             cached_values: RefCell::default(),
         }
     }
@@ -134,7 +134,7 @@ impl ModuleInstance {
             return Err(self.shared.missing_name(site, message));
         };
         let name = name.to_owned();
-        compute(&mut &*self, Part::Local(name.clone()));
+        compute(&mut &*self, ModulePart::Local(name.clone()));
         self.locals
             .get(&name, &format!("local.{name}"), &declared.site)
     }
@@ -144,12 +144,12 @@ impl ModuleInstance {
         &self,
         id: &ResourceId,
         site: &Site,
-    ) -> Result<Rc<Expanded<Resource>>, EvalError> {
+    ) -> Result<Rc<ExpandedInstances<Resource>>, EvalError> {
         let Some(declared) = self.definition.resources.get(id) else {
             let message = format!("there is no `{}`", id.address());
             return Err(self.shared.missing_name(site, message));
         };
-        compute(&mut &*self, Part::Resource(id.clone()));
+        compute(&mut &*self, ModulePart::Resource(id.clone()));
         self.resources.get(id, &id.address(), &declared.site)
     }
 
@@ -158,13 +158,13 @@ impl ModuleInstance {
         &self,
         name: &str,
         site: &Site,
-    ) -> Result<Rc<Expanded<CalledModule>>, EvalError> {
+    ) -> Result<Rc<ExpandedInstances<CalledModule>>, EvalError> {
         let Some(declared) = self.definition.modules.get(name) else {
             let message = format!("there is no module `{name}`");
             return Err(self.shared.missing_name(site, message));
         };
         let name = name.to_owned();
-        compute(&mut &*self, Part::Module(name.clone()));
+        compute(&mut &*self, ModulePart::Module(name.clone()));
         self.modules
             .get(&name, &format!("module.{name}"), &declared.site)
     }
@@ -207,7 +207,7 @@ impl ModuleInstance {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Inputs, read};
+    use crate::{VariableInputs, read};
 
     /// Returns the output of a configuration with a module that returns its region.
     fn region(provider: &str, call: &str, data: &str) -> Option<String> {
@@ -221,7 +221,7 @@ mod tests {
         std::fs::create_dir(dir.path().join("m")).unwrap();
         std::fs::write(dir.path().join("main.tf"), main).unwrap();
         std::fs::write(dir.path().join("m/main.tf"), module).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         configuration.outputs["region"].to_text()
     }
 

@@ -12,7 +12,7 @@ use rehearse_hcl::value::Value;
 
 use super::{CalledModule, ModuleInstance};
 use crate::definition::ResourceId;
-use crate::order::{EarlyValues, Part, references};
+use crate::order::{EarlyValues, ModulePart, references};
 use crate::private_files::is_private;
 use crate::resource::Resource;
 use crate::variables::PLACEHOLDER;
@@ -54,7 +54,7 @@ impl Names for ModuleInstance {
                 let name = required_name(first)?;
                 let value = match self.local(&name, site) {
                     Err(error) if self.locals.is_busy(&name) => {
-                        self.value_from_previous_round(Part::Local(name), error)?
+                        self.value_from_previous_round(ModulePart::Local(name), error)?
                     }
                     value => value?,
                 };
@@ -164,31 +164,31 @@ fn managed(kind: String, name: String) -> ResourceId {
 }
 
 impl Compute for &ModuleInstance {
-    type Part = Part;
+    type Part = ModulePart;
 
-    fn needs(&self, part: &Part) -> Vec<Part> {
+    fn needs(&self, part: &ModulePart) -> Vec<ModulePart> {
         references(&self.definition, part)
     }
 
-    fn is_begun(&self, part: &Part) -> bool {
+    fn is_begun(&self, part: &ModulePart) -> bool {
         match part {
-            Part::Local(name) => self.locals.has(name),
-            Part::Resource(id) => self.resources.has(id),
-            Part::Module(name) => self.modules.has(name),
+            ModulePart::Local(name) => self.locals.has(name),
+            ModulePart::Resource(id) => self.resources.has(id),
+            ModulePart::Module(name) => self.modules.has(name),
         }
     }
 
-    fn begin(&mut self, part: &Part) {
+    fn begin(&mut self, part: &ModulePart) {
         match part {
-            Part::Local(name) => self.locals.begin(name.clone()),
-            Part::Resource(id) => self.resources.begin(id.clone()),
-            Part::Module(name) => self.modules.begin(name.clone()),
+            ModulePart::Local(name) => self.locals.begin(name.clone()),
+            ModulePart::Resource(id) => self.resources.begin(id.clone()),
+            ModulePart::Module(name) => self.modules.begin(name.clone()),
         }
     }
 
-    fn finish(&mut self, part: Part) {
+    fn finish(&mut self, part: ModulePart) {
         match part {
-            Part::Local(name) => {
+            ModulePart::Local(name) => {
                 let declared = &self.definition.locals[&name];
                 let mut value = eval(&declared.item, &declared.origin, &self.scope());
                 if let Ok(value) = &mut value {
@@ -196,14 +196,14 @@ impl Compute for &ModuleInstance {
                 }
                 self.locals.finish(name, value.map(Rc::new));
             }
-            Part::Resource(id) => {
+            ModulePart::Resource(id) => {
                 let declared = &self.definition.resources[&id];
                 let evaluate =
                     |scope: &Scope<'_>, key| Ok(self.evaluate_resource(&id, declared, scope, key));
                 let expanded = self.expand(declared, evaluate).map(Rc::new);
                 self.resources.finish(id, expanded);
             }
-            Part::Module(name) => {
+            ModulePart::Module(name) => {
                 let declared = &self.definition.modules[&name];
                 let call_module =
                     |scope: &Scope<'_>, key| self.call_module(&name, declared, scope, key);
@@ -251,12 +251,13 @@ impl ModuleInstance {
     ) -> Result<(Found<'_>, usize), EvalError> {
         let instances = match self.resource(id, site) {
             Err(error) if self.resources.is_busy(id) => {
-                let value = self.value_from_previous_round(Part::Resource(id.clone()), error)?;
+                let value =
+                    self.value_from_previous_round(ModulePart::Resource(id.clone()), error)?;
                 return Ok((Found::Shared(value), taken));
             }
             instances => instances?,
         };
-        let cached = self.cached_value(Part::Resource(id.clone()), || {
+        let cached = self.cached_value(ModulePart::Resource(id.clone()), || {
             instances.as_value(|resource: &Resource| Value::Resource(Arc::clone(&resource.value)))
         });
         Ok((Found::Shared(cached), taken))
@@ -265,11 +266,11 @@ impl ModuleInstance {
     fn module_outputs(&self, name: String, site: &Site) -> Result<Rc<Value>, EvalError> {
         let children = match self.module(&name, site) {
             Err(error) if self.modules.is_busy(&name) => {
-                return self.value_from_previous_round(Part::Module(name), error);
+                return self.value_from_previous_round(ModulePart::Module(name), error);
             }
             children => children?,
         };
-        Ok(self.cached_value(Part::Module(name), || {
+        Ok(self.cached_value(ModulePart::Module(name), || {
             children.as_value(|child| match child {
                 CalledModule::Read(instance) => instance.outputs(),
                 CalledModule::NotRead(unknown) => Value::Unknown(unknown.clone()),
@@ -280,7 +281,7 @@ impl ModuleInstance {
     /// Returns the result of the previous round for a part that is needed while it is being computed.
     fn value_from_previous_round(
         &self,
-        part: Part,
+        part: ModulePart,
         error: EvalError,
     ) -> Result<Rc<Value>, EvalError> {
         let key = (self.prefix.clone(), part);
@@ -301,7 +302,7 @@ impl ModuleInstance {
         values
     }
 
-    fn value_in_module(&self, prefix: &str, part: &Part) -> Option<Rc<Value>> {
+    fn value_in_module(&self, prefix: &str, part: &ModulePart) -> Option<Rc<Value>> {
         if prefix.is_empty() {
             return self.value_of_part(part);
         }
@@ -309,12 +310,12 @@ impl ModuleInstance {
         module.value_of_part(part)
     }
 
-    fn value_of_part(&self, part: &Part) -> Option<Rc<Value>> {
+    fn value_of_part(&self, part: &ModulePart) -> Option<Rc<Value>> {
         let site = Site::start_of(&self.definition.dir);
         let found = match part {
-            Part::Local(name) => self.find("local", Some(name), None, &site),
-            Part::Module(name) => self.find("module", Some(name), None, &site),
-            Part::Resource(id) => self.resolve_resource(id, 0, &site),
+            ModulePart::Local(name) => self.find("local", Some(name), None, &site),
+            ModulePart::Module(name) => self.find("module", Some(name), None, &site),
+            ModulePart::Resource(id) => self.resolve_resource(id, 0, &site),
         };
         match found.ok()? {
             (Found::Shared(value), _) => Some(value),
@@ -323,7 +324,7 @@ impl ModuleInstance {
     }
 
     /// Returns all instances of a computed part as one value. The value is created once.
-    fn cached_value(&self, part: Part, value: impl FnOnce() -> Value) -> Rc<Value> {
+    fn cached_value(&self, part: ModulePart, value: impl FnOnce() -> Value) -> Rc<Value> {
         if let Some(value) = self.cached_values.borrow().get(&part) {
             return Rc::clone(value);
         }

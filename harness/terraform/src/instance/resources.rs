@@ -8,8 +8,8 @@ use rehearse_hcl::eval::{Names as _, Scope, fault};
 use rehearse_hcl::value::{ResourceValue, Unknown, Value, Why};
 
 use super::ModuleInstance;
-use crate::definition::{Declared, ResourceId};
-use crate::resource::{self, Key, Resource};
+use crate::definition::{DeclaredItem, ResourceId};
+use crate::resource::{self, InstanceKey, Resource};
 use crate::variables::PLACEHOLDER;
 use crate::{data, provider};
 
@@ -20,9 +20,9 @@ impl ModuleInstance {
     pub(super) fn evaluate_resource(
         &self,
         id: &ResourceId,
-        declared: &Declared<Block>,
+        declared: &DeclaredItem<Block>,
         scope: &Scope<'_>,
-        key: Option<Key>,
+        key: Option<InstanceKey>,
     ) -> Resource {
         let evaluated = resource::evaluate(declared, scope);
         let mut attributes = evaluated.attributes;
@@ -80,7 +80,7 @@ impl ModuleInstance {
     fn add_computed_attributes(
         &self,
         id: &ResourceId,
-        declared: &Declared<Block>,
+        declared: &DeclaredItem<Block>,
         attributes: &mut BTreeMap<String, Value>,
     ) {
         // Until Terraform 0.11, outputs were attributes of the data source itself.
@@ -119,7 +119,7 @@ impl ModuleInstance {
         &self,
         address: &str,
         attributes: &BTreeMap<String, Value>,
-        declared: &Declared<Block>,
+        declared: &DeclaredItem<Block>,
     ) -> Option<Value> {
         let (states, dir) = (&self.shared.other_states, &self.shared.dir);
         states.outputs(attributes, dir, |name: &str| {
@@ -139,7 +139,7 @@ impl ModuleInstance {
     }
 
     /// Returns the region for `data "aws_region"`. Without arguments, this is the provider's region.
-    fn data_source_region(&self, declared: &Declared<Block>) -> Option<Value> {
+    fn data_source_region(&self, declared: &DeclaredItem<Block>) -> Option<Value> {
         let settings = ["name", "endpoint", "region"];
         let has_none = settings
             .iter()

@@ -12,14 +12,14 @@ use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 
 use super::ModuleInstance;
-use crate::definition::{Definition, DefinitionError};
+use crate::definition::{DefinitionError, ModuleDefinition};
 use crate::fetched::DownloadedModules;
-use crate::order::{EarlyValues, Part};
+use crate::order::{EarlyValues, ModulePart};
 use crate::remote_state::OtherStates;
 use crate::{MissingNames, limits};
 
 /// Data that all modules of a configuration share.
-pub(crate) struct SharedState {
+pub(crate) struct SharedModuleState {
     /// The root module's folder.
     pub dir: PathBuf,
     /// Assumed values: address, attribute, value.
@@ -50,26 +50,26 @@ pub(crate) struct SharedState {
     /// other. Here, a module is computed as a whole.
     pub previous_values: EarlyValues,
     /// Values that were needed before they were computed in this round.
-    pub needed_early: RefCell<BTreeSet<(String, Part)>>,
+    pub needed_early: RefCell<BTreeSet<(String, ModulePart)>>,
     /// The modules, by their prefix.
     pub instances: RefCell<HashMap<String, Weak<ModuleInstance>>>,
 }
 
 /// The content of folders, or why they cannot be read.
 #[derive(Default)]
-pub(crate) struct DefinitionCache(RefCell<HashMap<PathBuf, Result<Rc<Definition>, String>>>);
+pub(crate) struct DefinitionCache(RefCell<HashMap<PathBuf, Result<Rc<ModuleDefinition>, String>>>);
 
 impl DefinitionCache {
-    pub(super) fn read(&self, dir: &Path) -> Result<Rc<Definition>, String> {
+    pub(super) fn read(&self, dir: &Path) -> Result<Rc<ModuleDefinition>, String> {
         if let Some(known) = self.0.borrow().get(dir) {
             return known.clone();
         }
-        let read = match Definition::read(dir) {
+        let read = match ModuleDefinition::read(dir) {
             // A module without files is valid and creates nothing.
             Err(DefinitionError::Empty { dir } | DefinitionError::Terragrunt { dir }) => {
-                Ok(Rc::new(Definition {
+                Ok(Rc::new(ModuleDefinition {
                     dir,
-                    ..Definition::default()
+                    ..ModuleDefinition::default()
                 }))
             }
             read => read.map(Rc::new).map_err(|error| error.to_string()),
@@ -79,7 +79,7 @@ impl DefinitionCache {
     }
 }
 
-impl SharedState {
+impl SharedModuleState {
     /// Records a mistake that Terraform reports, but that is accepted here.
     pub(super) fn add_accepted_mistake(&self, address: String, error: EvalError) {
         let mut all = self.accepted_mistakes.borrow_mut();

@@ -4,10 +4,10 @@ use rehearse_hcl::source::Source;
 use serde_json::Value as Json;
 
 use super::{FORMAT, PlanJsonError, WITHOUT_PLAN};
-use crate::Basis;
+use crate::ConfigurationInput;
 
 /// Determines whether the text is a plan, a state or a test.
-pub(super) fn detect_input(source: &Source) -> Result<(Basis, Json), PlanJsonError> {
+pub(super) fn detect_input(source: &Source) -> Result<(ConfigurationInput, Json), PlanJsonError> {
     let other = |found| PlanJsonError::Other {
         path: source.path.clone(),
         found,
@@ -25,16 +25,16 @@ pub(super) fn detect_input(source: &Source) -> Result<(Basis, Json), PlanJsonErr
         }
     };
     if json.get("test_plan").is_some() {
-        return Ok((Basis::Test, json["test_plan"].clone()));
+        return Ok((ConfigurationInput::Test, json["test_plan"].clone()));
     }
     if json.get("lineage").is_some() {
         return Err(other("a state file, which only Terraform reads reliably"));
     }
     let basis = if json.get("planned_values").is_some() {
-        Basis::Plan
+        ConfigurationInput::Plan
     } else if json.get("values").is_some() || json.get("format_version").is_some() {
         // An empty state only contains its version.
-        Basis::State
+        ConfigurationInput::State
     } else if json.get("@level").is_some() {
         return Err(other(WITHOUT_PLAN));
     } else {
@@ -69,11 +69,11 @@ fn is_test_output(source: &Source) -> bool {
 }
 
 /// Returns the first plan in the output of a test. Other plans have other values of variables.
-fn first_test_plan(source: &Source) -> Option<(Basis, Json)> {
+fn first_test_plan(source: &Source) -> Option<(ConfigurationInput, Json)> {
     source
         .text
         .lines()
         .filter_map(|line| serde_json::from_str::<Json>(line).ok())
         .find_map(|line| line.get("test_plan").cloned())
-        .map(|plan| (Basis::Test, plan))
+        .map(|plan| (ConfigurationInput::Test, plan))
 }

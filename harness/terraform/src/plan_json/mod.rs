@@ -24,7 +24,7 @@ use self::input::detect_input;
 use self::references::References;
 use self::settings::{outputs, providers, remarks, requirements, variables};
 use super::resource::Resource;
-use super::{Basis, Configuration, Unevaluated};
+use super::{ConfigurationInput, TerraformConfiguration, UnevaluatedPart};
 
 pub use self::error::PlanJsonError;
 
@@ -40,7 +40,7 @@ const WITHOUT_PLAN: &str = "the output of a test without a plan (is `-verbose` m
 /// # Errors
 ///
 /// If the file is not output of Terraform, or contains no resources.
-pub fn read_plan_json(path: &Path) -> Result<Configuration, PlanJsonError> {
+pub fn read_plan_json(path: &Path) -> Result<TerraformConfiguration, PlanJsonError> {
     let file = std::fs::File::open(path).map_err(|source| PlanJsonError::Io {
         path: path.to_owned(),
         source,
@@ -53,7 +53,10 @@ pub fn read_plan_json(path: &Path) -> Result<Configuration, PlanJsonError> {
 /// # Errors
 ///
 /// The same as [`read_plan_json`].
-pub fn read_stream(mut stream: impl Read, path: &Path) -> Result<Configuration, PlanJsonError> {
+pub fn read_stream(
+    mut stream: impl Read,
+    path: &Path,
+) -> Result<TerraformConfiguration, PlanJsonError> {
     let io = |source| PlanJsonError::Io {
         path: path.to_owned(),
         source,
@@ -73,7 +76,7 @@ pub fn read_stream(mut stream: impl Read, path: &Path) -> Result<Configuration, 
 /// # Errors
 ///
 /// The same as [`read_plan_json`].
-pub fn read_text(source: &Arc<Source>) -> Result<Configuration, PlanJsonError> {
+pub fn read_text(source: &Arc<Source>) -> Result<TerraformConfiguration, PlanJsonError> {
     let path = source.path.clone();
     let (basis, json) = detect_input(source)?;
     let mut reader = PlanReader {
@@ -90,7 +93,7 @@ pub fn read_text(source: &Arc<Source>) -> Result<Configuration, PlanJsonError> {
     }
     reader.replace_ids();
     let start = Site::start_of(&path);
-    Ok(Configuration {
+    Ok(TerraformConfiguration {
         basis,
         workspace: None,
         variables: variables(&json, &start),
@@ -104,16 +107,16 @@ pub fn read_text(source: &Arc<Source>) -> Result<Configuration, PlanJsonError> {
         sources: vec![Arc::clone(source)],
         provenance: Arc::default(),
         missing_names: crate::MissingNames::new(),
-        index: crate::index::Index::default(),
+        index: crate::index::ResourceIndex::default(),
     })
 }
 
 struct PlanReader {
     source: Arc<Source>,
-    basis: Basis,
+    basis: ConfigurationInput,
     references: References,
     /// For each address, the attributes that are known after apply.
     unknown_after_apply: BTreeMap<String, serde_json::Map<String, Json>>,
     resources: Vec<Resource>,
-    unevaluated: Vec<Unevaluated>,
+    unevaluated: Vec<UnevaluatedPart>,
 }

@@ -8,7 +8,7 @@ use std::ops::Range;
 use serde_json::Value as Json;
 
 use crate::address::without_keys;
-use crate::resource::Key;
+use crate::resource::InstanceKey;
 
 /// The maximum number of modules through which a reference is followed.
 const DEPTH_MAX: usize = 16;
@@ -85,7 +85,7 @@ impl References {
     /// Returns the resources to which an attribute certainly refers. `known` contains all existing resources.
     pub(super) fn targets(
         &self,
-        (address, key): (&str, Option<&Key>),
+        (address, key): (&str, Option<&InstanceKey>),
         name: &str,
         known: &BTreeSet<String>,
     ) -> Vec<String> {
@@ -226,7 +226,7 @@ fn instance_with_same_key(
     texts: &[String],
     module: &str,
     address: &str,
-    key: Option<&Key>,
+    key: Option<&InstanceKey>,
     known: &BTreeSet<String>,
 ) -> Option<String> {
     let [first, other] = texts else { return None };
@@ -237,8 +237,8 @@ fn instance_with_same_key(
     };
     let target = format!("{module}{target}");
     let found = match (key?, key_source) {
-        (Key::Name(name), "each.key") => format!("{target}[{}]", Json::from(name.as_str())),
-        (Key::Index(index), "count.index") => {
+        (InstanceKey::Name(name), "each.key") => format!("{target}[{}]", Json::from(name.as_str())),
+        (InstanceKey::Index(index), "count.index") => {
             // If there are fewer instances of the other resource, the index is probably changed by an expression.
             let own = address.rsplit_once('[').map_or(address, |(own, _)| own);
             let count = |prefix: &str| {
@@ -310,7 +310,7 @@ mod tests {
         ]);
         let server = "module.nomad[\"a\"].aws_instance.server[0]";
         let named = references.targets(
-            (server, Some(&Key::Index(0))),
+            (server, Some(&InstanceKey::Index(0))),
             "vpc_security_group_ids",
             &all,
         );
@@ -354,16 +354,16 @@ mod tests {
 
     #[test]
     fn a_key_selects_the_instance_with_the_same_key_unless_something_else_changes_it() {
-        let subnets_for = |references: Json, key: &Key, all: &[&str]| {
+        let subnets_for = |references: Json, key: &InstanceKey, all: &[&str]| {
             let parsed = read(&json!({ "resources": [{ "address": "aws_instance.a",
                 "expressions": { "subnet_id": { "references": references } } }] }));
             let address = match key {
-                Key::Name(name) => format!("aws_instance.a[\"{name}\"]"),
-                Key::Index(index) => format!("aws_instance.a[{index}]"),
+                InstanceKey::Name(name) => format!("aws_instance.a[\"{name}\"]"),
+                InstanceKey::Index(index) => format!("aws_instance.a[{index}]"),
             };
             parsed.targets((&address, Some(key)), "subnet_id", &known(all))
         };
-        let named = Key::Name("x".to_owned());
+        let named = InstanceKey::Name("x".to_owned());
         let subnets = ["aws_subnet.s[\"x\"]", "aws_subnet.s[\"y\"]"];
         assert_eq!(
             subnets_for(json!(["aws_subnet.s", "each.key"]), &named, &subnets),
@@ -387,10 +387,10 @@ mod tests {
         ];
         let index = json!(["aws_subnet.s", "count.index"]);
         assert_eq!(
-            subnets_for(index.clone(), &Key::Index(1), &both),
+            subnets_for(index.clone(), &InstanceKey::Index(1), &both),
             ["aws_subnet.s[1]"]
         );
         let fewer = ["aws_subnet.s[0]", "aws_instance.a[0]", "aws_instance.a[1]"];
-        assert!(subnets_for(index, &Key::Index(0), &fewer).is_empty());
+        assert!(subnets_for(index, &InstanceKey::Index(0), &fewer).is_empty());
     }
 }

@@ -10,8 +10,8 @@ use serde_json::Value as Json;
 
 use super::PlanReader;
 use crate::definition::ResourceId;
-use crate::resource::{Key, Lifecycle, Resource};
-use crate::{Basis, Unevaluated};
+use crate::resource::{InstanceKey, Resource, ResourceLifecycle};
+use crate::{ConfigurationInput, UnevaluatedPart};
 
 /// Attributes that contain IDs of other resources. They are replaced with addresses.
 const ID_ATTRIBUTES: &[&str] = &[
@@ -57,14 +57,14 @@ impl PlanReader {
         }
         match self.basis {
             // The plan of a test only contains changes. Deleted resources are skipped.
-            Basis::Test => {
+            ConfigurationInput::Test => {
                 for change in changes.into_iter().flatten() {
                     if change["change"]["after"].is_object() {
                         self.add(change, &change["change"]["after"]);
                     }
                 }
             }
-            Basis::Plan => self.read_module(&json["planned_values"]["root_module"]),
+            ConfigurationInput::Plan => self.read_module(&json["planned_values"]["root_module"]),
             _ => self.read_module(&json["values"]["root_module"]),
         }
     }
@@ -88,7 +88,7 @@ impl PlanReader {
         match (unknown_marks, value) {
             (Json::Bool(true), Value::Null) => {
                 let unknown = Unknown::of(Why::AfterApply, address, site.clone());
-                self.unevaluated.push(Unevaluated {
+                self.unevaluated.push(UnevaluatedPart {
                     address: address.to_owned(),
                     cause: unknown.causes[0].clone(),
                     site: site.clone(),
@@ -179,7 +179,7 @@ impl PlanReader {
             provider: self.references.provider(&address),
             address,
             sites: BTreeMap::new(),
-            lifecycle: Lifecycle::default(),
+            lifecycle: ResourceLifecycle::default(),
             provisioners: Vec::new(),
             provisioned: Vec::new(),
             site,
@@ -259,7 +259,7 @@ impl PlanReader {
         }
         // Record that not all rules are known.
         self.unevaluated.extend(unknown_groups.into_iter().map(
-            |(address, cause): (String, Cause)| Unevaluated {
+            |(address, cause): (String, Cause)| UnevaluatedPart {
                 address: format!("{address}[*]"),
                 site: cause.site.clone(),
                 cause,
@@ -286,13 +286,13 @@ fn ids_to_addresses(value: &Value, ids: &BTreeMap<String, String>) -> Value {
     }
 }
 
-fn instance_key(index: &Json) -> Option<Key> {
+fn instance_key(index: &Json) -> Option<InstanceKey> {
     match index {
-        Json::String(name) => Some(Key::Name(name.clone())),
+        Json::String(name) => Some(InstanceKey::Name(name.clone())),
         Json::Number(number) => number
             .as_u64()
             .and_then(|number| usize::try_from(number).ok())
-            .map(Key::Index),
+            .map(InstanceKey::Index),
         _ => None,
     }
 }

@@ -9,15 +9,15 @@ use rehearse_hcl::value::Value;
 use serde_json::Value as Json;
 
 use crate::resource::Resource;
-use crate::variables::Variable;
-use crate::{Provider, Remark, Requirements};
+use crate::variables::TerraformVariable;
+use crate::{Provider, TerraformDiagnostic, VersionRequirements};
 
-pub(super) fn variables(json: &Json, site: &Site) -> BTreeMap<String, Variable> {
+pub(super) fn variables(json: &Json, site: &Site) -> BTreeMap<String, TerraformVariable> {
     let given = json["variables"].as_object().into_iter().flatten();
     given
         .map(|(name, variable)| {
             let declared = &json["configuration"]["root_module"]["variables"][name];
-            let variable = Variable {
+            let variable = TerraformVariable {
                 value: from_json(&variable["value"], site),
                 site: site.clone(),
                 declared: site.clone(),
@@ -86,7 +86,7 @@ fn region_of_zones(resources: &[Resource]) -> Option<String> {
     Some(region.to_owned())
 }
 
-pub(super) fn requirements(json: &Json, site: &Site) -> Requirements {
+pub(super) fn requirements(json: &Json, site: &Site) -> VersionRequirements {
     let configured = json["configuration"]["provider_config"].as_object();
     let providers = configured
         .into_iter()
@@ -97,7 +97,7 @@ pub(super) fn requirements(json: &Json, site: &Site) -> Requirements {
             Some((name, (version, site.clone())))
         })
         .collect();
-    Requirements {
+    VersionRequirements {
         terraform: None,
         providers,
         locked: BTreeMap::new(),
@@ -106,14 +106,14 @@ pub(super) fn requirements(json: &Json, site: &Site) -> Requirements {
 }
 
 /// Returns the failed checks that a plan contains.
-pub(super) fn remarks(json: &Json, site: &Site) -> Vec<Remark> {
+pub(super) fn remarks(json: &Json, site: &Site) -> Vec<TerraformDiagnostic> {
     let mut remarks = Vec::new();
     for check in json["checks"].as_array().into_iter().flatten() {
         let shown = check["address"]["to_display"].as_str().unwrap_or_default();
         for instance in check["instances"].as_array().into_iter().flatten() {
             for problem in instance["problems"].as_array().into_iter().flatten() {
                 let message = problem["message"].as_str().unwrap_or_default();
-                remarks.push(Remark {
+                remarks.push(TerraformDiagnostic {
                     message: format!("{shown}: {message}"),
                     site: site.clone(),
                 });

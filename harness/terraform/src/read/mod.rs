@@ -8,15 +8,18 @@ use std::sync::Arc;
 use rehearse_hcl::eval::EvalError;
 use rehearse_hcl::provenance::Provenance;
 
-use crate::collector::Collector;
-use crate::definition::{Definition, DefinitionError};
+use crate::collector::ResourceCollector;
+use crate::definition::{DefinitionError, ModuleDefinition};
 use crate::fetched::DownloadedModules;
-use crate::instance::{DefinitionCache, ModuleInstance, SharedState};
+use crate::instance::{DefinitionCache, ModuleInstance, SharedModuleState};
 use crate::order::EarlyValues;
 use crate::remote_state::OtherStates;
 use crate::requirements::requirements;
-use crate::variables::{self, Inputs, VariableError};
-use crate::{Basis, Configuration, Remark, assumptions, index, limits, one_per_line, workspace};
+use crate::variables::{self, VariableError, VariableInputs};
+use crate::{
+    ConfigurationInput, TerraformConfiguration, TerraformDiagnostic, assumptions, index, limits,
+    one_per_line, workspace,
+};
 
 /// Why a configuration cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -40,17 +43,17 @@ pub enum ReadError {
 /// # Errors
 ///
 /// If it is not a configuration, has syntax errors, or lacks values. The error contains all problems.
-pub fn read(dir: &Path, inputs: &Inputs) -> Result<Configuration, ReadError> {
+pub fn read(dir: &Path, inputs: &VariableInputs) -> Result<TerraformConfiguration, ReadError> {
     read_nested(dir, inputs, 0)
 }
 
 /// Reads a configuration at the end of a chain of `depth` others, each of which reads the outputs of the next one.
 pub(crate) fn read_nested(
     dir: &Path,
-    inputs: &Inputs,
+    inputs: &VariableInputs,
     depth: usize,
-) -> Result<Configuration, ReadError> {
-    let definition = Rc::new(Definition::read(dir)?);
+) -> Result<TerraformConfiguration, ReadError> {
+    let definition = Rc::new(ModuleDefinition::read(dir)?);
     let given = variables::gather(&definition, dir, inputs);
     if !given.errors.is_empty() {
         return Err(ReadError::Variables(given.errors));
@@ -86,11 +89,18 @@ pub(crate) fn read_nested(
 const ROUNDS_MAX: usize = 5;
 
 /// Returns remarks about values for variables that are not declared.
-fn undeclared_remarks(given: &variables::Given) -> impl Iterator<Item = Remark> {
-    given.undeclared.iter().map(|(name, site)| Remark {
-        message: format!("a value for variable `{name}` has no effect, because it is not declared"),
-        site: site.clone(),
-    })
+fn undeclared_remarks(
+    given: &variables::RootVariables,
+) -> impl Iterator<Item = TerraformDiagnostic> {
+    given
+        .undeclared
+        .iter()
+        .map(|(name, site)| TerraformDiagnostic {
+            message: format!(
+                "a value for variable `{name}` has no effect, because it is not declared"
+            ),
+            site: site.clone(),
+        })
 }
 
 /// What was read in the folders. All rounds share it.
@@ -103,11 +113,11 @@ struct Folders {
 /// Returns what the modules share in one round.
 fn shared_state(
     dir: &Path,
-    inputs: &Inputs,
+    inputs: &VariableInputs,
     folders: &Folders,
     previous_values: EarlyValues,
-) -> Result<SharedState, ReadError> {
-    Ok(SharedState {
+) -> Result<SharedModuleState, ReadError> {
+    Ok(SharedModuleState {
         dir: dir.to_owned(),
         assumptions: assumptions::parse(&inputs.assumptions)?,
         read_files: RefCell::default(),
@@ -137,12 +147,12 @@ fn shared_state(
 /// Evaluates a configuration once. Also returns the values that were needed before they were computed.
 fn evaluate_once(
     dir: &Path,
-    inputs: &Inputs,
-    definition: &Rc<Definition>,
-    given: &variables::Given,
+    inputs: &VariableInputs,
+    definition: &Rc<ModuleDefinition>,
+    given: &variables::RootVariables,
     folders: &Folders,
     previous_values: EarlyValues,
-) -> Result<(Configuration, EarlyValues), ReadError> {
+) -> Result<(TerraformConfiguration, EarlyValues), ReadError> {
     let shared = Rc::new(shared_state(dir, inputs, folders, previous_values)?);
     let variables = given.variables.clone();
     let root = ModuleInstance::root(Rc::clone(&shared), Rc::clone(definition), variables);
@@ -154,7 +164,7 @@ fn evaluate_once(
     if !invalid.is_empty() {
         return Err(ReadError::Variables(invalid));
     }
-    let mut collector = Collector::default();
+    let mut collector = ResourceCollector::default();
     collector.add_module(&root);
     for error in default_errors {
         collector.add_default_error(error);
@@ -187,8 +197,8 @@ fn evaluate_once(
     collector.unevaluated.sort();
     collector.unevaluated.dedup();
     let needed_early = root.values_needed_early();
-    let configuration = Configuration {
-        basis: Basis::Files,
+    let configuration = TerraformConfiguration {
+        basis: ConfigurationInput::Files,
         outputs,
         workspace: Some(shared.workspace.clone()),
         providers: collector.providers,
@@ -201,13 +211,13 @@ fn evaluate_once(
         sources: collector.sources,
         provenance: Arc::clone(&shared.provenance),
         missing_names: shared.missing_names.take(),
-        index: index::Index::default(),
+        index: index::ResourceIndex::default(),
     };
     Ok((configuration, needed_early))
 }
 
-fn to_remark(error: &EvalError) -> Remark {
-    Remark {
+fn to_remark(error: &EvalError) -> TerraformDiagnostic {
+    TerraformDiagnostic {
         message: error.message.clone(),
         site: error.site.clone(),
     }

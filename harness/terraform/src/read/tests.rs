@@ -1,11 +1,11 @@
-use crate::{Configuration, Inputs, read};
+use crate::{TerraformConfiguration, VariableInputs, read};
 
-fn configuration(text: &str) -> Configuration {
+fn configuration(text: &str) -> TerraformConfiguration {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join("main.tf"), text).unwrap();
     let template = "curl -w %{http_code} ${more}";
     std::fs::write(dir.path().join("check.tpl"), template).unwrap();
-    read(dir.path(), &Inputs::default()).unwrap()
+    read(dir.path(), &VariableInputs::default()).unwrap()
 }
 
 #[test]
@@ -70,14 +70,14 @@ output check.text { value = "${data.template_file.check.rendered}" }
 }
 
 /// Reads a configuration from files, given as path and text.
-fn files(all: &[(&str, &str)]) -> Configuration {
+fn files(all: &[(&str, &str)]) -> TerraformConfiguration {
     let dir = tempfile::tempdir().unwrap();
     for (path, text) in all {
         let path = dir.path().join(path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text).unwrap();
     }
-    read(dir.path(), &Inputs::default()).unwrap()
+    read(dir.path(), &VariableInputs::default()).unwrap()
 }
 
 #[test]
@@ -227,7 +227,7 @@ fn a_missing_file_may_be_beside_the_one_that_names_it() {
 fn a_folder_for_terragrunt_is_named_as_such() {
     let dir = tempfile::tempdir().unwrap();
     let error = || {
-        read(dir.path(), &Inputs::default())
+        read(dir.path(), &VariableInputs::default())
             .unwrap_err()
             .to_string()
     };
@@ -243,7 +243,7 @@ fn current_configurations_must_use_current_syntax() {
     let dir = tempfile::tempdir().unwrap();
     let text = "resource \"aws_instance\" \"a\" {\n  ami = var.a\n  \"b\" = 1\n}\n";
     std::fs::write(dir.path().join("main.tf"), text).unwrap();
-    let error = read(dir.path(), &Inputs::default())
+    let error = read(dir.path(), &VariableInputs::default())
         .unwrap_err()
         .to_string();
     assert!(

@@ -14,16 +14,17 @@ use rehearse_hcl::value::{Unknown, Value, Why};
 use rehearse_hcl::{Type, nearest};
 
 use self::files::{RawValue, automatic_files, read_file};
-use super::definition::{Declared, Definition};
+use super::definition::{DeclaredItem, ModuleDefinition};
 
 pub use self::files::examples;
+pub use crate::compat::in_variables::*;
 
-/// With [`Inputs::random_placeholders`], an assumption with this text is accepted as a value of any type.
+/// With [`VariableInputs::random_placeholders`], an assumption with this text is accepted as a value of any type.
 pub const PLACEHOLDER: &str = "stand-in";
 
 /// Values from the command line and the environment.
 #[derive(Clone, Debug, Default)]
-pub struct Inputs {
+pub struct VariableInputs {
     /// `-var-file`, in order. They are read before all `vars`.
     pub var_files: Vec<PathBuf>,
     /// `-var NAME=VALUE`, in order. They override files.
@@ -55,7 +56,7 @@ pub enum VariableOption {
 
 /// The value of a variable, with its place.
 #[derive(Clone, Debug)]
-pub struct Variable {
+pub struct TerraformVariable {
     /// The value, converted to the declared type.
     pub value: Value,
     /// Where it is set: in a file or option, or in the declaration for a default value.
@@ -124,15 +125,15 @@ pub enum VariableError {
 
 /// The values of a root module's variables, with errors and warnings.
 #[derive(Debug, Default)]
-pub struct Given {
+pub struct RootVariables {
     /// Values by name.
-    pub variables: BTreeMap<String, Variable>,
+    pub variables: BTreeMap<String, TerraformVariable>,
     pub errors: Vec<VariableError>,
     /// Values in files for variables that are not declared. As in Terraform, they have no effect.
     pub undeclared: Vec<(String, Site)>,
 }
 
-impl Given {
+impl RootVariables {
     fn has_type_error(&self, variable: &str) -> bool {
         let mut errors = self.errors.iter();
         errors.any(|error| matches!(error, VariableError::Type { name, .. } if name == variable))
@@ -142,8 +143,8 @@ impl Given {
 /// Determines the values of a root module's variables and converts them to their types. Conditions may
 /// need locals and data sources, so [`check_conditions`] checks them later.
 #[must_use]
-pub fn gather(definition: &Definition, dir: &Path, inputs: &Inputs) -> Given {
-    let mut given = Given::default();
+pub fn gather(definition: &ModuleDefinition, dir: &Path, inputs: &VariableInputs) -> RootVariables {
+    let mut given = RootVariables::default();
     let mut raw: BTreeMap<String, RawValue> = BTreeMap::new();
     for (name, text) in &inputs.environment {
         // The environment may contain variables for other configurations.
@@ -193,7 +194,7 @@ pub fn gather(definition: &Definition, dir: &Path, inputs: &Inputs) -> Given {
     given
 }
 
-fn undeclared(definition: &Definition, name: String) -> VariableError {
+fn undeclared(definition: &ModuleDefinition, name: String) -> VariableError {
     let known = definition.variables.keys().map(String::as_str);
     VariableError::Undeclared {
         nearest: nearest(&name, known).map(str::to_owned),
@@ -206,8 +207,8 @@ fn undeclared(definition: &Definition, name: String) -> VariableError {
 /// others, it is an expression.
 fn add_text(
     raw: &mut BTreeMap<String, RawValue>,
-    given: &mut Given,
-    declared: &Declared<Block>,
+    given: &mut RootVariables,
+    declared: &DeclaredItem<Block>,
     name: &str,
     text: &str,
     source: &str,
@@ -260,7 +261,7 @@ pub(super) fn eval_text(text: &str, site: &Site) -> Result<Value, EvalError> {
     )
 }
 
-fn declared_type(declared: &Declared<Block>, dir: &Path) -> Result<Type, EvalError> {
+fn declared_type(declared: &DeclaredItem<Block>, dir: &Path) -> Result<Type, EvalError> {
     let declared_as = declared.argument("type");
     declared_as.map_or(Ok(Type::Any), |(attribute, origin)| {
         Type::parse(&attribute.value, origin, &Scope::new(None, dir))
@@ -274,11 +275,11 @@ fn declared_type(declared: &Declared<Block>, dir: &Path) -> Result<Type, EvalErr
 /// If it has neither, or the value has the wrong type.
 pub(super) fn resolve(
     name: &str,
-    declared: &Declared<Block>,
+    declared: &DeclaredItem<Block>,
     given: Option<(Value, Site)>,
     dir: &Path,
     missing_is_unknown: bool,
-) -> Result<Variable, VariableError> {
+) -> Result<TerraformVariable, VariableError> {
     let scope = Scope::new(None, dir);
     let literal = |key: &str| {
         let (attribute, origin) = declared.argument(key)?;
@@ -326,7 +327,7 @@ pub(super) fn resolve(
         message,
         site: site.clone(),
     })?;
-    Ok(Variable {
+    Ok(TerraformVariable {
         value,
         site,
         declared: declared.site.clone(),
@@ -359,7 +360,7 @@ fn shorten_type(kind: &str) -> String {
 
 /// Checks the conditions (`validation` blocks) of all variables of a module.
 #[must_use]
-pub fn check_conditions(definition: &Definition, scope: &Scope<'_>) -> Vec<VariableError> {
+pub fn check_conditions(definition: &ModuleDefinition, scope: &Scope<'_>) -> Vec<VariableError> {
     let mut errors = Vec::new();
     for (name, declared) in &definition.variables {
         for (validation, origin) in declared.blocks("validation") {

@@ -3,7 +3,7 @@
 use super::*;
 
 /// Returns the errors of a configuration with one number, without the name of its folder.
-fn read_errors(files: &[(&str, &str)], inputs: &Inputs) -> Vec<String> {
+fn read_errors(files: &[(&str, &str)], inputs: &VariableInputs) -> Vec<String> {
     let dir = tempfile::tempdir().unwrap();
     let declared = "variable \"size\" {\n  type = number\n}\n";
     std::fs::write(dir.path().join("main.tf"), declared).unwrap();
@@ -20,7 +20,7 @@ fn read_errors(files: &[(&str, &str)], inputs: &Inputs) -> Vec<String> {
 
 #[test]
 fn errors_in_values_name_the_line_or_the_option() {
-    let none = Inputs::default();
+    let none = VariableInputs::default();
     let expected = "variable `size`: expected a number";
     for (name, text, place) in [
         (
@@ -47,30 +47,30 @@ fn errors_in_values_name_the_line_or_the_option() {
         read_errors(&[], &none),
         ["main.tf:1:1: variable `size` has no value: expected `number`"]
     );
-    let by_option = Inputs {
+    let by_option = VariableInputs {
         vars: vec![("size".to_owned(), "much".to_owned())],
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let by_option = read_errors(&[], &by_option);
     assert!(
         by_option[0].starts_with(&format!("--var size: {expected}")),
         "{by_option:?}"
     );
-    let by_environment = Inputs {
+    let by_environment = VariableInputs {
         environment: BTreeMap::from([("size".to_owned(), "much".to_owned())]),
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let by_environment = read_errors(&[], &by_environment);
     assert!(
         by_environment[0].starts_with("TF_VAR_size: "),
         "{by_environment:?}"
     );
-    let not_declared = Inputs {
+    let not_declared = VariableInputs {
         vars: vec![
             ("size".to_owned(), "1".to_owned()),
             ("sise".to_owned(), "1".to_owned()),
         ],
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let not_declared = read_errors(&[], &not_declared);
     assert!(
@@ -90,10 +90,10 @@ fn the_last_option_wins() {
     let var = VariableOption::Var("size".to_owned(), "2".to_owned());
     let file = VariableOption::File(file);
     for (options, size) in [([&var, &file], "5"), ([&file, &var], "2")] {
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             vars: vec![("size".to_owned(), "9".to_owned())],
             options: options.into_iter().cloned().collect(),
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let read = crate::read(dir.path(), &inputs).unwrap();
         assert_eq!(read.outputs["size"].to_text().as_deref(), Some(size));
@@ -109,7 +109,7 @@ fn logical_operators_do_not_evaluate_the_right_side_if_the_left_side_decides() {
         );
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let read = crate::read(dir.path(), &Inputs::default());
+        let read = crate::read(dir.path(), &VariableInputs::default());
         read.err().map(|error| error.to_string())
     };
     assert_eq!(
@@ -147,9 +147,9 @@ fn errors_with_vars(text: &str, vars: &[(&str, &str)]) -> String {
     let dir = tempfile::tempdir().unwrap();
     std::fs::write(dir.path().join("main.tf"), text).unwrap();
     let owned = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
-    let inputs = Inputs {
+    let inputs = VariableInputs {
         vars: vars.iter().map(owned).collect(),
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let read = crate::read(dir.path(), &inputs);
     read.map_or_else(|error| error.to_string(), |_| String::new())

@@ -3,7 +3,7 @@
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rehearse_nomad::finding::{Finding, Kind, Subject, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject, to_notes};
 use rehearse_scenario::report::Verdict;
 use rehearse_scenario::runner::{MachineLoad, RunRecording};
 use serde_json::{Value, json};
@@ -82,7 +82,7 @@ pub(super) fn file(case: &Case) -> String {
 pub(super) fn findings(
     recording: &Value,
     load: MachineLoad,
-) -> (Verdict, Option<String>, Vec<Finding>) {
+) -> (Verdict, Option<String>, Vec<RunFinding>) {
     let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
     recording.load = load;
     let mut findings = Vec::new();
@@ -99,7 +99,7 @@ fn judge(recording: &Value, load: MachineLoad) -> (Verdict, String) {
     (verdict, lines.join("\n"))
 }
 
-fn assert_fields_agree_with_text(finding: &Finding) {
+fn assert_fields_agree_with_text(finding: &RunFinding) {
     let pattern = regex::Regex::new(r"[\w./-]+\.hcl:\d+").unwrap();
     let mut named = Vec::new();
     for place in pattern.find_iter(&finding.text) {
@@ -109,9 +109,12 @@ fn assert_fields_agree_with_text(finding: &Finding) {
     }
     let places = Vec::from_iter(finding.places.iter().map(ToString::to_string));
     assert_eq!(places, named, "{finding:?}");
-    if matches!(finding.kind, Kind::Cause | Kind::Warning) {
+    if matches!(
+        finding.kind,
+        RunFindingKind::Cause | RunFindingKind::Warning
+    ) {
         assert!(
-            matches!(finding.subjects[..], [Subject::Job(_)]),
+            matches!(finding.subjects[..], [RunFindingSubject::Job(_)]),
             "{finding:?}"
         );
     }
@@ -226,7 +229,7 @@ fn a_volume_that_stays_behind_is_named() {
 
 /// Gives all jobs of all cases a substitute that can make their programs fail.
 fn a_substitute_excuses_only_a_job_that_has_never_worked() {
-    let finding = Kind::Substitute.with("an empty directory");
+    let finding = RunFindingKind::Substitute.with("an empty directory");
     let substitutes =
         json!([{ "owner": "", "stage": "Program", "finding": finding, "keys": ["a"] }]);
     let mut excused = Vec::new();

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_scenario::runner::MachineLoad;
 
 use super::judged::{file, findings};
@@ -99,7 +99,10 @@ pub(super) fn each_rule_speaks_for_its_own_cases_and_no_others() {
         for mode in ["scenario", "app"] {
             recording["seen"]["mode"] = mode.into();
             for finding in findings(&recording, MachineLoad::calm()).2 {
-                let is_diagnosis = !matches!(finding.kind, Kind::Seen | Kind::Output | Kind::Down);
+                let is_diagnosis = !matches!(
+                    finding.kind,
+                    RunFindingKind::Seen | RunFindingKind::Output | RunFindingKind::Down
+                );
                 let Some(job) = finding.jobs().next().filter(|_| is_diagnosis) else {
                     continue;
                 };

@@ -2,10 +2,10 @@
 
 use nomad_harness::failure::Failure;
 use nomad_harness::terraform;
-use rehearse_first_boot::from_terraform::{Draft, FromError, FromOptions};
+use rehearse_first_boot::from_terraform::{ClusterDraft, FromError, FromOptions};
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_plan::aws::AwsCluster;
-use rehearse_terraform::Inputs;
+use rehearse_terraform::VariableInputs;
 use serde_json::Value;
 
 use super::mistakes::{
@@ -84,12 +84,12 @@ pub(super) fn judge_with_images(
     images: &[(String, String)],
     recording: Value,
 ) -> (i32, String) {
-    let configuration = rehearse_terraform::read(dir, &Inputs::default()).unwrap();
+    let configuration = rehearse_terraform::read(dir, &VariableInputs::default()).unwrap();
     let mut aws = AwsCluster::of(&configuration, dir);
     aws.name_images(images, dir).unwrap();
     let options = FromOptions {
         dir,
-        inputs: Some(Inputs::default()),
+        inputs: Some(VariableInputs::default()),
         leave_out: &[],
         only_region: None,
         open_ports: false,
@@ -97,7 +97,7 @@ pub(super) fn judge_with_images(
         allow_failed_boot: false,
         has_consul: false,
     };
-    let draft = Draft::new(configuration, aws, Vec::new(), options).unwrap();
+    let draft = ClusterDraft::new(configuration, aws, Vec::new(), options).unwrap();
     let recording = serde_json::from_value(recording).unwrap();
     match draft.judge(recording, &mut ClusterSpec::new("recorded", Arch::Amd64)) {
         Ok(()) => (0, String::new()),

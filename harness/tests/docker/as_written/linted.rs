@@ -2,11 +2,11 @@
 
 use nomad_harness::failure::Failure;
 use nomad_harness::terraform;
-use rehearse_first_boot::from_terraform::{Draft, FromError, FromOptions};
+use rehearse_first_boot::from_terraform::{ClusterDraft, FromError, FromOptions};
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_plan::aws::AwsCluster;
-use rehearse_plan::lint::{self, Effect, Finding, Severity};
-use rehearse_terraform::Inputs;
+use rehearse_plan::lint::{self, LintFinding, LintImpact, LintSeverity};
+use rehearse_terraform::VariableInputs;
 
 use super::mistakes::{DOUBTFUL, HEALTHY, OF_FILES, OF_JOINING, OF_SCRIPTS};
 use super::{CLIENT, DATA, Edit, MAIN, SERVER, configuration};
@@ -39,7 +39,7 @@ const PROFILE: Edit<'_> = (MAIN, "\"client\" {", "@\n  iam_instance_profile = \"
 #[derive(Debug)]
 struct Verdicts {
     /// The errors of `lint` that say that the cluster does not start.
-    errors: Vec<Finding>,
+    errors: Vec<LintFinding>,
     exit: i32,
     /// The error of `up`, with its hint.
     text: String,
@@ -50,13 +50,15 @@ type SetOption = fn(&mut FromOptions<'_>);
 fn verdicts(edits: &[Edit<'_>], recording: &str, set_option: SetOption) -> Verdicts {
     let folder = configuration(edits);
     let dir = folder.path();
-    let configuration = rehearse_terraform::read(dir, &Inputs::default()).unwrap();
+    let configuration = rehearse_terraform::read(dir, &VariableInputs::default()).unwrap();
     let aws = AwsCluster::of(&configuration, dir);
     let mut errors = lint::check(&configuration, &aws, &[]);
-    errors.retain(|finding| finding.severity == Severity::Error && finding.effect == Effect::Start);
+    errors.retain(|finding| {
+        finding.severity == LintSeverity::Error && finding.effect == LintImpact::Start
+    });
     let mut options = FromOptions {
         dir,
-        inputs: Some(Inputs::default()),
+        inputs: Some(VariableInputs::default()),
         leave_out: &[],
         only_region: None,
         open_ports: false,
@@ -65,7 +67,7 @@ fn verdicts(edits: &[Edit<'_>], recording: &str, set_option: SetOption) -> Verdi
         has_consul: false,
     };
     set_option(&mut options);
-    let draft = Draft::new(configuration, aws, Vec::new(), options).unwrap();
+    let draft = ClusterDraft::new(configuration, aws, Vec::new(), options).unwrap();
     let recording = serde_json::from_str(recording).unwrap();
     let outcome = draft.judge(recording, &mut ClusterSpec::new("recorded", Arch::Amd64));
     let (exit, text) = outcome.err().map(exit_and_text).unwrap_or_default();
@@ -193,7 +195,8 @@ fn a_setting_that_an_option_or_a_download_may_give_is_not_called_missing() {
             (SERVER, "systemctl", command),
             (CLIENT, "systemctl", command),
         ]);
-        let configuration = rehearse_terraform::read(folder.path(), &Inputs::default()).unwrap();
+        let configuration =
+            rehearse_terraform::read(folder.path(), &VariableInputs::default()).unwrap();
         let aws = AwsCluster::of(&configuration, folder.path());
         let mut findings = lint::check(&configuration, &aws, &[]);
         findings.retain(|finding| ["expect-mismatch", "join-absent"].contains(&finding.rule));

@@ -12,7 +12,7 @@ pub mod runs;
 use std::net::TcpListener;
 
 use rehearse_nomad::spec::{Arch, ClusterSpec, Subnet};
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 
 use super::{Sandbox, needs};
 
@@ -232,7 +232,8 @@ async fn agents_cannot_leave_their_network_even_after_a_restart() {
 
 /// Returns commands that write the certificates of a server and of a client, and their new authority.
 fn certificates() -> ([String; 2], String) {
-    let authority = Authority::new("global", std::time::SystemTime::now().into()).unwrap();
+    let authority =
+        CertificateAuthority::new("global", std::time::SystemTime::now().into()).unwrap();
     let plan = ClusterSpec::new("a", Arch::Amd64).plan("10.0.0.0/24".parse::<Subnet>().unwrap());
     let trusted = &authority.pair().certificate;
     let commands = [&plan[0], &plan[3]].map(|agent| {

@@ -2,7 +2,7 @@
 
 use nomad_harness::terraform;
 use rehearse_plan::aws::pem_body;
-use rehearse_terraform::Inputs;
+use rehearse_terraform::VariableInputs;
 use serde_json::Value;
 
 use super::judged::judge_edited;
@@ -100,8 +100,11 @@ resource "tls_locally_signed_cert" "agent" {
 
 fn certificates_of_terraform_need_their_names_uses_and_issuer() {
     let resources = (MAIN, "provider", CERTIFICATES);
-    let read =
-        rehearse_terraform::read(configuration(&[resources]).path(), &Inputs::default()).unwrap();
+    let read = rehearse_terraform::read(
+        configuration(&[resources]).path(),
+        &VariableInputs::default(),
+    )
+    .unwrap();
     let mut recording = healthy();
     for machine in ["server", "client"] {
         replace(

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 use nomad_harness::Source;
 use rehearse_cluster::docker::labels;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 
 use super::needs::find;
 use super::{COMMAND_MAX, Sandbox};
@@ -164,7 +164,7 @@ async fn nothing_is_left_of_them_after_a_killed_start_of_nomad_itself() {
                 .await
                 .unwrap()
                 .pop()
-                .map_or(Look::NotYet("none".to_owned()), Look::Done)
+                .map_or(PollOutcome::NotYet("none".to_owned()), PollOutcome::Done)
         };
         eventually(
             COMMAND_MAX,

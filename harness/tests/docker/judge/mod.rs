@@ -12,11 +12,11 @@ use rehearse_cluster::engine::EngineRequest;
 use rehearse_cluster::process;
 use rehearse_nomad::spec::Arch;
 use rehearse_nomad::target::Capability;
-use rehearse_nomad::timeline::Recorder;
+use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_scenario::probe::probe_words;
 use rehearse_scenario::scenario::{self, Scenario};
-use rehearse_scenario::step::{Ledger, Scene, Step, StepError, StepPosition, heal_all};
-use rehearse_scenario::workload::{Outcome, WORKLOADS};
+use rehearse_scenario::step::{ActiveFaults, Step, StepContext, StepError, StepPosition, heal_all};
+use rehearse_scenario::workload::{WORKLOADS, WorkloadOutcome};
 
 use self::table::SITUATIONS;
 use crate::Sandbox;
@@ -176,7 +176,7 @@ async fn start(sandbox: &Sandbox, situation: &Situation, needs: &[Need]) -> Clus
     builder.start().await.unwrap()
 }
 
-async fn play(scene: &Scene<'_>, step: &Step) -> Result<String, StepError> {
+async fn play(scene: &StepContext<'_>, step: &Step) -> Result<String, StepError> {
     step.play(scene, StepPosition::new(1, 1)).await
 }
 
@@ -187,7 +187,12 @@ async fn run(situation: &'static Situation, needs: Vec<Need>) {
         Sandbox::without_docker().await
     };
     let cluster = start(&sandbox, situation, &needs).await;
-    let scene = Scene::new(cluster.target(), Recorder::new(None), Ledger::default(), 1);
+    let scene = StepContext::new(
+        cluster.target(),
+        TimelineRecorder::new(None),
+        ActiveFaults::default(),
+        1,
+    );
     let wrong = wrong_rows(&scene, situation).await;
     heal_all(&scene).await;
     drop(scene);
@@ -196,7 +201,10 @@ async fn run(situation: &'static Situation, needs: Vec<Need>) {
     assert!(wrong.is_empty(), "wrong rows:\n{}", wrong.join("\n"));
 }
 
-async fn wrong_rows(scene: &Scene<'_>, situation: &Situation) -> Result<Vec<String>, StepError> {
+async fn wrong_rows(
+    scene: &StepContext<'_>,
+    situation: &Situation,
+) -> Result<Vec<String>, StepError> {
     let (steps, patient, at_once) = (
         situation.scenario("1s").steps,
         situation.steps_of_rows("90s"),
@@ -234,7 +242,7 @@ fn has_doubt(seen: &str) -> bool {
 fn is_right(
     row: Row,
     answer: &Result<String, StepError>,
-    outcomes: &BTreeMap<&str, Outcome>,
+    outcomes: &BTreeMap<&str, WorkloadOutcome>,
 ) -> bool {
     match (row, answer) {
         (Row::Invariant(workload), _) => !outcomes[workload].breaches.is_empty(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use serde_json::{Value, json};
 
 use super::machines::Machines;
@@ -38,8 +38,8 @@ pub async fn until<T: PartialEq<U> + std::fmt::Debug, U: std::fmt::Debug>(
 ) {
     let (within, interval) = (Duration::from_secs(120), Duration::from_millis(500));
     let waited = poll::eventually(within, interval, "the state", async || match look().await {
-        seen if seen == expected => Look::Done(()),
-        seen => Look::NotYet(format!("{seen:#?}")),
+        seen if seen == expected => PollOutcome::Done(()),
+        seen => PollOutcome::NotYet(format!("{seen:#?}")),
     });
     waited
         .await

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_scenario::report::Verdict;
 use serde_json::{Value, json};
 
@@ -130,7 +130,7 @@ async fn settled(api: &Api) -> BTreeMap<String, BTreeSet<String>> {
                 || alloc["ClientStatus"] == "pending"
                 || must_end && alloc["ClientStatus"] == "running"
             {
-                return Look::NotYet(alloc.to_string());
+                return PollOutcome::NotYet(alloc.to_string());
             }
             if alloc["ClientStatus"] == if is_batch { "complete" } else { "running" } {
                 good.entry(alloc["JobID"].as_str().unwrap().to_owned())
@@ -138,7 +138,7 @@ async fn settled(api: &Api) -> BTreeMap<String, BTreeSet<String>> {
                     .insert(alloc["ID"].to_string());
             }
         }
-        Look::Done(good)
+        PollOutcome::Done(good)
     };
     eventually(COMMAND_MAX, Duration::from_secs(1), "the jobs", look)
         .await

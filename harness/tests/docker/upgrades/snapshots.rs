@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use rehearse_cluster::local::{DockerCluster, StateRoot};
+use rehearse_cluster::local::{LocalCluster, StateRoot};
 use rehearse_nomad::client::{Api, Query};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::target::Target as _;
 use rehearse_scenario::report::Verdict;
 use serde_json::{Value, json};
@@ -38,7 +38,7 @@ pub(super) async fn up(
     name: &str,
     nomad: &str,
     more: &[&str],
-) -> (DockerCluster, Api) {
+) -> (LocalCluster, Api) {
     let (code, out, err) = sandbox
         .run(
             &[
@@ -56,7 +56,7 @@ pub(super) async fn up(
         )
         .await;
     assert!(code == 0 && !(out + &err).contains(SECRET), "{err}");
-    let cluster = DockerCluster::open(
+    let cluster = LocalCluster::open(
         name,
         &StateRoot::new(&sandbox.environment.state_root),
         sandbox.docker.clone(),
@@ -78,9 +78,9 @@ async fn count(api: &Api, path: &str) -> usize {
 async fn wait_for(api: &Api, path: &str, least: usize) {
     let look = || async {
         if count(api, path).await >= least {
-            Look::Done(())
+            PollOutcome::Done(())
         } else {
-            Look::NotYet("too few".to_owned())
+            PollOutcome::NotYet("too few".to_owned())
         }
     };
     eventually(COMMAND_MAX, Duration::from_millis(100), path, look)

@@ -6,8 +6,8 @@ use bollard::models;
 use rehearse_nomad::spec::Subnet;
 
 use crate::docker::{
-    Attachment, ContainerFacts, ContainerState, Death, ImageFacts, LabelFilter, Labels, Limits,
-    NetworkFacts, Output, VolumeFacts,
+    ContainerExit, ContainerFacts, ContainerLimits, ContainerState, ExecChunk, ImageFacts,
+    LabelFilter, Labels, NetworkAttachment, NetworkFacts, VolumeFacts,
 };
 
 pub(super) fn filters(filter: LabelFilter<'_>) -> HashMap<String, Vec<String>> {
@@ -25,10 +25,10 @@ pub(super) fn labels(map: Option<HashMap<String, String>>) -> Labels {
     map.unwrap_or_default().into_iter().collect()
 }
 
-pub(super) fn output(log: bollard::container::LogOutput) -> Output {
+pub(super) fn output(log: bollard::container::LogOutput) -> ExecChunk {
     match log {
-        bollard::container::LogOutput::StdErr { message } => Output::Err(message),
-        other => Output::Out(other.into_bytes()),
+        bollard::container::LogOutput::StdErr { message } => ExecChunk::Err(message),
+        other => ExecChunk::Out(other.into_bytes()),
     }
 }
 
@@ -54,7 +54,7 @@ pub(super) fn summary(container: models::ContainerSummary) -> ContainerFacts {
             _ => ended,
         },
         image: container.image.unwrap_or_default(),
-        limits: Limits::default(),
+        limits: ContainerLimits::default(),
     }
 }
 
@@ -90,9 +90,9 @@ pub(super) fn volume_facts(volume: models::Volume) -> VolumeFacts {
     }
 }
 
-pub(super) fn death(event: models::EventMessage) -> Option<Death> {
+pub(super) fn death(event: models::EventMessage) -> Option<ContainerExit> {
     let attributes = labels(event.actor?.attributes);
-    Some(Death {
+    Some(ContainerExit {
         container: attributes.get("name")?.clone(),
         code: attributes
             .get("exitCode")
@@ -106,11 +106,11 @@ pub(super) fn death(event: models::EventMessage) -> Option<Death> {
 /// It is the kernel's highest limit, in whole pages.
 pub(super) const ALL_MEMORY: i64 = i64::MAX - 4095;
 
-pub(super) fn limits(config: &models::HostConfig) -> Limits {
+pub(super) fn limits(config: &models::HostConfig) -> ContainerLimits {
     let period = config.cpu_period.filter(|period| *period > 0);
     let quota = config.cpu_quota.filter(|quota| *quota > 0);
     let memory = config.memory.filter(|bytes| *bytes < ALL_MEMORY);
-    Limits {
+    ContainerLimits {
         cpus: quota
             .zip(period)
             .map(|(quota, period)| quota as f64 / period as f64),
@@ -134,7 +134,7 @@ pub(super) fn state(state: &models::ContainerState) -> ContainerState {
 }
 
 /// How the client library names the attachments.
-impl Attachment {
+impl NetworkAttachment {
     pub(in crate::docker) fn mode(&self) -> Option<String> {
         match self {
             Self::None => Some("none".to_owned()),

@@ -6,7 +6,7 @@ use bollard::errors::Error;
 use futures::stream::{self, BoxStream, StreamExt as _};
 use rehearse_nomad::poll;
 
-use crate::docker::{DockerError, DockerErrorKind, Output};
+use crate::docker::{DockerError, DockerErrorKind, ExecChunk};
 
 /// How long an engine may send nothing while a log is read to its current end.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
@@ -33,9 +33,9 @@ where
 
 /// Ends a log with an error if nothing is received for [`SILENCE_MAX`].
 pub(super) fn with_silence_limit(
-    log: BoxStream<'static, Result<Output, DockerError>>,
+    log: BoxStream<'static, Result<ExecChunk, DockerError>>,
     id: String,
-) -> BoxStream<'static, Result<Output, DockerError>> {
+) -> BoxStream<'static, Result<ExecChunk, DockerError>> {
     let pieces = stream::unfold(Some((log, id)), |open| async {
         let (mut log, id) = open?;
         match tokio::time::timeout(SILENCE_MAX, log.next()).await {
@@ -76,7 +76,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_log_that_does_not_end_is_an_error() {
-        let piece = || Ok(Output::Out(Bytes::from_static(b"line")));
+        let piece = || Ok(ExecChunk::Out(Bytes::from_static(b"line")));
         let whole = stream::iter([piece(), piece()]).boxed();
         let read = with_silence_limit(whole, "c".to_owned());
         assert_eq!(read.collect::<Vec<_>>().await.len(), 2);

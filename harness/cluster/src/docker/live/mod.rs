@@ -15,8 +15,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bollard::auth::DockerCredentials;
 use bollard::errors::Error;
-use bollard::models;
-use bollard::query_parameters as query;
+use bollard::{models, query_parameters as query};
 use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 
@@ -27,11 +26,11 @@ use self::convert::{
 use self::error::{ignore_not_found, wrap_pull};
 use self::inspect_image::InspectImage as _;
 use self::late_answers::{retry_unknown_state, with_silence_limit};
-use super::login::{self, Login};
+use super::login::{self, RegistryLogin};
 use super::{
-    ContainerFacts, ContainerPlan, Death, DockerEngine, DockerError, DockerErrorKind, EngineFacts,
-    ExecStream, ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts, NetworkPlan, Output,
-    Running, VolumeFacts,
+    AgentRuntime, ContainerExit, ContainerFacts, ContainerPlan, DockerError, DockerErrorKind,
+    EngineFacts, ExecChunk, ExecStream, ImageFacts, LabelFilter, Labels, LayerPlan, NetworkFacts,
+    NetworkPlan, RunningExec, VolumeFacts,
 };
 
 pub(super) use self::error::{ask, wrap};
@@ -134,7 +133,7 @@ impl Docker {
 }
 
 #[async_trait]
-impl DockerEngine for Docker {
+impl AgentRuntime for Docker {
     async fn commit(&self, id: &str, plan: &LayerPlan) -> Result<(), DockerError> {
         let (repo, tag) = plan.name.rsplit_once(':').unwrap_or((&plan.name, "latest"));
         let options = query::CommitContainerOptionsBuilder::new()
@@ -260,7 +259,11 @@ impl DockerEngine for Docker {
             .map_err(|error| wrap("pull image", reference, error))
     }
 
-    async fn registry_archs(&self, reference: &str, login: Option<Login>) -> Option<Vec<String>> {
+    async fn registry_archs(
+        &self,
+        reference: &str,
+        login: Option<RegistryLogin>,
+    ) -> Option<Vec<String>> {
         let credentials = credentials(login, self.config.as_deref(), reference).await;
         let answer = self
             .patient
@@ -279,7 +282,7 @@ impl DockerEngine for Docker {
     async fn pull_for_job(
         &self,
         reference: &str,
-        login: Option<Login>,
+        login: Option<RegistryLogin>,
         progress: &(dyn Fn(u64, u64) + Send + Sync),
     ) -> Result<(), DockerError> {
         let credentials = credentials(login, self.config.as_deref(), reference).await;
@@ -599,7 +602,7 @@ impl DockerEngine for Docker {
         id: &str,
         tail: Option<usize>,
         follow: bool,
-    ) -> BoxStream<'static, Result<Output, DockerError>> {
+    ) -> BoxStream<'static, Result<ExecChunk, DockerError>> {
         let tail = tail.map_or_else(|| "all".to_owned(), |lines| lines.to_string());
         let options = query::LogsOptionsBuilder::new()
             .stdout(true)
@@ -621,7 +624,7 @@ impl DockerEngine for Docker {
         }
     }
 
-    async fn exec(&self, id: &str, command: &[String]) -> Result<Running, DockerError> {
+    async fn exec(&self, id: &str, command: &[String]) -> Result<RunningExec, DockerError> {
         const ACTION: &str = "run a command in container";
         let config = models::ExecConfig {
             attach_stdout: Some(true),
@@ -637,7 +640,7 @@ impl DockerEngine for Docker {
             unreachable!("the command was not started detached");
         };
         let object = id.to_owned();
-        Ok(Running {
+        Ok(RunningExec {
             output: stream
                 .map_ok(output)
                 .map_err(move |error| wrap(ACTION, &object, error))
@@ -655,7 +658,7 @@ impl DockerEngine for Docker {
         Ok(found.exit_code.unwrap_or(-1))
     }
 
-    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, Death> {
+    fn deaths(&self, filter: LabelFilter<'_>) -> BoxStream<'static, ContainerExit> {
         let mut filters = filters(filter);
         filters.insert("type".to_owned(), vec!["container".to_owned()]);
         filters.insert("event".to_owned(), vec!["die".to_owned()]);
@@ -669,7 +672,7 @@ impl DockerEngine for Docker {
 
 /// Returns the credentials of a job's login, or else of the user's own.
 async fn credentials(
-    login: Option<Login>,
+    login: Option<RegistryLogin>,
     config: Option<&std::path::Path>,
     reference: &str,
 ) -> Option<DockerCredentials> {
@@ -677,7 +680,7 @@ async fn credentials(
         (None, Some(folder)) => login::find(folder, reference).await,
         (login, _) => login,
     };
-    let Login { user, secret } = login?;
+    let RegistryLogin { user, secret } = login?;
     let mut credentials = DockerCredentials::default();
     if user.is_empty() {
         credentials.identitytoken = Some(secret);

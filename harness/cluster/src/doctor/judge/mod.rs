@@ -1,6 +1,6 @@
 //! Turns what was seen into findings. It does no input or output itself, so each rule has a test.
 
-use rehearse_nomad::emulation::Fault;
+use rehearse_nomad::emulation::EmulationFailure;
 use rehearse_nomad::spec::Arch;
 use rehearse_tools::grants::{Attempt, Grants};
 
@@ -8,7 +8,7 @@ use super::evidence::{
     Containers, Emulation, EngineEvidence, Evidence, HostEvidence, NoEngine, NomadEvidence,
     Registration, Trial,
 };
-use super::{Finding, Level};
+use super::{DoctorFinding, DoctorSeverity};
 use crate::emulation::{EngineHost, repair_command};
 
 const MIB: u64 = 1 << 20;
@@ -30,11 +30,11 @@ const INOTIFY_INSTANCES: u64 = 512;
 
 /// Returns the findings for all that was seen.
 #[must_use]
-pub fn judge(evidence: &Evidence) -> Vec<Finding> {
+pub fn judge(evidence: &Evidence) -> Vec<DoctorFinding> {
     let mut findings = Vec::new();
     match &evidence.engine {
         Err(missing) => findings.push(
-            Finding::fail("docker", missing.reason.clone())
+            DoctorFinding::fail("docker", missing.reason.clone())
                 .cost("no cluster can start")
                 .hint_of(missing),
         ),
@@ -54,7 +54,7 @@ pub fn judge(evidence: &Evidence) -> Vec<Finding> {
     findings
 }
 
-fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
+fn judge_engine(engine: &EngineEvidence) -> Vec<DoctorFinding> {
     let facts = &engine.facts;
     let place = if facts.local {
         ""
@@ -67,7 +67,7 @@ fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
         ""
     };
     let mut findings = vec![
-        Finding::ok(
+        DoctorFinding::ok(
             "docker",
             format!(
                 "engine {}, API {}, {}{rootless}{place}",
@@ -77,15 +77,15 @@ fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
         judge_storage(&engine.report.storage_driver),
     ];
     findings.push(match &engine.subnet {
-        Ok(subnet) => Finding::ok("network", format!("{subnet} is free for a cluster")),
-        Err(missing) => Finding::fail("network", missing.reason.clone())
+        Ok(subnet) => DoctorFinding::ok("network", format!("{subnet} is free for a cluster")),
+        Err(missing) => DoctorFinding::fail("network", missing.reason.clone())
             .cost("no cluster can start")
             .hint_of(missing),
     });
     match &engine.containers {
         Ok(containers) => findings.extend(judge_containers(containers)),
         Err(missing) => findings.push(
-            Finding::warn("containers", format!("not tried: {}", missing.reason))
+            DoctorFinding::warn("containers", format!("not tried: {}", missing.reason))
                 .cost("the simulator cannot run, and it is unknown what containers can do")
                 .hint_of(missing),
         ),
@@ -97,19 +97,19 @@ fn judge_engine(engine: &EngineEvidence) -> Vec<Finding> {
     findings
 }
 
-fn judge_storage(driver: &str) -> Finding {
+fn judge_storage(driver: &str) -> DoctorFinding {
     let found = format!("storage driver {driver}");
     match driver {
-        "vfs" => Finding::warn("storage", found)
+        "vfs" => DoctorFinding::warn("storage", found)
             .cost("each container is a full copy of its image: slow, and uses much disk space")
             .fix("echo '{\"storage-driver\":\"overlay2\"}' | sudo tee /etc/docker/daemon.json"),
-        "fuse-overlayfs" => Finding::note("storage", found)
+        "fuse-overlayfs" => DoctorFinding::note("storage", found)
             .cost("containers start a little slower than with overlay2"),
-        _ => Finding::ok("storage", found),
+        _ => DoctorFinding::ok("storage", found),
     }
 }
 
-fn judge_containers(containers: &Containers) -> Vec<Finding> {
+fn judge_containers(containers: &Containers) -> Vec<DoctorFinding> {
     let mut findings = vec![judge_usual(&containers.usual)];
     findings.push(judge_privilege(None, &containers.privileged));
     for (name, trial) in &containers.capabilities {
@@ -136,7 +136,7 @@ fn ran(trial: &Trial) -> Option<&Grants> {
     }
 }
 
-fn judge_usual(trial: &Trial) -> Finding {
+fn judge_usual(trial: &Trial) -> DoctorFinding {
     match trial {
         Trial::Ran(found) => {
             let cgroup = found.cgroup.map_or_else(
@@ -144,16 +144,16 @@ fn judge_usual(trial: &Trial) -> Finding {
                 |version| format!("cgroup v{version}"),
             );
             let found = format!("a test container ran: kernel {}, {cgroup}", found.kernel);
-            Finding::ok("containers", found)
+            DoctorFinding::ok("containers", found)
         }
-        Trial::Refused(why) => Finding::fail(
+        Trial::Refused(why) => DoctorFinding::fail(
             "containers",
             format!("the engine cannot start a container: {why}"),
         )
         .cost("no cluster can start")
         .fix("journalctl -u docker --since -5min"),
         Trial::Broken(why) => {
-            Finding::fail("containers", format!("a test container started, but {why}"))
+            DoctorFinding::fail("containers", format!("a test container started, but {why}"))
                 .cost("no simulated cluster can start")
                 .fix("journalctl -u docker --since -5min")
         }
@@ -161,7 +161,7 @@ fn judge_usual(trial: &Trial) -> Finding {
 }
 
 /// Judges a container with one more capability; `None` stands for a privileged one.
-fn judge_privilege(capability: Option<&str>, trial: &Trial) -> Finding {
+fn judge_privilege(capability: Option<&str>, trial: &Trial) -> DoctorFinding {
     let subject = capability.unwrap_or("privileged");
     let subject = &subject.to_lowercase().replace('_', "-");
     let what = match capability {
@@ -169,8 +169,8 @@ fn judge_privilege(capability: Option<&str>, trial: &Trial) -> Finding {
         None => "a privileged container".to_owned(),
     };
     let level = match capability {
-        Some("NET_ADMIN") => Level::Warn,
-        _ => Level::Note,
+        Some("NET_ADMIN") => DoctorSeverity::Warn,
+        _ => DoctorSeverity::Note,
     };
     let cost = match capability {
         None => {
@@ -185,14 +185,15 @@ fn judge_privilege(capability: Option<&str>, trial: &Trial) -> Finding {
         }
         Some(_) => "debuggers and tracers do not work in containers",
     };
-    let lacking = |how: &str| Finding::new(subject, level, format!("{what} {how}")).cost(cost);
+    let lacking =
+        |how: &str| DoctorFinding::new(subject, level, format!("{what} {how}")).cost(cost);
     let flag = engine_flag(capability);
     match trial {
         Trial::Ran(found)
             if capability.is_none_or(|capability| found.capabilities.contains(capability)) =>
         {
             let number = found.capabilities.len();
-            Finding::ok(subject, format!("{what} runs, with {number} capabilities"))
+            DoctorFinding::ok(subject, format!("{what} runs, with {number} capabilities"))
         }
         Trial::Ran(_) => lacking("runs, but does not have the capability").fix(flag),
         Trial::Refused(why) => lacking(&format!("is rejected: {}", last_part(why))).fix(flag),
@@ -219,28 +220,27 @@ fn last_part(why: &str) -> &str {
     &why[kept..]
 }
 
-fn judge_kernel(found: &Grants) -> Vec<Finding> {
+fn judge_kernel(found: &Grants) -> Vec<DoctorFinding> {
     let netem = match &found.netem {
-        Attempt::Works => Finding::ok("netem", "packets can be delayed and lost on purpose"),
-        Attempt::Missing => Finding::note("netem", "the kernel has no sch_netem")
+        Attempt::Works => DoctorFinding::ok("netem", "packets can be delayed and lost on purpose"),
+        Attempt::Missing => DoctorFinding::note("netem", "the kernel has no sch_netem")
             .cost("scenarios with delay or loss are skipped")
             .fix("sudo modprobe sch_netem"),
-        Attempt::Refused => Finding::note("netem", "not tried: needs NET_ADMIN")
+        Attempt::Refused => DoctorFinding::note("netem", "not tried: needs NET_ADMIN")
             .cost("scenarios with delay or loss are skipped"),
-        Attempt::Failed(why) => {
-            Finding::note("netem", why.clone()).cost("scenarios with delay or loss are skipped")
-        }
+        Attempt::Failed(why) => DoctorFinding::note("netem", why.clone())
+            .cost("scenarios with delay or loss are skipped"),
     };
     let filters = match (&found.nftables, &found.iptables) {
-        (Attempt::Works, Attempt::Works) => Finding::ok("filters", "nftables and iptables"),
-        (Attempt::Works, _) => Finding::ok("filters", "nftables"),
-        (_, Attempt::Works) => Finding::ok("filters", "iptables"),
+        (Attempt::Works, Attempt::Works) => DoctorFinding::ok("filters", "nftables and iptables"),
+        (Attempt::Works, _) => DoctorFinding::ok("filters", "nftables"),
+        (_, Attempt::Works) => DoctorFinding::ok("filters", "iptables"),
         (nftables, _) => {
             let why = match nftables {
                 Attempt::Refused => "not tried: needs NET_ADMIN",
                 _ => "containers have neither nftables nor iptables",
             };
-            Finding::note("filters", why)
+            DoctorFinding::note("filters", why)
                 .cost("Nomad's bridge networks (CNI) cannot be tried in containers")
                 .fix("sudo modprobe -a nf_tables ip_tables")
         }
@@ -264,11 +264,11 @@ fn judge_kernel(found: &Grants) -> Vec<Finding> {
     ]
 }
 
-fn judge_inotify_limit(subject: &str, key: &str, seen: Option<u64>, wanted: u64) -> Finding {
+fn judge_inotify_limit(subject: &str, key: &str, seen: Option<u64>, wanted: u64) -> DoctorFinding {
     match seen {
-        None => Finding::note(subject, "the limit cannot be read"),
-        Some(seen) if seen >= wanted => Finding::ok(subject, format!("{seen} for each user")),
-        Some(seen) => Finding::note(
+        None => DoctorFinding::note(subject, "the limit cannot be read"),
+        Some(seen) if seen >= wanted => DoctorFinding::ok(subject, format!("{seen} for each user")),
+        Some(seen) => DoctorFinding::note(
             subject,
             format!("{seen} for each user, recommended {wanted}"),
         )
@@ -277,55 +277,55 @@ fn judge_inotify_limit(subject: &str, key: &str, seen: Option<u64>, wanted: u64)
     }
 }
 
-fn judge_memory(engine: &EngineEvidence) -> Finding {
+fn judge_memory(engine: &EngineEvidence) -> DoctorFinding {
     let usual = engine.containers.as_ref().ok();
     let available = usual
         .and_then(|containers| ran(&containers.usual))
         .and_then(|found| found.memory_available);
     let whole = size(engine.report.memory);
     let Some(available) = available else {
-        return Finding::note(
+        return DoctorFinding::note(
             "memory",
             format!("{whole} in total; free memory: not tried"),
         );
     };
     let found = format!("{} free of {whole}", size(available));
     if available >= MEMORY_EASY {
-        return Finding::ok("memory", found);
+        return DoctorFinding::ok("memory", found);
     }
-    Finding::warn("memory", found)
+    DoctorFinding::warn("memory", found)
         .cost("the kernel may kill six agents of real Nomad; simulated ones need 120 MiB")
         .fix("rehearse up --servers 1 --clients 1")
 }
 
-fn judge_disk(subject: &str, folder: &str, free: u64) -> Finding {
+fn judge_disk(subject: &str, folder: &str, free: u64) -> DoctorFinding {
     let found = format!("{} free at {folder}", size(free));
     let fix = "docker system df && rehearse sweep --images";
     match free {
-        free if free < DISK_MIN => Finding::fail(subject, found)
+        free if free < DISK_MIN => DoctorFinding::fail(subject, found)
             .cost("the agents' image may not fit: no cluster can start")
             .fix(fix),
-        free if free < DISK_EASY => Finding::warn(subject, found)
+        free if free < DISK_EASY => DoctorFinding::warn(subject, found)
             .cost("images of several Nomad versions may not fit")
             .fix(fix),
-        _ => Finding::ok(subject, found),
+        _ => DoctorFinding::ok(subject, found),
     }
 }
 
-fn judge_state(host: &HostEvidence) -> Finding {
+fn judge_state(host: &HostEvidence) -> DoctorFinding {
     let root = host.state_root.display();
     let cost = "the keys of clusters cannot be stored: no cluster can start";
     match (&host.state_refused, host.state_free) {
-        (Some(why), _) => Finding::fail("state", format!("cannot write {why}"))
+        (Some(why), _) => DoctorFinding::fail("state", format!("cannot write {why}"))
             .cost(cost)
             .fix("export XDG_STATE_HOME=DIR    # a directory that you can write to"),
         (None, Some(free)) if free < STATE_MIN => {
-            Finding::fail("state", format!("{} free at {root}", size(free)))
+            DoctorFinding::fail("state", format!("{} free at {root}", size(free)))
                 .cost(cost)
                 .fix("export XDG_STATE_HOME=DIR    # a directory with free space")
         }
-        (None, Some(free)) => Finding::ok("state", format!("{} free at {root}", size(free))),
-        (None, None) => Finding::ok("state", format!("{root} is writable")),
+        (None, Some(free)) => DoctorFinding::ok("state", format!("{} free at {root}", size(free))),
+        (None, None) => DoctorFinding::ok("state", format!("{root} is writable")),
     }
 }
 
@@ -334,21 +334,21 @@ fn judge_emulation(
     tried: &Result<Emulation, NoEngine>,
     entry: Option<&Registration>,
     place: EngineHost,
-) -> Finding {
+) -> DoctorFinding {
     let subject = arch.to_string();
     let why = match tried {
         Ok(Ok(_)) => {
-            return Finding::ok(&subject, "an emulated test program ran as an agent would");
+            return DoctorFinding::ok(&subject, "an emulated test program ran as an agent would");
         }
         Ok(Err(why)) => why,
         Err(missing) => {
             let found = format!("not tried: {}", missing.reason);
-            return Finding::note(&subject, found)
+            return DoctorFinding::note(&subject, found)
                 .cost(format!("it is unknown whether {arch} agents run here"))
                 .hint_of(missing);
         }
     };
-    let off = entry.filter(|entry| !entry.enabled && why.fault == Fault::NotRegistered);
+    let off = entry.filter(|entry| !entry.enabled && why.fault == EmulationFailure::NotRegistered);
     let repair = repair_command(&why.fault, arch, place);
     let (found, fix) = match (off, entry) {
         (Some(entry), _) => (
@@ -364,27 +364,27 @@ fn judge_emulation(
         ),
         (None, None) => (why.fault.to_string(), repair),
     };
-    Finding::note(&subject, found)
+    DoctorFinding::note(&subject, found)
         .cost(format!("{arch} agents cannot run here"))
         .fix(fix)
 }
 
 /// Returns the findings in the order in which `--engine auto` looks for Nomad.
-fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
+fn judge_nomad(nomad: &NomadEvidence) -> Vec<DoctorFinding> {
     let path = match &nomad.on_path {
-        Some(path) => Finding::ok("nomad-binary", path.display().to_string()),
-        None => Finding::note("nomad-binary", "no `nomad` on PATH"),
+        Some(path) => DoctorFinding::ok("nomad-binary", path.display().to_string()),
+        None => DoctorFinding::note("nomad-binary", "no `nomad` on PATH"),
     };
     let cached = match nomad.cached.as_slice() {
-        [] => Finding::note("nomad-cached", "no release in the cache"),
+        [] => DoctorFinding::note("nomad-cached", "no release in the cache"),
         versions => {
             let listed: Vec<String> = versions.iter().map(ToString::to_string).collect();
-            Finding::ok("nomad-cached", listed.join(", "))
+            DoctorFinding::ok("nomad-cached", listed.join(", "))
         }
     };
     let reachable = match &nomad.unreachable {
-        None => Finding::ok("nomad-release", format!("{} responds", nomad.releases)),
-        Some(why) => Finding::note(
+        None => DoctorFinding::ok("nomad-release", format!("{} responds", nomad.releases)),
+        Some(why) => DoctorFinding::note(
             "nomad-release",
             format!("{} does not respond: {}", nomad.releases, last_part(why)),
         )
@@ -394,11 +394,11 @@ fn judge_nomad(nomad: &NomadEvidence) -> Vec<Finding> {
     let only_simulated =
         nomad.on_path.is_none() && nomad.cached.is_empty() && nomad.unreachable.is_some();
     let simulator = if only_simulated {
-        Finding::warn("simulator", "the only agent that is available here")
+        DoctorFinding::warn("simulator", "the only agent that is available here")
             .cost("every run is SIMULATED: it shows how the tool works, but not how Nomad behaves")
             .fix("rehearse up --nomad-binary PATH    # your own Nomad")
     } else {
-        Finding::ok("simulator", "always available (--engine simulator)")
+        DoctorFinding::ok("simulator", "always available (--engine simulator)")
     };
     vec![path, cached, reachable, simulator]
 }

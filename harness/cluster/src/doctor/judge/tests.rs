@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use rehearse_nomad::emulation::{NotWorking, Rates, Working};
+use rehearse_nomad::emulation::{BrokenEmulation, EmulationSpeed, WorkingEmulation};
 
 use super::super::can_start;
 use super::super::evidence::Registration;
@@ -60,9 +60,9 @@ fn healthy() -> Evidence {
             }),
             emulation: vec![(
                 Arch::S390x,
-                Ok(Ok(Working {
+                Ok(Ok(WorkingEmulation {
                     arch: Arch::S390x,
-                    rates: Rates {
+                    rates: EmulationSpeed {
                         starts: 100,
                         json: 20_000,
                         multiplications: 60_000,
@@ -96,7 +96,7 @@ fn containers(evidence: &mut Evidence) -> &mut Containers {
     engine(evidence).containers.as_mut().unwrap()
 }
 
-fn find(evidence: &Evidence, subject: &str) -> Finding {
+fn find(evidence: &Evidence, subject: &str) -> DoctorFinding {
     judge(evidence)
         .into_iter()
         .find(|finding| finding.subject == subject)
@@ -107,7 +107,7 @@ fn find(evidence: &Evidence, subject: &str) -> Finding {
 fn a_healthy_machine_has_nothing_to_fix() {
     let findings = judge(&healthy());
     for finding in &findings {
-        assert_eq!(finding.level, Level::Ok, "{finding:?}");
+        assert_eq!(finding.level, DoctorSeverity::Ok, "{finding:?}");
         assert_eq!(
             (&finding.cost, &finding.mend),
             (&None, &None),
@@ -118,7 +118,7 @@ fn a_healthy_machine_has_nothing_to_fix() {
 }
 
 /// Each problem, with its subject and level.
-fn problems() -> Vec<(&'static str, Level, Evidence)> {
+fn problems() -> Vec<(&'static str, DoctorSeverity, Evidence)> {
     let mut all = Vec::new();
     let mut plant = |subject, level, change: &dyn Fn(&mut Evidence)| {
         let mut evidence = healthy();
@@ -130,56 +130,60 @@ fn problems() -> Vec<(&'static str, Level, Evidence)> {
         hint: Some("start it".to_owned()),
     };
     let refused = || Trial::Refused("OCI runtime create failed: caps: not permitted".to_owned());
-    plant("docker", Level::Fail, &|e| e.engine = Err(missing()));
-    plant("network", Level::Fail, &|e| {
+    plant("docker", DoctorSeverity::Fail, &|e| {
+        e.engine = Err(missing())
+    });
+    plant("network", DoctorSeverity::Fail, &|e| {
         engine(e).subnet = Err(missing())
     });
-    plant("storage", Level::Warn, &|e| {
+    plant("storage", DoctorSeverity::Warn, &|e| {
         engine(e).report.storage_driver = "vfs".to_owned()
     });
-    plant("containers", Level::Warn, &|e| {
+    plant("containers", DoctorSeverity::Warn, &|e| {
         engine(e).containers = Err(missing())
     });
-    plant("containers", Level::Fail, &|e| {
+    plant("containers", DoctorSeverity::Fail, &|e| {
         containers(e).usual = refused()
     });
-    plant("containers", Level::Fail, &|e| {
+    plant("containers", DoctorSeverity::Fail, &|e| {
         containers(e).usual = Trial::Broken("it ended with code 127: no".to_owned());
     });
-    plant("privileged", Level::Note, &|e| {
+    plant("privileged", DoctorSeverity::Note, &|e| {
         containers(e).privileged = refused()
     });
-    plant("net-admin", Level::Warn, &|e| {
+    plant("net-admin", DoctorSeverity::Warn, &|e| {
         containers(e).capabilities[0].1 = refused()
     });
-    plant("net-admin", Level::Warn, &|e| {
+    plant("net-admin", DoctorSeverity::Warn, &|e| {
         containers(e).capabilities[0].1 = ran_with(&["CHOWN"])
     });
-    plant("sys-admin", Level::Note, &|e| {
+    plant("sys-admin", DoctorSeverity::Note, &|e| {
         containers(e).capabilities[1].1 = refused()
     });
-    plant("sys-ptrace", Level::Note, &|e| {
+    plant("sys-ptrace", DoctorSeverity::Note, &|e| {
         containers(e).capabilities[2].1 = refused()
     });
-    plant("sys-resource", Level::Note, &|e| {
+    plant("sys-resource", DoctorSeverity::Note, &|e| {
         containers(e).capabilities[3].1 = refused()
     });
-    plant("docker-disk", Level::Fail, &|e| {
+    plant("docker-disk", DoctorSeverity::Fail, &|e| {
         engine(e).disk_free = Some(200 * MIB)
     });
-    plant("docker-disk", Level::Warn, &|e| {
+    plant("docker-disk", DoctorSeverity::Warn, &|e| {
         engine(e).disk_free = Some(2 * GIB)
     });
-    plant("state", Level::Fail, &|e| {
+    plant("state", DoctorSeverity::Fail, &|e| {
         e.host.state_refused = Some("`/x`: denied".to_owned())
     });
-    plant("state", Level::Fail, &|e| e.host.state_free = Some(MIB));
-    plant("memory", Level::Warn, &|e| {
+    plant("state", DoctorSeverity::Fail, &|e| {
+        e.host.state_free = Some(MIB)
+    });
+    plant("memory", DoctorSeverity::Warn, &|e| {
         let mut found = grants(&["CHOWN"]);
         found.memory_available = Some(300 * MIB);
         containers(e).usual = Trial::Ran(Box::new(found));
     });
-    plant("simulator", Level::Warn, &|e| {
+    plant("simulator", DoctorSeverity::Warn, &|e| {
         e.nomad.on_path = None;
         e.nomad.cached.clear();
         e.nomad.unreachable = Some("no response".to_owned());
@@ -198,7 +202,7 @@ fn each_problem_is_found_with_its_cost_and_a_fix() {
         }
         assert_eq!(
             can_start(&judge(&evidence)),
-            level != Level::Fail,
+            level != DoctorSeverity::Fail,
             "{subject}"
         );
     }
@@ -222,10 +226,10 @@ fn a_missing_netem_skips_scenarios_only() {
         ),
     ] {
         let finding = find(&evidence, subject);
-        assert_eq!(finding.level, Level::Note);
+        assert_eq!(finding.level, DoctorSeverity::Note);
         assert_eq!(finding.mend.as_deref(), Some(fix));
     }
-    assert_eq!(find(&evidence, "inotify-watch").level, Level::Ok);
+    assert_eq!(find(&evidence, "inotify-watch").level, DoctorSeverity::Ok);
     assert!(can_start(&judge(&evidence)));
 }
 
@@ -245,7 +249,7 @@ fn a_capability_that_was_not_tried_is_not_reported_as_working() {
     containers(&mut evidence).usual = Trial::Ran(Box::new(found));
     for subject in ["netem", "filters"] {
         let finding = find(&evidence, subject);
-        assert_eq!(finding.level, Level::Note, "{finding:?}");
+        assert_eq!(finding.level, DoctorSeverity::Note, "{finding:?}");
         assert!(finding.found.contains("not tried"), "{finding:?}");
     }
 }
@@ -266,13 +270,13 @@ fn an_emulator_works_only_if_a_program_ran() {
         find(&evidence, "s390x")
     };
     let broken = |fault| {
-        Ok(Err(NotWorking {
+        Ok(Err(BrokenEmulation {
             arch: Arch::S390x,
             fault,
             last_seen: None,
         }))
     };
-    let garbled = with(broken(Fault::Netlink), Some(&entry));
+    let garbled = with(broken(EmulationFailure::Netlink), Some(&entry));
     assert!(
         garbled
             .found
@@ -284,9 +288,9 @@ fn an_emulator_works_only_if_a_program_ran() {
         enabled: false,
         ..entry
     };
-    let off = with(broken(Fault::NotRegistered), Some(&off));
+    let off = with(broken(EmulationFailure::NotRegistered), Some(&off));
     assert!(off.found.contains("is disabled"), "{off:?}");
-    let absent = with(broken(Fault::NotRegistered), None);
+    let absent = with(broken(EmulationFailure::NotRegistered), None);
     assert!(absent.mend.as_ref().unwrap().ends_with("--install s390x"));
     let untried = NoEngine {
         reason: "disk full".to_owned(),
@@ -295,7 +299,7 @@ fn an_emulator_works_only_if_a_program_ran() {
     let untried = with(Err(untried), None);
     assert!(untried.found.starts_with("not tried"), "{untried:?}");
     for finding in [garbled, off, absent, untried] {
-        assert_eq!(finding.level, Level::Note, "{finding:?}");
+        assert_eq!(finding.level, DoctorSeverity::Note, "{finding:?}");
     }
 }
 

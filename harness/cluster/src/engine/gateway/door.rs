@@ -7,26 +7,26 @@ use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use futures::TryStreamExt as _;
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 
-use super::{Gateway, Unfetched};
-use crate::docker::{DockerEngine, DockerError, Output, archive};
+use super::{PackageGateway, Unfetched};
+use crate::docker::{AgentRuntime, DockerError, ExecChunk, archive};
 
 const FOLDER: &str = "/rehearse/door";
 const LINE_MAX: usize = 16 * 1024;
 const PARALLEL: usize = 4;
 
-impl Gateway {
+impl PackageGateway {
     /// Answers a running container until it ends. It must wait for `/rehearse/door/ready`. Adds what could not be
     /// fetched to `missed`, with the reason.
     pub async fn serve(
         &self,
-        docker: &dyn DockerEngine,
+        docker: &dyn AgentRuntime,
         id: &str,
         missed: &Mutex<BTreeSet<String>>,
     ) -> Result<(), DockerError> {
-        let authority =
-            &Authority::new("global", time::OffsetDateTime::now_utc()).expect("the name is valid");
+        let authority = &CertificateAuthority::new("global", time::OffsetDateTime::now_utc())
+            .expect("the name is valid");
         let programs = [
             ("ca.crt", authority.pair().certificate.as_bytes()),
             ("door.py", include_bytes!("door.py")),
@@ -70,7 +70,7 @@ impl Gateway {
 
     async fn answer(
         &self,
-        authority: &Authority,
+        authority: &CertificateAuthority,
         method: &str,
         url: &str,
     ) -> Result<Vec<u8>, Unfetched> {
@@ -90,9 +90,9 @@ fn parse(line: &str) -> Option<(u32, &str, &str)> {
     Some((words.next()?.parse().ok()?, words.next()?, words.next()?))
 }
 
-fn whole_lines(open_line: &mut Vec<u8>, output: Output) -> Vec<Result<String, DockerError>> {
+fn whole_lines(open_line: &mut Vec<u8>, output: ExecChunk) -> Vec<Result<String, DockerError>> {
     let mut lines = Vec::new();
-    let Output::Out(bytes) = output else {
+    let ExecChunk::Out(bytes) = output else {
         tracing::debug!(text = %String::from_utf8_lossy(output.bytes()), "error of the door");
         return lines;
     };
@@ -109,7 +109,7 @@ fn whole_lines(open_line: &mut Vec<u8>, output: Output) -> Vec<Result<String, Do
 }
 
 async fn upload(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     id: &str,
     files: &[(&str, &[u8])],
 ) -> Result<(), DockerError> {

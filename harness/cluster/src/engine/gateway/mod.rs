@@ -15,7 +15,7 @@ use reqwest::redirect::Policy;
 use reqwest::{Method, Response, StatusCode, Url};
 use sha2::{Digest as _, Sha256};
 
-use super::release::{DownloadError, Fetcher, RELEASES, ReleaseSource};
+use super::release::{DownloadError, RELEASES, ReleaseClient, ReleaseSource};
 
 /// The distributions, HashiCorp and Docker keep their repositories in these domains.
 const DOMAINS: [&str; 5] = [
@@ -94,13 +94,13 @@ enum Unfetched {
 }
 
 /// The only way out for user data that runs with real packages.
-pub struct Gateway {
+pub struct PackageGateway {
     hosts: Vec<AllowedHost>,
     cache: PathBuf,
-    fetcher: Fetcher,
+    fetcher: ReleaseClient,
 }
 
-impl Gateway {
+impl PackageGateway {
     /// `releases` is the user's mirror of HashiCorp's releases.
     pub fn new(
         hosts: &[AllowedHost],
@@ -118,8 +118,11 @@ impl Gateway {
         }
         let cache = cache_root.join("downloads");
         remove_old_files(&cache);
-        let fetcher =
-            Fetcher::with_redirects(source.connect_timeout, source.stall_timeout, Policy::none)?;
+        let fetcher = ReleaseClient::with_redirects(
+            source.connect_timeout,
+            source.stall_timeout,
+            Policy::none,
+        )?;
         Ok(Self {
             hosts,
             cache,

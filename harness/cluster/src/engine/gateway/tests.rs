@@ -28,17 +28,17 @@ async fn server() -> (String, Requests) {
     (address, requests)
 }
 
-async fn gateway() -> (Gateway, Requests, tempfile::TempDir) {
+async fn gateway() -> (PackageGateway, Requests, tempfile::TempDir) {
     let ((address, requests), cache) = (server().await, tempfile::tempdir().unwrap());
     let host = format!("files.test={address}/m").parse().unwrap();
     (
-        Gateway::new(&[host], None, cache.path()).unwrap(),
+        PackageGateway::new(&[host], None, cache.path()).unwrap(),
         requests,
         cache,
     )
 }
 
-async fn get(gateway: &Gateway, path: &str) -> Result<String, Unfetched> {
+async fn get(gateway: &PackageGateway, path: &str) -> Result<String, Unfetched> {
     let answer = gateway
         .fetch("GET", &format!("https://files.test/{path}"))
         .await?;

@@ -5,7 +5,7 @@
 //! Sources: the folders of releases.hashicorp.com, Nomad's changelog, and its issues 17440 and 18069
 //! (s390x).
 
-use rehearse_nomad::advisories::{self, Kind, is_enterprise};
+use rehearse_nomad::advisories::{self, AdvisoryKind, is_enterprise};
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 
@@ -180,7 +180,7 @@ fn check_version(version: &Version) -> Result<(), Unavailable> {
 }
 
 fn check_withdrawn(version: &Version) -> Result<(), Unavailable> {
-    let withdrawn = |kind| kind == Kind::Withdrawn;
+    let withdrawn = |kind| kind == AdvisoryKind::Withdrawn;
     match advisories::of(version, withdrawn).first() {
         Some(advisory) => Err(Unavailable::Withdrawn {
             version: version.clone(),

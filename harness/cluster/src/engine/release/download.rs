@@ -135,7 +135,7 @@ fn causes<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn
 
 /// An HTTP client for release servers.
 #[derive(Debug)]
-pub(crate) struct Fetcher {
+pub(crate) struct ReleaseClient {
     /// Uses the machine's proxy, if there is one.
     proxied: Client,
     /// For servers on this machine, without the proxy.
@@ -146,9 +146,9 @@ pub(crate) struct Fetcher {
 }
 
 /// Called after each received piece, with the bytes received so far and the size of the file.
-pub(super) type Report<'a> = &'a (dyn Fn(u64, Option<u64>) + Sync);
+pub(super) type ProgressCallback<'a> = &'a (dyn Fn(u64, Option<u64>) + Sync);
 
-impl Fetcher {
+impl ReleaseClient {
     /// Creates a client with limits for the time to connect and the time without data.
     pub(super) fn new(connect: Duration, stall: Duration) -> Result<Self, DownloadError> {
         Self::with_redirects(connect, stall, Policy::default)
@@ -234,7 +234,7 @@ impl Fetcher {
         &self,
         url: &str,
         part: &Path,
-        report: Report<'_>,
+        report: ProgressCallback<'_>,
     ) -> Result<(), DownloadError> {
         for _ in 0..RESUMPTIONS {
             let before = length(part).await?;
@@ -258,7 +258,7 @@ impl Fetcher {
         url: &str,
         part: &Path,
         before: u64,
-        report: Report<'_>,
+        report: ProgressCallback<'_>,
     ) -> Result<(), DownloadError> {
         let mut response = self.get(url, (before > 0).then_some(before)).await?;
         let (at, total) = match position_of(&response, before) {

@@ -12,11 +12,12 @@ use rehearse_nomad::spec::Arch;
 use semver::Version;
 
 use super::catalog::{available, nearest};
-use super::download::{DownloadError, Fetcher, shown};
+use super::download::{DownloadError, ReleaseClient, shown};
 use super::signature::{ReleaseKey, SignatureError};
 use super::unpack::{self, UnpackError};
 use super::{
-    FINGERPRINT, KEY_ADDRESS, OnProgress, Progress, RELEASES, ReleaseError, ReleaseSource, Stage,
+    DownloadProgress, DownloadStage, FINGERPRINT, KEY_ADDRESS, OnProgress, RELEASES, ReleaseError,
+    ReleaseSource,
 };
 
 /// Size limit for checksums, signature and key in bytes. The real files have 1 to 16 KiB.
@@ -84,7 +85,7 @@ impl ReleaseSource {
     /// # Errors
     /// [`ReleaseError::Download`] if there is no answer, or the server refuses or reports an internal error.
     pub async fn reachable(&self) -> Result<(), ReleaseError> {
-        let fetcher = Fetcher::new(self.connect_timeout, self.connect_timeout)?;
+        let fetcher = ReleaseClient::new(self.connect_timeout, self.connect_timeout)?;
         let mut url = format!("{}/nomad/", self.base());
         let mut status = fetcher.reachable(&url).await?;
         // A mirror may refuse only to list its folders, but a filtering proxy also refuses files.
@@ -134,8 +135,8 @@ impl ReleaseSource {
         if let Some(program) = unpack::cached(&folder, name) {
             return Ok(program);
         }
-        at(progress, Stage::Verifying);
-        let fetcher = Fetcher::new(self.connect_timeout, self.stall_timeout)?;
+        at(progress, DownloadStage::Verifying);
+        let fetcher = ReleaseClient::new(self.connect_timeout, self.stall_timeout)?;
         let sums = self.verified_sums(&fetcher, name, version).await?;
         let file = format!("{name}_{version}_linux_{arch}.zip");
         let expected = sum_of(&sums, &file).ok_or_else(|| ReleaseError::NotBuilt {
@@ -163,7 +164,7 @@ impl ReleaseSource {
     /// of several transfers, it is downloaded once more from the beginning.
     async fn download_zip(
         &self,
-        fetcher: &Fetcher,
+        fetcher: &ReleaseClient,
         url: &str,
         part: &Path,
         expected: &str,
@@ -173,14 +174,14 @@ impl ReleaseSource {
             let resumed = part.exists();
             fetcher
                 .to_file(url, part, &|received, total| {
-                    progress(Progress {
-                        stage: Stage::Downloading,
+                    progress(DownloadProgress {
+                        stage: DownloadStage::Downloading,
                         received,
                         total,
                     });
                 })
                 .await?;
-            at(progress, Stage::Unpacking);
+            at(progress, DownloadStage::Unpacking);
             let zip = part.to_owned();
             let seen = blocking(move || unpack::sha256(&zip))
                 .await
@@ -203,7 +204,7 @@ impl ReleaseSource {
     /// Returns the checksums of a version, after verifying their signature.
     async fn verified_sums(
         &self,
-        fetcher: &Fetcher,
+        fetcher: &ReleaseClient,
         name: &str,
         version: &Version,
     ) -> Result<String, ReleaseError> {
@@ -239,7 +240,7 @@ impl ReleaseSource {
     /// downloaded one.
     async fn check_signature(
         &self,
-        fetcher: &Fetcher,
+        fetcher: &ReleaseClient,
         sums: &[u8],
         signature: &[u8],
     ) -> Result<(), ReleaseError> {
@@ -302,10 +303,10 @@ impl ReleaseSource {
         let since = Instant::now();
         let first = std::sync::Once::new();
         let waiting = || {
-            first.call_once(|| at(progress, Stage::Waiting));
+            first.call_once(|| at(progress, DownloadStage::Waiting));
             if let Some(received) = received_in(folder) {
-                progress(Progress {
-                    stage: Stage::Downloading,
+                progress(DownloadProgress {
+                    stage: DownloadStage::Downloading,
                     received,
                     total: None,
                 });
@@ -342,8 +343,8 @@ impl ReleaseSource {
     }
 }
 
-fn at(progress: OnProgress<'_>, stage: Stage) {
-    progress(Progress {
+fn at(progress: OnProgress<'_>, stage: DownloadStage) {
+    progress(DownloadProgress {
         stage,
         received: 0,
         total: None,

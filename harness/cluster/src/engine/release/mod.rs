@@ -31,7 +31,7 @@ use semver::Version;
 
 pub use catalog::{Unavailable, available, is_known, last_patches, nearest, newest};
 pub use download::DownloadError;
-pub(crate) use download::Fetcher;
+pub(crate) use download::ReleaseClient;
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
 pub use signature::SignatureError;
@@ -78,7 +78,7 @@ pub struct ReleaseSource {
 
 /// The current stage of a download.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stage {
+pub enum DownloadStage {
     /// Another process downloads the same release.
     Waiting,
     /// Checksums, signature and key are downloaded and checked.
@@ -91,9 +91,9 @@ pub enum Stage {
 
 /// The progress of a download.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Progress {
+pub struct DownloadProgress {
     /// The current stage.
-    pub stage: Stage,
+    pub stage: DownloadStage,
     /// Bytes of the zip file received so far, including earlier attempts.
     pub received: u64,
     /// Size of the zip file in bytes, if the server reported it.
@@ -101,7 +101,7 @@ pub struct Progress {
 }
 
 /// Receives the progress of a download.
-pub type OnProgress<'a> = &'a (dyn Fn(Progress) + Sync);
+pub type OnProgress<'a> = &'a (dyn Fn(DownloadProgress) + Sync);
 
 /// Why a release is not available.
 #[derive(Debug, thiserror::Error)]

@@ -9,17 +9,17 @@ use rehearse_nomad::spec::Arch;
 use super::layout::main_program;
 use super::{Attempt, UpError};
 use crate::docker::EngineFacts;
-use crate::engine::companion::{CompanionError, Installed, Source};
-use crate::engine::{BUILT_IN, EngineError, EngineKind, Program};
+use crate::engine::companion::{CompanionError, InstalledCompanion, Source};
+use crate::engine::{AgentProgram, BUILT_IN, EngineError, EngineKind};
 use crate::local::as_written::FilesError;
-use crate::local::companions::{CompanionRequest, Stored};
+use crate::local::companions::{CompanionRequest, CompanionState};
 
 impl Attempt<'_> {
     pub(super) async fn get_companions(
         &self,
         facts: &EngineFacts,
-        programs: &BTreeMap<Arch, Program>,
-    ) -> Result<Option<Stored>, UpError> {
+        programs: &BTreeMap<Arch, AgentProgram>,
+    ) -> Result<Option<CompanionState>, UpError> {
         let arch = facts.arch.parse().unwrap_or(self.spec.arch);
         let may_add = !main_program(programs).info.simulated
             && self.spec.adoption.is_none()
@@ -50,7 +50,7 @@ impl Attempt<'_> {
             return Ok(None);
         }
         let within = self.options.timeout.unwrap_or(super::wait::TIMEOUT);
-        Ok(Some(Stored::new(consul, vault, within)?))
+        Ok(Some(CompanionState::new(consul, vault, within)?))
     }
 
     /// Returns whether Consul or Vault must not be imitated after this error.
@@ -62,8 +62,8 @@ impl Attempt<'_> {
         &self,
         product: Product,
         arch: Arch,
-        programs: &BTreeMap<Arch, Program>,
-    ) -> Result<Installed, UpError> {
+        programs: &BTreeMap<Arch, AgentProgram>,
+    ) -> Result<InstalledCompanion, UpError> {
         let nomad = main_program(programs);
         let refuse = |why: String| Err(CompanionError::Unusable(why).into());
         let oldest = CompanionRequest::IDENTITIES_SINCE;

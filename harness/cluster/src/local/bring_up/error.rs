@@ -11,8 +11,8 @@ use crate::docker::{DockerError, SubnetTaken};
 use crate::emulation::ProbeError;
 use crate::engine::EngineError;
 use crate::engine::companion::CompanionError;
-use crate::local::conditions::Unready;
-use crate::local::folder::FolderError;
+use crate::local::conditions::NotReadyError;
+use crate::local::folder::ClusterFolderError;
 use crate::local::plan::FilesError;
 use crate::local::snapshot::SnapshotError;
 use crate::local::sweep::SweepError;
@@ -52,7 +52,7 @@ pub enum UpError {
     },
     /// The cluster's folder cannot be used, or another process works on the same cluster.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// There is no program for the agents.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -124,7 +124,7 @@ pub enum UpError {
     NotReady {
         cluster: String,
         /// The unmet conditions.
-        unready: Unready,
+        unready: NotReadyError,
         /// The agents' ports that security groups block, e.g. `clients to servers: 4648/tcp`.
         closed: Vec<String>,
         /// The answers of the simulated EC2 API to the agents, e.g. `` `server-1`: found: nobody``.
@@ -247,7 +247,7 @@ pub(in crate::local) fn end_text(agent: &AgentName, code: i64, log: &str) -> Str
 
 fn unready_text(
     cluster: &str,
-    unready: &Unready,
+    unready: &NotReadyError,
     closed: &[String],
     agent: Option<&AgentName>,
     log: &str,

@@ -5,33 +5,33 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 
 use rehearse_nomad::agent_config;
-use rehearse_nomad::owner::{Owner, now_secs};
+use rehearse_nomad::owner::{OwnerProcess, now_secs};
 use rehearse_nomad::spec::{
     Adopted, AgentName, Arch, CloudJoin, ClusterSpec, HTTP_PORT, Role, Subnet,
 };
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 use time::OffsetDateTime;
 
 use super::{Attempt, UpError};
 use crate::docker::{
-    DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, Surroundings, free_in_range,
+    DockerErrorKind, EngineFacts, NetworkPlan, SubnetTaken, UsedAddresses, free_in_range,
     free_loopback, free_subnets,
 };
-use crate::engine::{License, Next, Program};
+use crate::engine::{AgentProgram, License, UpgradeProgram};
 use crate::local::as_written::OwnAgent;
-use crate::local::folder::{AgentRecord, Phase, Record, ToolImage};
+use crate::local::folder::{AgentRecord, ClusterRecord, StartPhase, ToolImage};
 use crate::local::tool::ToolError;
 use crate::local::{plan, proxy};
 
 /// A planned cluster, with its names, addresses and keys.
 pub(super) struct Planned {
-    pub record: Record,
+    pub record: ClusterRecord,
     /// The ID of its network.
     pub network: String,
     /// The same with the machines that only run Consul, if there are any.
-    pub all_machines: Option<Record>,
-    pub programs: BTreeMap<Arch, Program>,
-    pub authority: Authority,
+    pub all_machines: Option<ClusterRecord>,
+    pub programs: BTreeMap<Arch, AgentProgram>,
+    pub authority: CertificateAuthority,
     pub gossip_key: String,
     /// The agents that run with their own files.
     pub own: BTreeMap<AgentName, OwnAgent>,
@@ -42,7 +42,7 @@ pub(super) struct Planned {
 #[derive(Clone)]
 pub(super) struct Extras {
     pub tools: Option<ToolImage>,
-    pub next: Option<Next>,
+    pub next: Option<UpgradeProgram>,
     pub license: Option<License>,
     pub cloud: Option<CloudJoin>,
 }
@@ -53,7 +53,7 @@ fn adopted_agents(spec: &mut ClusterSpec) -> impl Iterator<Item = &mut Adopted> 
 }
 
 /// Returns one of the programs, because all have the same kind and version.
-pub(super) fn main_program(programs: &BTreeMap<Arch, Program>) -> &Program {
+pub(super) fn main_program(programs: &BTreeMap<Arch, AgentProgram>) -> &AgentProgram {
     let mut all = programs.values();
     all.next().expect("a cluster has a server")
 }
@@ -63,11 +63,11 @@ impl Attempt<'_> {
     pub(super) async fn lay_out(
         &self,
         facts: &EngineFacts,
-        programs: BTreeMap<Arch, Program>,
+        programs: BTreeMap<Arch, AgentProgram>,
         extras: Extras,
     ) -> Result<Planned, UpError> {
         let offers = self.free_networks(facts).await?;
-        let authority = Authority::new(&self.spec.region, OffsetDateTime::now_utc())?;
+        let authority = CertificateAuthority::new(&self.spec.region, OffsetDateTime::now_utc())?;
         let cli = authority.cli_leaf()?;
         let gossip_key = crate::pki::new_gossip_key();
         let mut refusal = None;
@@ -118,11 +118,11 @@ impl Attempt<'_> {
     async fn free_networks(&self, facts: &EngineFacts) -> Result<Vec<Subnet>, UpError> {
         let routes = std::fs::read_to_string("/proc/net/route").ok();
         let networks = self.docker.networks().await?;
-        let mut around = Surroundings::new(&networks, routes.as_deref());
+        let mut around = UsedAddresses::new(&networks, routes.as_deref());
         let seed = format!("{} {}", self.spec.name, self.common.run);
         // An engine elsewhere may answer us over one of our networks, but most of our routes do not concern it.
         if !facts.local && free_subnets(&around, &seed).is_err() {
-            around = Surroundings::new(&networks, None);
+            around = UsedAddresses::new(&networks, None);
         }
         if self.docker.processes().is_some() && !self.spec.all_faults {
             return Ok(free_loopback(&around, &seed)?);
@@ -183,10 +183,10 @@ impl Attempt<'_> {
     fn record(
         &self,
         facts: &EngineFacts,
-        programs: &BTreeMap<Arch, Program>,
+        programs: &BTreeMap<Arch, AgentProgram>,
         extras: Extras,
         subnet: Subnet,
-    ) -> Record {
+    ) -> ClusterRecord {
         let plan = self.spec.plan(subnet);
         // Processes are reached at their own addresses, unless this machine's Nomad client listens on all of them.
         let ports = match self.docker.processes() {
@@ -235,11 +235,11 @@ impl Attempt<'_> {
         if extras.license.is_some() {
             plan::point_to_license(&mut spec);
         }
-        Record {
-            schema: Record::schema(),
+        ClusterRecord {
+            schema: ClusterRecord::schema(),
             run: self.common.run.clone(),
-            owner: Owner::this().to_string(),
-            phase: Phase::ComingUp,
+            owner: OwnerProcess::this().to_string(),
+            phase: StartPhase::ComingUp,
             created: now_secs(),
             spec,
             engine: main.info.clone(),

@@ -17,34 +17,33 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures::FutureExt as _;
-use futures::StreamExt as _;
 use futures::future::BoxFuture;
+use futures::{FutureExt as _, StreamExt as _};
 use tokio::sync::{Notify, OnceCell};
 
-use super::as_written::{self, Machines};
+use super::as_written::{self, AdoptedMachines};
 use super::companions::CompanionRequest;
-use super::folder::{Folder, Record, StateRoot};
+use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::{Common, FilesError};
 #[cfg(feature = "simulator")]
 use super::reaper;
-use super::snapshot::{Snapshot, SnapshotError};
-use super::{CloseError, ClusterRequest, DockerCluster, Reach, RelayContainer};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{ClusterSpec, Subnet};
 
-use crate::docker::{DockerEngine, labels};
+use super::snapshot::{Snapshot, SnapshotError};
+use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
+use crate::docker::{AgentRuntime, labels};
 use crate::engine::{EngineError, EngineRequest};
 use crate::process;
-use crate::progress::Progress;
+use crate::progress::ProgressReporter;
 
 pub use error::UpError;
 pub(super) use error::{end_text, signal};
 
 /// How to start a cluster.
 #[derive(Clone, Debug, Default)]
-pub struct Options {
+pub struct BringUpOptions {
     /// How long the cluster may take until it is ready, without downloads. Default: 60 s, or more with emulated agents.
     pub timeout: Option<Duration>,
     /// Whether to keep a cluster that does not come up, so that it can be inspected.
@@ -59,16 +58,16 @@ pub struct Options {
 /// completes.
 ///
 /// # Errors
-/// [`UpError`]. The cluster is then removed, except with [`Options::keep`].
+/// [`UpError`]. The cluster is then removed, except with [`BringUpOptions::keep`].
 pub async fn bring_up(
     spec: &ClusterSpec,
     request: &EngineRequest,
-    options: &Options,
+    options: &BringUpOptions,
     environment: &Environment,
-    docker: Arc<dyn DockerEngine>,
-    progress: &Progress,
+    docker: Arc<dyn AgentRuntime>,
+    progress: &ProgressReporter,
     interrupt: BoxFuture<'_, ()>,
-) -> Result<DockerCluster, UpError> {
+) -> Result<LocalCluster, UpError> {
     let mut cluster = ClusterRequest::new(spec.clone(), request.clone());
     cluster.options = options.clone();
     cluster
@@ -81,20 +80,20 @@ impl ClusterRequest {
     pub async fn start(
         &self,
         environment: &Environment,
-        docker: Arc<dyn DockerEngine>,
-        progress: &Progress,
+        docker: Arc<dyn AgentRuntime>,
+        progress: &ProgressReporter,
         mut interrupt: BoxFuture<'_, ()>,
-    ) -> Result<DockerCluster, UpError> {
+    ) -> Result<LocalCluster, UpError> {
         Box::pin(self.attempt(environment, &docker, progress, &mut interrupt)).await
     }
 
     async fn attempt(
         &self,
         environment: &Environment,
-        docker: &Arc<dyn DockerEngine>,
-        progress: &Progress,
+        docker: &Arc<dyn AgentRuntime>,
+        progress: &ProgressReporter,
         interrupt: &mut BoxFuture<'_, ()>,
-    ) -> Result<DockerCluster, UpError> {
+    ) -> Result<LocalCluster, UpError> {
         let (spec, options) = (&self.whole_spec(), &self.options);
         spec.validate()?;
         let adapted;
@@ -158,7 +157,7 @@ impl ClusterRequest {
 /// One attempt to start a cluster.
 struct Attempt<'a> {
     spec: &'a ClusterSpec,
-    machines: Option<&'a dyn Machines>,
+    machines: Option<&'a dyn AdoptedMachines>,
     companions: &'a CompanionRequest,
     snapshot: Option<&'a Snapshot>,
     subnet: Option<Subnet>,
@@ -166,11 +165,11 @@ struct Attempt<'a> {
     request: &'a EngineRequest,
     /// Why the default release is too old for the cluster.
     why_newer: Option<String>,
-    options: &'a Options,
+    options: &'a BringUpOptions,
     environment: &'a Environment,
-    docker: Arc<dyn DockerEngine>,
-    progress: &'a Progress,
-    folder: &'a Folder,
+    docker: Arc<dyn AgentRuntime>,
+    progress: &'a ProgressReporter,
+    folder: &'a ClusterFolder,
     common: &'a Common,
     /// The input of the reaper. A line asks it to start its deputy.
     reaper: Option<ChildStdin>,
@@ -194,7 +193,7 @@ impl Attempt<'_> {
     async fn run_or_undo(
         &self,
         interrupt: &mut BoxFuture<'_, ()>,
-    ) -> Result<DockerCluster, UpError> {
+    ) -> Result<LocalCluster, UpError> {
         let work = AssertUnwindSafe(Box::pin(self.run())).catch_unwind();
         let outcome = tokio::select! {
             outcome = work => outcome,
@@ -211,22 +210,22 @@ impl Attempt<'_> {
         outcome.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
-    async fn find_reach(&self, record: &Record) -> Reach {
+    async fn find_reach(&self, record: &ClusterRecord) -> ClusterRoute {
         let relay = RelayContainer {
             docker: &self.docker,
             record,
             folder: self.folder,
             labels: Some(&self.common.labels),
         };
-        let reach = Reach::find(&relay).await;
-        if let (Reach::Tunnel(_), Some(mut reaper)) = (&reach, self.reaper.as_ref()) {
+        let reach = ClusterRoute::find(&relay).await;
+        if let (ClusterRoute::Tunnel(_), Some(mut reaper)) = (&reach, self.reaper.as_ref()) {
             // Without a reaper, a sweep removes what is left.
             drop(reaper.write_all(b"\n"));
         }
         reach
     }
 
-    async fn run(&self) -> Result<DockerCluster, UpError> {
+    async fn run(&self) -> Result<LocalCluster, UpError> {
         let (facts, programs, extras) = Box::pin(self.prepare()).await?;
         if self
             .common

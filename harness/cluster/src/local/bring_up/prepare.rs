@@ -4,22 +4,27 @@
 use std::collections::BTreeMap;
 
 use rehearse_nomad::agent_config;
-use rehearse_nomad::emulation::Rates;
-use rehearse_nomad::slowness::Slowness;
+use rehearse_nomad::emulation::EmulationSpeed;
+use rehearse_nomad::slowness::EmulationSlowdown;
 use rehearse_nomad::spec::{Arch, CloudJoin, Role};
 
 use super::layout::{Extras, main_program};
 use super::{Attempt, UpError};
 use crate::docker::{EngineFacts, labels};
 use crate::emulation::{self, EngineHost};
-use crate::engine::{self, EngineError, EngineRequest, Program, Supply};
+use crate::engine::{self, AgentProgram, EngineError, EngineRequest, ProgramProvider};
 use crate::local::folder::ToolImage;
 use crate::local::plan;
-use crate::local::sweep::{self, InTheWay};
-use crate::progress::Progress;
+use crate::local::sweep::{self, ClusterNameConflict};
+use crate::progress::ProgressReporter;
 
 /// Returns how much longer emulated programs take, and the resulting factor for time limits.
-fn emulation_text(arch: Arch, rates: &Rates, native: &Rates, slowness: Slowness) -> String {
+fn emulation_text(
+    arch: Arch,
+    rates: &EmulationSpeed,
+    native: &EmulationSpeed,
+    slowness: EmulationSlowdown,
+) -> String {
     let pieces = rates.times_slower_than(native);
     let pieces = pieces.map(|(what, times)| format!("{what} x{times:.1}"));
     format!(
@@ -32,7 +37,7 @@ impl Attempt<'_> {
     /// Gets all programs, and checks whether they support the requested cluster.
     pub(super) async fn prepare(
         &self,
-    ) -> Result<(EngineFacts, BTreeMap<Arch, Program>, Extras), UpError> {
+    ) -> Result<(EngineFacts, BTreeMap<Arch, AgentProgram>, Extras), UpError> {
         let (supply, archs) = (self.supply(self.progress), self.spec.archs());
         let ((facts, slowness), mut programs) = futures::try_join!(
             async {
@@ -63,15 +68,15 @@ impl Attempt<'_> {
         Ok((facts, programs, extras))
     }
 
-    pub(super) fn supply<'a>(&'a self, progress: &'a Progress) -> Supply<'a> {
-        let mut supply = Supply::new(self.environment, self.docker.as_ref(), progress);
+    pub(super) fn supply<'a>(&'a self, progress: &'a ProgressReporter) -> ProgramProvider<'a> {
+        let mut supply = ProgramProvider::new(self.environment, self.docker.as_ref(), progress);
         (supply.pull, supply.timeout) = (self.spec.pull, self.options.timeout);
         supply.why_newer = self.why_newer.as_deref();
         supply.client_archs = self.spec.archs_of(Role::Client);
         supply
     }
 
-    fn check_federation(&self, program: &Program) -> Result<(), UpError> {
+    fn check_federation(&self, program: &AgentProgram) -> Result<(), UpError> {
         if program.info.simulated && !self.spec.further_regions.is_empty() {
             return Err(UpError::NoFederation {
                 engine: program.info.label(),
@@ -85,7 +90,7 @@ impl Attempt<'_> {
     /// configuration requires EC2 and their program supports it.
     async fn cloud_join(
         &self,
-        programs: &BTreeMap<Arch, Program>,
+        programs: &BTreeMap<Arch, AgentProgram>,
         tools: bool,
     ) -> Result<Option<CloudJoin>, UpError> {
         let adoption = self.spec.adoption.as_ref();
@@ -116,7 +121,7 @@ impl Attempt<'_> {
     async fn tools(
         &self,
         facts: &EngineFacts,
-        programs: &BTreeMap<Arch, Program>,
+        programs: &BTreeMap<Arch, AgentProgram>,
     ) -> Result<Option<ToolImage>, UpError> {
         let foreign = programs
             .iter()
@@ -128,7 +133,7 @@ impl Attempt<'_> {
             return Ok(tool_image(native, program).or(foreign));
         }
         let simulator = EngineRequest::simulator();
-        let silent = Progress::silent();
+        let silent = ProgressReporter::silent();
         let own = self.supply(&silent).provide(&simulator, native).await;
         match own {
             Ok(program) => Ok(tool_image(native, &program)),
@@ -139,12 +144,12 @@ impl Attempt<'_> {
 
     /// Runs a small program of each emulated architecture, because an emulator may be registered and still break every
     /// agent. Returns how many times longer the slowest one takes than a program of the engine's own architecture.
-    async fn check_emulation(&self, facts: &EngineFacts) -> Result<Slowness, UpError> {
+    async fn check_emulation(&self, facts: &EngineFacts) -> Result<EmulationSlowdown, UpError> {
         let own = facts.arch.parse::<Arch>().ok();
         let mut foreign = self.spec.archs();
         foreign.retain(|arch| own != Some(*arch));
         if foreign.is_empty() {
-            return Ok(Slowness::default());
+            return Ok(EmulationSlowdown::default());
         }
         // Run them one after the other. Otherwise each would make the measured times of the others longer.
         let mut tried = Vec::new();
@@ -162,7 +167,7 @@ impl Attempt<'_> {
         Ok(slow.max().unwrap_or_default())
     }
 
-    async fn probe(&self, arch: Arch, facts: &EngineFacts) -> Result<Rates, UpError> {
+    async fn probe(&self, arch: Arch, facts: &EngineFacts) -> Result<EmulationSpeed, UpError> {
         let mut own = self.common.labels.clone();
         own.insert(labels::ROLE.to_owned(), labels::TOOL.to_owned());
         let place = EngineHost::find("", facts.local, self.environment.github_actions);
@@ -176,9 +181,14 @@ impl Attempt<'_> {
     }
 
     /// Prints how slow an emulated architecture is, and returns the factor for time limits.
-    fn report_emulation(&self, arch: Arch, rates: &Rates, native: Option<Rates>) -> Slowness {
-        let slowness = native.map_or_else(Slowness::default, |native| {
-            let slowness = Slowness::of_ratio(rates.slowness_beside(&native));
+    fn report_emulation(
+        &self,
+        arch: Arch,
+        rates: &EmulationSpeed,
+        native: Option<EmulationSpeed>,
+    ) -> EmulationSlowdown {
+        let slowness = native.map_or_else(EmulationSlowdown::default, |native| {
+            let slowness = EmulationSlowdown::of_ratio(rates.slowness_beside(&native));
             let text = emulation_text(arch, rates, &native, slowness);
             self.progress.note(text);
             slowness
@@ -198,12 +208,12 @@ impl Attempt<'_> {
     async fn clear_name(&self, engine: &str) -> Result<(), UpError> {
         let docker = self.docker.as_ref();
         match sweep::clear_for(docker, self.folder, engine, self.progress).await? {
-            InTheWay::Nothing => Ok(()),
-            InTheWay::Cluster(state) => Err(UpError::NameTaken {
+            ClusterNameConflict::Nothing => Ok(()),
+            ClusterNameConflict::Cluster(state) => Err(UpError::NameTaken {
                 name: self.spec.name.clone(),
                 state,
             }),
-            InTheWay::Broken(missing) => Err(UpError::Broken {
+            ClusterNameConflict::Broken(missing) => Err(UpError::Broken {
                 name: self.spec.name.clone(),
                 missing,
             }),
@@ -212,7 +222,7 @@ impl Attempt<'_> {
 }
 
 /// Returns the image of a program, if it contains the tools.
-fn tool_image(arch: Arch, program: &Program) -> Option<ToolImage> {
+fn tool_image(arch: Arch, program: &AgentProgram) -> Option<ToolImage> {
     program.tools.then(|| ToolImage {
         image: program.image.clone(),
         arch,

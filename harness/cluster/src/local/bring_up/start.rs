@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use futures::FutureExt as _;
-use rehearse_nomad::agent_config::Secrets;
+use rehearse_nomad::agent_config::ServerSecrets;
 use rehearse_nomad::client::Token;
 
 use super::layout::Planned;
@@ -12,9 +12,9 @@ use super::{Attempt, UpError};
 use crate::docker::{ContainerPlan, DockerErrorKind, labels};
 use crate::engine::License;
 use crate::local::as_written::OwnAgent;
-use crate::local::folder::{AgentRecord, Phase, Record};
-use crate::local::{DockerCluster, Reach, hold, order, plan, proxy, responder};
-use crate::progress::Event;
+use crate::local::folder::{AgentRecord, ClusterRecord, StartPhase};
+use crate::local::{ClusterRoute, LocalCluster, hold, order, plan, proxy, responder};
+use crate::progress::ProgressEvent;
 
 impl Attempt<'_> {
     /// Starts all agents, waits until the cluster is ready, and records that. Regions start one after the other,
@@ -22,8 +22,8 @@ impl Attempt<'_> {
     pub(super) async fn make_and_wait(
         &self,
         planned: &Planned,
-        reach: &Reach,
-    ) -> Result<DockerCluster, UpError> {
+        reach: &ClusterRoute,
+    ) -> Result<LocalCluster, UpError> {
         let mut cluster = self.assemble(planned.record.clone(), reach)?;
         cluster.create_vault(self.common, &planned.network).await?;
         self.answer_for_aws(&cluster, planned).await?;
@@ -48,7 +48,7 @@ impl Attempt<'_> {
             self.progress.note(note);
         }
         cluster.as_written = self.folder.read_access()?;
-        cluster.record.phase = Phase::Ready;
+        cluster.record.phase = StartPhase::Ready;
         self.folder.write(&cluster.record)?;
         self.mark().await?;
         Ok(cluster)
@@ -56,7 +56,7 @@ impl Attempt<'_> {
 
     async fn start_regions(
         &self,
-        cluster: &mut DockerCluster,
+        cluster: &mut LocalCluster,
         planned: &Planned,
     ) -> Result<(), UpError> {
         let mut token = None;
@@ -72,7 +72,7 @@ impl Attempt<'_> {
     /// control.
     async fn start_region(
         &self,
-        cluster: &mut DockerCluster,
+        cluster: &mut LocalCluster,
         planned: &Planned,
         region: Option<&str>,
         token: Option<Token>,
@@ -90,7 +90,8 @@ impl Attempt<'_> {
                 Some(region) => format!("region `{region}`: every agent has started"),
             };
             let after = began.elapsed();
-            self.progress.report(Event::Met { condition, after });
+            self.progress
+                .report(ProgressEvent::Met { condition, after });
             Ok(ports)
         };
         match self.wait_beside(cluster, region, started).await? {
@@ -110,7 +111,7 @@ impl Attempt<'_> {
 
     /// Starts the proxy that clients use in place of a Docker engine. If that fails, the cluster works without the
     /// driver `docker`, and the reason is returned.
-    async fn offer_containers(&self, record: &Record) -> Option<String> {
+    async fn offer_containers(&self, record: &ClusterRecord) -> Option<String> {
         let plan = proxy::container(self.common, record, self.docker.socket())?;
         if record.engine.simulated {
             // Simulated clients need the proxy only for tasks. So start it during the election, when the machine is
@@ -128,7 +129,7 @@ impl Attempt<'_> {
     /// Starts the container that answers in place of AWS, if the agents use AWS.
     async fn answer_for_aws(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         planned: &Planned,
     ) -> Result<(), UpError> {
         let record = planned.all_machines.as_ref().unwrap_or(&planned.record);
@@ -143,7 +144,11 @@ impl Attempt<'_> {
     }
 
     /// Starts the machines that only run Consul. An idle container has the network of each.
-    async fn start_consul_servers(&self, planned: &Planned, reach: &Reach) -> Result<(), UpError> {
+    async fn start_consul_servers(
+        &self,
+        planned: &Planned,
+        reach: &ClusterRoute,
+    ) -> Result<(), UpError> {
         let Some(record) = &planned.all_machines else {
             return Ok(());
         };
@@ -191,13 +196,13 @@ impl Attempt<'_> {
     /// Starts the container of one agent, and returns the port of its API.
     async fn start_agent(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         planned: &Planned,
         agent: &AgentRecord,
         replication: Option<&Token>,
         turn: order::Turn<'_>,
     ) -> Result<u16, UpError> {
-        let secrets = Secrets {
+        let secrets = ServerSecrets {
             gossip_key: &planned.gossip_key,
             replication_token: replication.map(Token::secret),
         };
@@ -262,7 +267,7 @@ impl Attempt<'_> {
     /// Closes the ports of an agent whose container runs, and starts its Consul.
     async fn after_start(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         agent: &AgentRecord,
         own: Option<&OwnAgent>,
     ) -> Result<(), UpError> {
@@ -275,7 +280,7 @@ impl Attempt<'_> {
         let consul = own.and_then(|own| own.consul.as_ref());
         cluster.create_consul(self.common, name, consul).await?;
         cluster.start_new_consul(name, &self.consul_tokens).await?;
-        self.progress.report(Event::Started {
+        self.progress.report(ProgressEvent::Started {
             agent: name.clone(),
         });
         Ok(())
@@ -292,8 +297,12 @@ impl Attempt<'_> {
         }
     }
 
-    fn assemble(&self, record: Record, reach: &Reach) -> Result<DockerCluster, UpError> {
+    fn assemble(
+        &self,
+        record: ClusterRecord,
+        reach: &ClusterRoute,
+    ) -> Result<LocalCluster, UpError> {
         let (docker, folder) = (self.docker.clone(), self.folder.clone());
-        DockerCluster::assemble(docker, record, folder, reach.clone(), None, UpError::Api)
+        LocalCluster::assemble(docker, record, folder, reach.clone(), None, UpError::Api)
     }
 }

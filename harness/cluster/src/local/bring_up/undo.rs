@@ -8,9 +8,9 @@ use rehearse_nomad::owner::now_secs;
 
 use super::Attempt;
 use crate::docker::{DockerError, labels};
-use crate::local::folder::Phase;
+use crate::local::folder::StartPhase;
 use crate::local::lifecycle;
-use crate::progress::Event;
+use crate::progress::ProgressEvent;
 
 /// After this time, a sweep removes a cluster of `run` or `soak` if it cannot find out whether its process is running.
 /// Most soaks have ended by then, and the clusters of killed jobs do not fill a build server yet.
@@ -38,7 +38,7 @@ impl Attempt<'_> {
         }
         let marked = self.mark().await;
         let written = self.folder.read().and_then(|mut record| {
-            record.phase = Phase::Kept;
+            record.phase = StartPhase::Kept;
             self.folder.write(&record)
         });
         if let Err(error) = marked {
@@ -56,7 +56,7 @@ impl Attempt<'_> {
             return;
         }
         let docker = self.docker.as_ref();
-        self.progress.report(Event::TearingDown {
+        self.progress.report(ProgressEvent::TearingDown {
             cluster: self.spec.name.clone(),
         });
         if let Err(error) = lifecycle::remove_run(docker, &self.common.run).await {

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use rehearse_nomad::cause_of_end::LINES_READ;
 use rehearse_nomad::client::Token;
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 
 use super::{Attempt, UpError};
-use crate::docker::{Death, labels};
+use crate::docker::{ContainerExit, labels};
 use crate::engine::companion::CompanionError;
-use crate::local::DockerCluster;
-use crate::local::conditions::{self, Region, Unready};
-use crate::local::folder::Record;
+use crate::local::LocalCluster;
+use crate::local::conditions::{self, NotReadyError, RegionConditions};
+use crate::local::folder::ClusterRecord;
 use crate::local::own_setting::RefusedSetting;
 use crate::local::plan::FilesError;
 use crate::local::tool::{last_lines, log_end};
@@ -37,7 +37,7 @@ impl Attempt<'_> {
     /// Waits until the cluster is ready while its containers are still starting.
     pub(super) async fn wait_beside(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         region: Option<&str>,
         starts: impl Future<Output = Result<Vec<u16>, UpError>>,
     ) -> Result<Waited, UpError> {
@@ -64,7 +64,7 @@ impl Attempt<'_> {
 
     pub(super) async fn wait(
         &self,
-        cluster: &DockerCluster,
+        cluster: &LocalCluster,
         region: Option<&str>,
     ) -> Result<Token, UpError> {
         let known = self.token().clone();
@@ -80,7 +80,7 @@ impl Attempt<'_> {
             .options
             .timeout
             .unwrap_or_else(|| cluster.record.engine.slowness.allowed(usual));
-        let conditions = Region::of(cluster, region, timeout, self.progress);
+        let conditions = RegionConditions::of(cluster, region, timeout, self.progress);
         let waited = match (region, secret) {
             (Some(_), Some(token)) => conditions.first_time_further(&token).await.map(|()| token),
             (_, secret) => tokio::select! {
@@ -100,15 +100,15 @@ impl Attempt<'_> {
     }
 
     /// Waits for the driver `docker`. Without it, the cluster still serves other jobs, so that is only a warning here.
-    pub(super) async fn wait_for_containers(&self, cluster: &DockerCluster) {
+    pub(super) async fn wait_for_containers(&self, cluster: &LocalCluster) {
         let waited = eventually(DRIVER_WITHIN, DRIVER_INTERVAL, "containers", || async {
             if let Some(why) = cluster.proxy_failure().await {
-                return Look::Never(why);
+                return PollOutcome::Never(why);
             }
             cluster
                 .driver_failure()
                 .await
-                .map_or(Look::Done(()), Look::NotYet)
+                .map_or(PollOutcome::Done(()), PollOutcome::NotYet)
         });
         if let Err(error) = waited.await {
             let note = format!(
@@ -131,7 +131,7 @@ impl Attempt<'_> {
         }
     }
 
-    pub(super) async fn died(&self, record: &Record, death: &Death) -> UpError {
+    pub(super) async fn died(&self, record: &ClusterRecord, death: &ContainerExit) -> UpError {
         let agent = labels::get(&death.labels, labels::AGENT).unwrap_or_default();
         let agent = AgentName(agent.to_owned());
         let known = record.agent(&agent);
@@ -162,7 +162,7 @@ impl Attempt<'_> {
         }
     }
 
-    async fn not_ready(&self, cluster: &DockerCluster, unready: Unready) -> UpError {
+    async fn not_ready(&self, cluster: &LocalCluster, unready: NotReadyError) -> UpError {
         let blamed = unready.blamed().cloned();
         let log = match &blamed {
             Some(agent) => log_end(self.docker.as_ref(), cluster.container(agent)).await,

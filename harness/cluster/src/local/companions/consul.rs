@@ -8,13 +8,13 @@ use semver::Version;
 use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 
-use super::Member;
-use crate::docker::{Attachment, ContainerPlan, PublishedPort, labels};
+use super::CompanionContainer;
+use crate::docker::{ContainerPlan, NetworkAttachment, PublishedPort, labels};
 use crate::engine::BUILT_IN;
 use crate::engine::companion::CompanionError;
 use crate::local::as_written::OwnConsul;
 use crate::local::plan::Common;
-use crate::local::{DockerCluster, FolderError, UpError};
+use crate::local::{ClusterFolderError, LocalCluster, UpError};
 
 pub(super) const HTTPS_PORT: u16 = 8501;
 /// Nomad waits for this file. If it does not find Consul at its start, it only looks again after 15 s.
@@ -25,9 +25,9 @@ const DOCKER_DNS: &str = "127.0.0.11";
 const TLS_BLOCK_SINCE: Version = Version::new(1, 12, 0);
 const INITIAL_MANAGEMENT_SINCE: Version = Version::new(1, 11, 0);
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns the Consul agent on the machine of a Nomad agent.
-    pub(in crate::local) fn consul_of(&self, agent: &AgentName) -> Option<&Member> {
+    pub(in crate::local) fn consul_of(&self, agent: &AgentName) -> Option<&CompanionContainer> {
         self.member(&Product::Consul.on(Some(agent)))
     }
 
@@ -36,7 +36,7 @@ impl DockerCluster {
         &self,
         agent: &AgentName,
         plan: &mut ContainerPlan,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         let Some(member) = self.consul_of(agent) else {
             return Ok(());
         };
@@ -97,7 +97,7 @@ impl DockerCluster {
                 (plan, files)
             }
         };
-        plan.network = Attachment::Shared {
+        plan.network = NetworkAttachment::Shared {
             container: self.container(agent).to_owned(),
         };
         let id = self.docker.create_container(&plan).await?;
@@ -128,7 +128,10 @@ impl DockerCluster {
     }
 
     /// Waits until Nomad's token works at this agent, and the catalog lists the agent as alive.
-    pub(super) async fn wait_for_consul(&self, member: &Member) -> Result<(), CompanionError> {
+    pub(super) async fn wait_for_consul(
+        &self,
+        member: &CompanionContainer,
+    ) -> Result<(), CompanionError> {
         let mut as_nomad = member.companion.clone();
         as_nomad.token = Token::new(self.stored.agent_token.clone());
         let path = format!(
@@ -166,7 +169,7 @@ impl DockerCluster {
         self.set_up(consul, "acl/token", token).await
     }
 
-    fn consul_configuration(&self, member: &Member, datacenter: &str) -> Value {
+    fn consul_configuration(&self, member: &CompanionContainer, datacenter: &str) -> Value {
         let (stored, spec) = (&self.stored, &self.record.spec);
         let servers: Vec<_> = self
             .members_of(Product::Consul)

@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 use yasna::models::ObjectIdentifier;
 
 use crate::engine::companion::CompanionError;
-use crate::local::DockerCluster;
+use crate::local::LocalCluster;
 
 const RSA: &[u64] = &[1, 2, 840, 113_549, 1, 1, 1];
 
-impl DockerCluster {
+impl LocalCluster {
     pub(super) async fn trust_identities(&self) -> Result<(), CompanionError> {
         let keys = self
             .until_done("Nomad has a root key", || self.public_keys())

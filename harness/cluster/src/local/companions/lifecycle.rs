@@ -6,10 +6,10 @@ use rehearse_nomad::target::Target as _;
 use semver::Version;
 use serde_json::{Value, json};
 
-use super::{CompanionRequest, Member, vault};
+use super::{CompanionContainer, CompanionRequest, vault};
 use crate::docker::{ContainerState, DockerError};
 use crate::engine::companion::CompanionError;
-use crate::local::DockerCluster;
+use crate::local::LocalCluster;
 use crate::local::tool::ToolError;
 
 impl CompanionRequest {
@@ -17,7 +17,7 @@ impl CompanionRequest {
     pub(in crate::local) const IDENTITIES_SINCE: Version = Version::new(1, 7, 0);
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Sends a write to Consul or Vault, if the cluster has it.
     pub(super) async fn set_up(
         &self,
@@ -92,7 +92,10 @@ impl DockerCluster {
     }
 
     /// Starts a companion, or lets a paused one continue. Vault is unsealed.
-    pub(in crate::local) async fn start_member(&self, member: &Member) -> Result<(), ToolError> {
+    pub(in crate::local) async fn start_member(
+        &self,
+        member: &CompanionContainer,
+    ) -> Result<(), ToolError> {
         match self.docker.container(&member.container).await?.state {
             ContainerState::Paused => self.docker.unpause_container(&member.container).await?,
             _ => self.docker.start_container(&member.container).await?,
@@ -109,7 +112,7 @@ impl DockerCluster {
         agent: &AgentName,
     ) -> Result<(), DockerError> {
         use ContainerState::{Exited, Paused, Running};
-        let Some(Member { container, .. }) = self.consul_of(agent) else {
+        let Some(CompanionContainer { container, .. }) = self.consul_of(agent) else {
             return Ok(());
         };
         let docker = &self.docker;

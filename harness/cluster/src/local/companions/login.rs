@@ -4,20 +4,20 @@
 use rehearse_nomad::agent_config::CLIENT_CONSUL_TOKEN;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use serde_json::{Value, json};
 
 use super::LOOK_AGAIN;
 use crate::engine::companion::CompanionError;
 use crate::engine::{BUILT_IN, have_run};
-use crate::local::{DockerCluster, FolderError};
-use crate::progress::Progress;
+use crate::local::{ClusterFolderError, LocalCluster};
+use crate::progress::ProgressReporter;
 
 const JOB: &str = "rehearse-login";
 
 type AnyError = Box<dyn std::error::Error + Send + Sync>;
 
-impl DockerCluster {
+impl LocalCluster {
     /// Runs one task, if `--set` has changed how Nomad uses this program.
     pub(super) async fn try_login(&self, product: Product) -> Result<(), CompanionError> {
         let spec = &self.record.spec;
@@ -43,8 +43,8 @@ impl DockerCluster {
     /// job is blamed for it.
     pub(in crate::local) async fn try_new_versions(
         &mut self,
-        progress: &Progress,
-    ) -> Result<(), FolderError> {
+        progress: &ProgressReporter,
+    ) -> Result<(), ClusterFolderError> {
         let (spec, nomad) = (&self.record.spec, &self.record.version);
         // With the user's own files, a failure is a result. Without our program, the task cannot run.
         if spec.adoption.is_some() || self.record.tools.is_none() {
@@ -165,11 +165,11 @@ fn task(product: Product) -> Value {
     task
 }
 
-async fn outcome(api: &Api) -> Look<Result<(), String>> {
+async fn outcome(api: &Api) -> PollOutcome<Result<(), String>> {
     let allocation = match api.job_allocations(JOB).await.map(|mut all| all.pop()) {
         Ok(Some(alloc)) => alloc,
-        Ok(None) => return Look::NotYet("no client takes it".to_owned()),
-        Err(error) => return Look::NotYet(error.to_string()),
+        Ok(None) => return PollOutcome::NotYet("no client takes it".to_owned()),
+        Err(error) => return PollOutcome::NotYet(error.to_string()),
     };
     let events = allocation
         .task_states
@@ -181,8 +181,8 @@ async fn outcome(api: &Api) -> Look<Result<(), String>> {
         .map(|event| Vec::from_iter(event.display_message.split_whitespace()).join(" "))
         .collect();
     match allocation.client_status.as_str() {
-        "complete" => Look::Done(Ok(())),
-        "failed" => Look::Done(Err(events.join("; "))),
-        status => Look::NotYet(events.last().map_or(status, String::as_str).to_owned()),
+        "complete" => PollOutcome::Done(Ok(())),
+        "failed" => PollOutcome::Done(Err(events.join("; "))),
+        status => PollOutcome::NotYet(events.last().map_or(status, String::as_str).to_owned()),
     }
 }

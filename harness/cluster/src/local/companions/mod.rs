@@ -15,18 +15,18 @@ use std::time::Duration;
 use rehearse_nomad::agent_config::companions as settings;
 use rehearse_nomad::client::{Api, ApiConfig, ApiError, SharedAddress, Token};
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::poll::{Look, eventually};
+use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spec::{AgentName, AgentPlan};
-use rehearse_nomad::tls::{Authority, Pair, TlsError};
+use rehearse_nomad::tls::{CertificateAndKey, CertificateAuthority, TlsError};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
 use super::plan::{Common, free_ports};
-use super::{DockerCluster, FolderError, Reach, Record};
+use super::{ClusterFolderError, ClusterRecord, ClusterRoute, LocalCluster};
 use crate::docker::{ContainerPlan, DockerError, archive, labels};
 use crate::engine::AGENT_USER;
-use crate::engine::companion::{CompanionError, Installed, Source, path_of};
-use crate::progress::Progress;
+use crate::engine::companion::{CompanionError, InstalledCompanion, Source, path_of};
+use crate::progress::ProgressReporter;
 
 /// The host part of Vault's address.
 const VAULT_HOST: u32 = 6;
@@ -70,7 +70,7 @@ impl CompanionRequest {
         &self,
         product: Product,
         why: &dyn std::error::Error,
-        progress: &Progress,
+        progress: &ProgressReporter,
     ) {
         self.optional().retain(|other| *other != product);
         let why = rehearse_nomad::causes::with_causes(why);
@@ -90,9 +90,9 @@ impl std::fmt::Debug for CompanionRequest {
 
 /// What the cluster's folder keeps about them. Most of it is secret.
 #[derive(Default, Serialize, Deserialize)]
-pub(super) struct Stored {
-    pub consul: Option<Installed>,
-    pub vault: Option<Installed>,
+pub(super) struct CompanionState {
+    pub consul: Option<InstalledCompanion>,
+    pub vault: Option<InstalledCompanion>,
     /// How long each step of their start may take.
     within: Duration,
     /// It is not Nomad's authority, whose API would accept all of its certificates.
@@ -111,15 +111,16 @@ pub(super) struct Stored {
     unusable: BTreeMap<String, String>,
 }
 
-impl Stored {
+impl CompanionState {
     pub fn new(
-        consul: Option<Installed>,
-        vault: Option<Installed>,
+        consul: Option<InstalledCompanion>,
+        vault: Option<InstalledCompanion>,
         within: Duration,
     ) -> Result<Self, TlsError> {
-        let Pair { certificate, key } = Authority::new("", OffsetDateTime::now_utc())?
-            .pair()
-            .clone();
+        let CertificateAndKey { certificate, key } =
+            CertificateAuthority::new("", OffsetDateTime::now_utc())?
+                .pair()
+                .clone();
         Ok(Self {
             consul,
             vault,
@@ -134,7 +135,11 @@ impl Stored {
     }
 
     /// Returns Vault first, then Consul's servers.
-    pub fn members(&self, record: &Record, reach: &Reach) -> Result<Vec<Member>, ApiError> {
+    pub fn members(
+        &self,
+        record: &ClusterRecord,
+        reach: &ClusterRoute,
+    ) -> Result<Vec<CompanionContainer>, ApiError> {
         let mut members = Vec::new();
         if let Some(program) = &self.vault {
             members.push(self.member(record, reach, program, None)?);
@@ -150,11 +155,11 @@ impl Stored {
     /// Returns the Consul agent on a machine, or Vault, which has its own.
     fn member(
         &self,
-        record: &Record,
-        reach: &Reach,
-        program: &Installed,
+        record: &ClusterRecord,
+        reach: &ClusterRoute,
+        program: &InstalledCompanion,
         machine: Option<&AgentPlan>,
-    ) -> Result<Member, ApiError> {
+    ) -> Result<CompanionContainer, ApiError> {
         let (product, token, address) = match machine {
             Some(machine) => (Product::Consul, &self.consul_token, machine.address),
             None => (
@@ -180,7 +185,7 @@ impl Stored {
         };
         let (api, token) = (Api::at(config, place.clone())?, Token::new(token.clone()));
         let version = program.version.clone();
-        Ok(Member {
+        Ok(CompanionContainer {
             companion: Companion::new(product, version, address, machine, api, token),
             container,
             program: program.clone(),
@@ -191,15 +196,15 @@ impl Stored {
     /// Returns an archive with a configuration, a certificate for these names, and a folder for the data.
     fn files(
         &self,
-        member: &Member,
+        member: &CompanionContainer,
         configuration: &serde_json::Value,
         names: &[&str],
     ) -> Result<bytes::Bytes, TlsError> {
-        let pair = Pair {
+        let pair = CertificateAndKey {
             certificate: self.authority.clone(),
             key: self.authority_key.clone(),
         };
-        let leaf = Authority::of_pair("", pair, OffsetDateTime::now_utc())?
+        let leaf = CertificateAuthority::of_pair("", pair, OffsetDateTime::now_utc())?
             .companion_leaf(names, member.address)?;
         let (command, text) = (member.product.command(), format!("{configuration:#}"));
         let (folder, data) = (format!("/etc/{command}.d"), format!("/opt/{command}"));
@@ -218,19 +223,19 @@ impl Stored {
     }
 }
 
-pub(super) fn container_of(record: &Record, companion: &AgentName) -> String {
+pub(super) fn container_of(record: &ClusterRecord, companion: &AgentName) -> String {
     format!("rehearse-{}.{companion}", record.spec.name)
 }
 
 /// A companion with its container.
-pub(super) struct Member {
+pub(super) struct CompanionContainer {
     pub companion: Companion,
     pub container: String,
-    program: Installed,
+    program: InstalledCompanion,
     place: SharedAddress,
 }
 
-impl std::ops::Deref for Member {
+impl std::ops::Deref for CompanionContainer {
     type Target = Companion;
 
     fn deref(&self) -> &Companion {
@@ -238,7 +243,7 @@ impl std::ops::Deref for Member {
     }
 }
 
-impl Member {
+impl CompanionContainer {
     fn plan(
         &self,
         common: &Common,
@@ -265,8 +270,8 @@ impl Member {
     }
 }
 
-impl DockerCluster {
-    pub(super) fn member(&self, name: &AgentName) -> Option<&Member> {
+impl LocalCluster {
+    pub(super) fn member(&self, name: &AgentName) -> Option<&CompanionContainer> {
         self.latest()
             .members
             .iter()
@@ -274,11 +279,11 @@ impl DockerCluster {
     }
 
     /// Returns Vault, or the first server of Consul.
-    pub(super) fn first(&self, product: Product) -> Option<&Member> {
+    pub(super) fn first(&self, product: Product) -> Option<&CompanionContainer> {
         self.members_of(product).next()
     }
 
-    fn members_of(&self, product: Product) -> impl Iterator<Item = &Member> {
+    fn members_of(&self, product: Product) -> impl Iterator<Item = &CompanionContainer> {
         let members = self.members.iter();
         members.filter(move |member| member.product == product)
     }
@@ -291,15 +296,15 @@ impl DockerCluster {
     ) -> Result<T, CompanionError> {
         Ok(eventually(self.stored.within, LOOK_AGAIN, what, || async {
             match request().await {
-                Ok(answer) => Look::Done(answer),
-                Err(error) => Look::NotYet(error.to_string()),
+                Ok(answer) => PollOutcome::Done(answer),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             }
         })
         .await?)
     }
 
     /// Chooses the port of a companion's API, and stores it.
-    fn new_port(&self, member: &Member) -> Result<u16, FolderError> {
+    fn new_port(&self, member: &CompanionContainer) -> Result<u16, ClusterFolderError> {
         let port = free_ports(1).first().copied().unwrap_or(0);
         let mut stored = self.folder.read_companions()?;
         stored.ports.insert(member.name.clone(), port);

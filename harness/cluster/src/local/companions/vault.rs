@@ -3,20 +3,20 @@
 use rehearse_nomad::companion::Product;
 use serde_json::json;
 
-use super::Member;
-use crate::docker::{Attachment, DockerErrorKind, PublishedPort};
+use super::CompanionContainer;
+use crate::docker::{DockerErrorKind, NetworkAttachment, PublishedPort};
 use crate::engine::companion::CompanionError;
 use crate::local::plan::{Common, PORT_TRIES_MAX};
-use crate::local::{DockerCluster, UpError};
+use crate::local::{LocalCluster, UpError};
 
 pub(super) const PORT: u16 = 8200;
 
 /// Returns its address for agents and tasks.
-pub(super) fn address(vault: &Member) -> String {
+pub(super) fn address(vault: &CompanionContainer) -> String {
     format!("https://{}:{PORT}", vault.address)
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Starts and initialises Vault, if the cluster has it.
     pub(in crate::local) async fn create_vault(
         &mut self,
@@ -39,7 +39,7 @@ impl DockerCluster {
             &["vault.service.consul", "active.vault.service.consul"],
         )?;
         let mut plan = vault.plan(common, ["server", "-config=/etc/vault.d/main.json"]);
-        plan.network = Attachment::Network {
+        plan.network = NetworkAttachment::Network {
             id: network.to_owned(),
             address: vault.address,
             link_local: None,

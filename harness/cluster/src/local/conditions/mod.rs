@@ -16,8 +16,8 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use self::tracker::{Condition, Tracker, Unmet, all_for};
-use super::DockerCluster;
-use crate::progress::Progress;
+use super::LocalCluster;
+use crate::progress::ProgressReporter;
 
 /// Longest blocking query. It is short, so that a server that stops responding is noticed.
 const BLOCK_MAX: Duration = Duration::from_secs(5);
@@ -44,7 +44,7 @@ impl fmt::Display for Missing {
 
 /// Why a cluster did not become ready.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unready {
+pub struct NotReadyError {
     /// How long it was waited for.
     pub after: Duration,
     /// All conditions that were not met at the end, in the order of the list.
@@ -53,7 +53,7 @@ pub struct Unready {
     pub hopeless: bool,
 }
 
-impl Unready {
+impl NotReadyError {
     /// Returns the first agent that does not meet a condition.
     pub(super) fn blamed(&self) -> Option<&AgentName> {
         self.missing.iter().find_map(|unmet| unmet.agent.as_ref())
@@ -67,19 +67,19 @@ impl Unready {
 }
 
 /// The agents of a region, and the conditions that they must meet.
-pub(super) struct Region<'a> {
-    cluster: &'a DockerCluster,
+pub(super) struct RegionConditions<'a> {
+    cluster: &'a LocalCluster,
     tracker: Tracker<'a>,
     servers: Vec<(&'a AgentInfo, Api)>,
     clients: Vec<&'a AgentInfo>,
 }
 
-impl<'a> Region<'a> {
+impl<'a> RegionConditions<'a> {
     pub(super) fn of(
-        cluster: &'a DockerCluster,
+        cluster: &'a LocalCluster,
         region: Option<&'a str>,
         deadline: Duration,
-        progress: &'a Progress,
+        progress: &'a ProgressReporter,
     ) -> Self {
         let mut conditions = all_for(&cluster.record.version);
         if cluster.as_written().is_some_and(|access| !access.has_acls) {
@@ -117,7 +117,7 @@ impl<'a> Region<'a> {
         &self,
         secret: Option<Token>,
         on_token: &(dyn Fn(&Token) + Sync),
-    ) -> Result<Token, Unready> {
+    ) -> Result<Token, NotReadyError> {
         let others = Box::pin(async {
             let token = self.bootstrap(secret).await?;
             on_token(&token);
@@ -128,7 +128,7 @@ impl<'a> Region<'a> {
     }
 
     /// Waits until another region of a new cluster is ready. It receives the token from the first region.
-    pub(super) async fn first_time_further(&self, token: &Token) -> Result<(), Unready> {
+    pub(super) async fn first_time_further(&self, token: &Token) -> Result<(), NotReadyError> {
         let others = Box::pin(async {
             self.access_control(token).await?;
             self.wait_with_token(token).await
@@ -136,7 +136,7 @@ impl<'a> Region<'a> {
         self.with_leader(others).await
     }
 
-    async fn again(self, token: &Token) -> Result<(), Unready> {
+    async fn again(self, token: &Token) -> Result<(), NotReadyError> {
         // The servers still have the old state of the nodes, so each client must register again first.
         let after_registration = async {
             try_join_all(self.clients.iter().map(|agent| self.registered(agent))).await?;
@@ -150,7 +150,7 @@ impl<'a> Region<'a> {
     async fn with_leader<T>(
         &self,
         others: BoxFuture<'_, Result<T, PollError>>,
-    ) -> Result<T, Unready> {
+    ) -> Result<T, NotReadyError> {
         let tracker = &self.tracker;
         let leader = tracker.wait_for(Condition::Leader, || check_leader(self));
         match try_join(leader, others).await {
@@ -228,19 +228,20 @@ pub(super) fn random_token() -> Token {
 
 /// Waits until a restarted cluster is ready again, in all its regions.
 pub(super) async fn again(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     token: &Token,
     deadline: Duration,
-    progress: &Progress,
-) -> Result<(), Unready> {
+    progress: &ProgressReporter,
+) -> Result<(), NotReadyError> {
     let regions = cluster.record.spec.regions_of_agents();
-    let waits = regions.map(|region| Region::of(cluster, region, deadline, progress).again(token));
+    let waits = regions
+        .map(|region| RegionConditions::of(cluster, region, deadline, progress).again(token));
     try_join_all(waits).await.map(drop)
 }
 
-fn unready(tracker: &Tracker<'_>, error: &PollError) -> Unready {
+fn unready(tracker: &Tracker<'_>, error: &PollError) -> NotReadyError {
     let unmet = tracker.lock();
-    Unready {
+    NotReadyError {
         after: tracker.start.elapsed(),
         missing: unmet
             .iter()
@@ -254,7 +255,7 @@ fn unready(tracker: &Tracker<'_>, error: &PollError) -> Unready {
     }
 }
 
-async fn check_leader(region: &Region<'_>) -> Result<(), Unmet> {
+async fn check_leader(region: &RegionConditions<'_>) -> Result<(), Unmet> {
     let answers = region
         .servers
         .iter()
@@ -401,7 +402,7 @@ async fn check_root_key(agent: &AgentInfo, api: &Api) -> Result<(), Unmet> {
 /// Checks the nodes once their list has changed since `index`, and updates `index`.
 async fn check_nodes(
     servers: &[(&AgentInfo, Api)],
-    region: &Region<'_>,
+    region: &RegionConditions<'_>,
     index: &AtomicU64,
 ) -> Result<(), Unmet> {
     let (agent, api) = &servers[0];

@@ -43,7 +43,7 @@ fn a_node_is_ready_only_if_it_is_eligible_and_its_driver_is_healthy() {
 
 #[tokio::test]
 async fn every_unmet_condition_is_reported_after_the_deadline() {
-    let progress = Progress::silent();
+    let progress = ProgressReporter::silent();
     let conditions = [Condition::Leader, Condition::Nodes];
     let tracker = Tracker::new(
         Some("west"),

@@ -5,12 +5,12 @@ use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::AgentInfo;
 use semver::Version;
 
-use crate::progress::{Event, Progress};
+use crate::progress::{ProgressEvent, ProgressReporter};
 
 /// How often a state is checked for which Nomad has no blocking query.
 const INTERVAL: Duration = Duration::from_millis(25);
@@ -63,7 +63,7 @@ pub(super) struct Tracker<'a> {
     region: Option<&'a str>,
     pub(super) start: Instant,
     deadline: Duration,
-    progress: &'a Progress,
+    progress: &'a ProgressReporter,
     unmet: Mutex<BTreeMap<Condition, Seen>>,
 }
 
@@ -71,7 +71,7 @@ impl<'a> Tracker<'a> {
     pub(super) fn new(
         region: Option<&'a str>,
         deadline: Duration,
-        progress: &'a Progress,
+        progress: &'a ProgressReporter,
         conditions: &[Condition],
     ) -> Self {
         let unmet = conditions
@@ -110,7 +110,7 @@ impl<'a> Tracker<'a> {
         let state = (agent.cloned(), seen.to_owned());
         let before = self.lock().insert(condition, state.clone());
         if before.as_ref() != Some(&state) {
-            self.progress.report(Event::Waiting {
+            self.progress.report(ProgressEvent::Waiting {
                 condition: self.text_of(condition),
                 seen: state.1,
             });
@@ -125,7 +125,7 @@ impl<'a> Tracker<'a> {
     ) -> Result<T, PollError> {
         let found = self.wait_for_step(condition, look).await?;
         drop(self.lock().remove(&condition));
-        self.progress.report(Event::Met {
+        self.progress.report(ProgressEvent::Met {
             condition: self.text_of(condition),
             after: self.start.elapsed(),
         });
@@ -143,13 +143,13 @@ impl<'a> Tracker<'a> {
             let looking = look();
             async {
                 match looking.await {
-                    Ok(value) => Look::Done(value),
+                    Ok(value) => PollOutcome::Done(value),
                     Err(unmet) => {
                         self.report_unmet(condition, unmet.agent.as_ref(), &unmet.seen);
                         if unmet.hopeless {
-                            Look::Never(unmet.seen)
+                            PollOutcome::Never(unmet.seen)
                         } else {
-                            Look::NotYet(unmet.seen)
+                            PollOutcome::NotYet(unmet.seen)
                         }
                     }
                 }

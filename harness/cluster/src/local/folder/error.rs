@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// Why a cluster's folder cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub enum FolderError {
+pub enum ClusterFolderError {
     /// There is no cluster with this name.
     #[error("there is no cluster `{name}`")]
     Absent { name: String },
@@ -36,7 +36,7 @@ pub enum FolderError {
     },
 }
 
-impl FolderError {
+impl ClusterFolderError {
     /// Returns whether the disk is read-only, so that nothing can be removed either.
     pub(in crate::local) fn is_read_only(&self) -> bool {
         let Self::Disk { source, .. } = self else {
@@ -75,8 +75,8 @@ fn pid_text(pid: Option<u32>) -> String {
 pub(in crate::local) fn disk<'a>(
     action: &'static str,
     path: &'a Path,
-) -> impl FnOnce(io::Error) -> FolderError + 'a {
-    move |source| FolderError::Disk {
+) -> impl FnOnce(io::Error) -> ClusterFolderError + 'a {
+    move |source| ClusterFolderError::Disk {
         action,
         path: path.to_owned(),
         source,

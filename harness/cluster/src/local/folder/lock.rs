@@ -6,17 +6,17 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use super::error::disk;
-use super::{FolderError, StateRoot, private_folder};
+use super::{ClusterFolderError, StateRoot, private_folder};
 
 impl StateRoot {
     /// Locks the name of a cluster, until the value is dropped or the process ends.
     ///
     /// # Errors
-    /// [`FolderError::Busy`] if another process has the lock; [`FolderError::Absent`] if the name is
+    /// [`ClusterFolderError::Busy`] if another process has the lock; [`ClusterFolderError::Absent`] if the name is
     /// invalid. `""` and `..` would be folders with the keys of other clusters.
-    pub fn lock(&self, name: &str) -> Result<Lock, FolderError> {
+    pub fn lock(&self, name: &str) -> Result<ClusterLock, ClusterFolderError> {
         if name.is_empty() || name.starts_with('.') || name.contains('/') {
-            return Err(FolderError::Absent {
+            return Err(ClusterFolderError::Absent {
                 name: name.to_owned(),
             });
         }
@@ -38,7 +38,7 @@ impl StateRoot {
                 Err(fs::TryLockError::WouldBlock) => {
                     let mut text = String::new();
                     let read = file.read_to_string(&mut text);
-                    return Err(FolderError::Busy {
+                    return Err(ClusterFolderError::Busy {
                         name: name.to_owned(),
                         pid: read.ok().and_then(|_| text.trim().parse().ok()),
                     });
@@ -55,7 +55,7 @@ impl StateRoot {
             let _without_pid = file
                 .set_len(0)
                 .and_then(|()| writeln!(file, "{}", std::process::id()));
-            return Ok(Lock { file, path });
+            return Ok(ClusterLock { file, path });
         }
     }
 
@@ -63,11 +63,11 @@ impl StateRoot {
     /// is read-only.
     ///
     /// # Errors
-    /// [`FolderError::Busy`] and [`FolderError::Absent`].
-    pub fn lock_if_possible(&self, name: &str) -> Result<Option<Lock>, FolderError> {
+    /// [`ClusterFolderError::Busy`] and [`ClusterFolderError::Absent`].
+    pub fn lock_if_possible(&self, name: &str) -> Result<Option<ClusterLock>, ClusterFolderError> {
         match self.lock(name) {
             Ok(lock) => Ok(Some(lock)),
-            Err(FolderError::Disk { .. }) => Ok(None),
+            Err(ClusterFolderError::Disk { .. }) => Ok(None),
             Err(error) => Err(error),
         }
     }
@@ -95,12 +95,12 @@ fn is_at(file: &File, path: &Path) -> bool {
 
 /// The lock of a cluster's name.
 #[derive(Debug)]
-pub struct Lock {
+pub struct ClusterLock {
     file: File,
     path: PathBuf,
 }
 
-impl Drop for Lock {
+impl Drop for ClusterLock {
     fn drop(&mut self) {
         // The file is removed while it is locked, so that a process that has opened it before notices
         // it.

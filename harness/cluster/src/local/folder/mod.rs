@@ -31,17 +31,17 @@ use std::path::{Path, PathBuf};
 use rehearse_nomad::spec::{Adopted, AdoptedSetting, AgentName, Arch};
 
 use self::record::SCHEMA;
-use super::as_written::Access;
-use super::companions::Stored;
+use super::as_written::AdoptedClusterAccess;
+use super::companions::CompanionState;
 use super::machine_faults::MachineFaults;
-use crate::engine::Program;
+use crate::engine::AgentProgram;
 use crate::process;
 
-pub use self::error::FolderError;
+pub use self::error::ClusterFolderError;
 pub(super) use self::error::disk;
-pub use self::lock::Lock;
+pub use self::lock::ClusterLock;
 pub(super) use self::record::owner_lives;
-pub use self::record::{AgentRecord, Phase, Record, ToolImage};
+pub use self::record::{AgentRecord, ClusterRecord, StartPhase, ToolImage};
 pub use self::secrets::CliFiles;
 pub(super) use self::secrets::RelayAccess;
 
@@ -69,8 +69,8 @@ impl StateRoot {
 
     /// Returns a cluster's folder. It may not exist.
     #[must_use]
-    pub fn cluster(&self, name: &str) -> Folder {
-        Folder {
+    pub fn cluster(&self, name: &str) -> ClusterFolder {
+        ClusterFolder {
             name: name.to_owned(),
             path: self.0.join(name),
         }
@@ -80,13 +80,13 @@ impl StateRoot {
     ///
     /// # Errors
     /// If the folder cannot be read. If it does not exist, there are no clusters.
-    pub fn clusters(&self) -> Result<Vec<Folder>, FolderError> {
+    pub fn clusters(&self) -> Result<Vec<ClusterFolder>, ClusterFolderError> {
         let entries = match fs::read_dir(&self.0) {
             Ok(entries) => entries,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(disk("read", &self.0)(error)),
         };
-        let mut folders: Vec<Folder> = entries
+        let mut folders: Vec<ClusterFolder> = entries
             .flatten()
             .filter(|entry| entry.path().is_dir())
             .map(|entry| entry.file_name().to_string_lossy().into_owned())
@@ -100,12 +100,12 @@ impl StateRoot {
 
 /// A cluster's folder.
 #[derive(Clone, Debug)]
-pub struct Folder {
+pub struct ClusterFolder {
     name: String,
     path: PathBuf,
 }
 
-impl Folder {
+impl ClusterFolder {
     /// Returns the cluster's name.
     #[must_use]
     pub fn name(&self) -> &str {
@@ -131,19 +131,19 @@ impl Folder {
     /// Reads the description of the cluster.
     ///
     /// # Errors
-    /// [`FolderError::Absent`] if there is no such folder or description.
-    pub fn read(&self) -> Result<Record, FolderError> {
+    /// [`ClusterFolderError::Absent`] if there is no such folder or description.
+    pub fn read(&self) -> Result<ClusterRecord, ClusterFolderError> {
         let path = self.path.join("cluster.json");
         let text = match fs::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                return Err(FolderError::Absent {
+                return Err(ClusterFolderError::Absent {
                     name: self.name.clone(),
                 });
             }
             Err(error) => return Err(disk("read", &path)(error)),
         };
-        let unreadable = |reason: String| FolderError::Unreadable {
+        let unreadable = |reason: String| ClusterFolderError::Unreadable {
             path: path.clone(),
             reason,
         };
@@ -154,14 +154,14 @@ impl Folder {
             let found = schema.map_or("none".to_owned(), |number| number.to_string());
             return Err(unreadable(format!("schema {found}, expected {SCHEMA}")));
         }
-        let mut record: Record =
+        let mut record: ClusterRecord =
             serde_json::from_value(value).map_err(|error| unreadable(error.to_string()))?;
         self.read_settings(&mut record)?;
         Ok(record)
     }
 
     /// Adds the settings of adopted agents. Clusters of earlier versions have no such file.
-    fn read_settings(&self, record: &mut Record) -> Result<(), FolderError> {
+    fn read_settings(&self, record: &mut ClusterRecord) -> Result<(), ClusterFolderError> {
         let path = self.path.join(SETTINGS_FILE);
         let Some(adoption) = record.spec.adoption.as_mut().filter(|_| path.exists()) else {
             return Ok(());
@@ -173,7 +173,7 @@ impl Folder {
         Ok(())
     }
 
-    fn write_settings(&self, record: &Record) -> Result<(), FolderError> {
+    fn write_settings(&self, record: &ClusterRecord) -> Result<(), ClusterFolderError> {
         let Some(adoption) = &record.spec.adoption else {
             return Ok(());
         };
@@ -189,23 +189,26 @@ impl Folder {
         self.write_json(SETTINGS_FILE, &all)
     }
 
-    pub(super) fn write_access(&self, access: &Access) -> Result<(), FolderError> {
+    pub(super) fn write_access(
+        &self,
+        access: &AdoptedClusterAccess,
+    ) -> Result<(), ClusterFolderError> {
         self.write_json(ACCESS_FILE, access)
     }
 
-    pub(super) fn read_access(&self) -> Result<Option<Access>, FolderError> {
+    pub(super) fn read_access(&self) -> Result<Option<AdoptedClusterAccess>, ClusterFolderError> {
         self.read_or_default(ACCESS_FILE)
     }
 
     pub(super) fn write_programs(
         &self,
-        programs: &BTreeMap<Arch, Program>,
-    ) -> Result<(), FolderError> {
+        programs: &BTreeMap<Arch, AgentProgram>,
+    ) -> Result<(), ClusterFolderError> {
         self.write_json(PROGRAMS_FILE, programs)
     }
 
     /// Clusters of earlier versions have none. Their clients do not run in a `unit`.
-    pub(super) fn read_programs(&self) -> Result<BTreeMap<Arch, Program>, FolderError> {
+    pub(super) fn read_programs(&self) -> Result<BTreeMap<Arch, AgentProgram>, ClusterFolderError> {
         self.read_or_default(PROGRAMS_FILE)
     }
 
@@ -213,7 +216,7 @@ impl Folder {
         self.path.join(SNAPSHOT_MARK).exists()
     }
 
-    pub(super) fn mark_snapshot(&self) -> Result<(), FolderError> {
+    pub(super) fn mark_snapshot(&self) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(SNAPSHOT_MARK), "")
     }
 
@@ -225,7 +228,7 @@ impl Folder {
         &self,
         agent: &AgentName,
         is_stopped: bool,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         let path = self.path.join(format!("{agent}.stopped"));
         if is_stopped {
             private_file(&path, "")
@@ -234,7 +237,10 @@ impl Folder {
         }
     }
 
-    pub(super) fn read_faults(&self, agent: &AgentName) -> Result<MachineFaults, FolderError> {
+    pub(super) fn read_faults(
+        &self,
+        agent: &AgentName,
+    ) -> Result<MachineFaults, ClusterFolderError> {
         self.read_or_default(&format!("{agent}.faults"))
     }
 
@@ -242,16 +248,19 @@ impl Folder {
         &self,
         agent: &AgentName,
         faults: &MachineFaults,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         self.write_json(&format!("{agent}.faults"), faults)
     }
 
-    pub(super) fn write_companions(&self, stored: &Stored) -> Result<(), FolderError> {
+    pub(super) fn write_companions(
+        &self,
+        stored: &CompanionState,
+    ) -> Result<(), ClusterFolderError> {
         private_file(&self.companions_authority(), &stored.authority)?;
         self.write_json(COMPANIONS_FILE, stored)
     }
 
-    pub(super) fn read_companions(&self) -> Result<Stored, FolderError> {
+    pub(super) fn read_companions(&self) -> Result<CompanionState, ClusterFolderError> {
         self.read_or_default(COMPANIONS_FILE)
     }
 
@@ -264,25 +273,29 @@ impl Folder {
     fn read_or_default<T: Default + serde::de::DeserializeOwned>(
         &self,
         name: &str,
-    ) -> Result<T, FolderError> {
+    ) -> Result<T, ClusterFolderError> {
         let path = self.path.join(name);
         if !path.exists() {
             return Ok(T::default());
         }
         let read = serde_json::from_str(&self.read_text(&path)?);
-        read.map_err(|error| FolderError::Unreadable {
+        read.map_err(|error| ClusterFolderError::Unreadable {
             path,
             reason: error.to_string(),
         })
     }
 
-    fn write_json(&self, name: &str, data: &impl serde::Serialize) -> Result<(), FolderError> {
+    fn write_json(
+        &self,
+        name: &str,
+        data: &impl serde::Serialize,
+    ) -> Result<(), ClusterFolderError> {
         let text = serde_json::to_string(data).expect("it is plain data");
         self.write_atomically(name, &text)
     }
 
     /// Writes a file completely or not at all.
-    fn write_atomically(&self, name: &str, text: &str) -> Result<(), FolderError> {
+    fn write_atomically(&self, name: &str, text: &str) -> Result<(), ClusterFolderError> {
         let path = self.path.join(name);
         let new_file = self.path.join(format!("{name}.new"));
         private_file(&new_file, text)?;
@@ -293,7 +306,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write(&self, record: &Record) -> Result<(), FolderError> {
+    pub fn write(&self, record: &ClusterRecord) -> Result<(), ClusterFolderError> {
         private_folder(&self.path)?;
         let text = serde_json::to_string_pretty(record).expect("a record is plain data");
         self.write_settings(record)?;
@@ -304,7 +317,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_boot_results(&self, text: &str) -> Result<(), FolderError> {
+    pub fn write_boot_results(&self, text: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(BOOT_RESULTS_FILE), text)
     }
 
@@ -312,7 +325,7 @@ impl Folder {
     ///
     /// # Errors
     /// If there are none.
-    pub fn read_boot_results(&self) -> Result<String, FolderError> {
+    pub fn read_boot_results(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join(BOOT_RESULTS_FILE))
     }
 
@@ -324,8 +337,8 @@ impl Folder {
 
     /// Records that the cluster is being removed, so that the next sweep removes the rest if this
     /// process is killed. On a full disk, the description is removed instead.
-    pub(super) fn begin_removal(&self, mut record: Record) {
-        record.phase = Phase::ComingUp;
+    pub(super) fn begin_removal(&self, mut record: ClusterRecord) {
+        record.phase = StartPhase::ComingUp;
         if self.write(&record).is_err() {
             drop(fs::remove_file(self.path.join("cluster.json")));
         }
@@ -335,11 +348,11 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn remove(&self) -> Result<(), FolderError> {
+    pub fn remove(&self) -> Result<(), ClusterFolderError> {
         process::remove_folder(&self.path).map_err(disk("remove", &self.path))
     }
 
-    fn read_text(&self, path: &Path) -> Result<String, FolderError> {
+    fn read_text(&self, path: &Path) -> Result<String, ClusterFolderError> {
         fs::read_to_string(path)
             .map(|text| text.trim_end().to_owned())
             .map_err(disk("read", path))
@@ -347,12 +360,12 @@ impl Folder {
 }
 
 /// Creates a folder that only its owner can enter.
-fn private_folder(path: &Path) -> Result<(), FolderError> {
+fn private_folder(path: &Path) -> Result<(), ClusterFolderError> {
     process::private_folder(path).map_err(disk("create", path))
 }
 
 /// Writes a file that only its owner can read.
-fn private_file(path: &Path, text: &str) -> Result<(), FolderError> {
+fn private_file(path: &Path, text: &str) -> Result<(), ClusterFolderError> {
     let mut options = File::options();
     options.write(true).create(true).truncate(true).mode(0o600);
     options
@@ -362,9 +375,9 @@ fn private_file(path: &Path, text: &str) -> Result<(), FolderError> {
 }
 
 /// Returns the description in the folder at `path`, if it belongs to this run.
-pub(super) fn read_record_of(path: &Path, run: &str) -> Option<Record> {
+pub(super) fn read_record_of(path: &Path, run: &str) -> Option<ClusterRecord> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    let folder = Folder {
+    let folder = ClusterFolder {
         name: name.into_owned(),
         path: path.to_owned(),
     };

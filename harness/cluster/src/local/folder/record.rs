@@ -2,14 +2,14 @@
 
 use std::net::Ipv4Addr;
 
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Arch, ClusterSpec, HTTP_PORT, Subnet};
 use rehearse_nomad::target::{AgentInfo, EngineInfo};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::docker::{ContainerPlan, Labels, labels};
-use crate::engine::{AGENT_USER, BUILT_IN, Next};
+use crate::engine::{AGENT_USER, BUILT_IN, UpgradeProgram};
 
 /// The version of the format of `cluster.json`. Files with another version are refused.
 pub(super) const SCHEMA: u32 = 2;
@@ -17,7 +17,7 @@ pub(super) const SCHEMA: u32 = 2;
 /// The state of a cluster's start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Phase {
+pub enum StartPhase {
     /// The cluster is being created.
     ComingUp,
     /// The cluster became ready.
@@ -38,7 +38,7 @@ pub struct AgentRecord {
     pub image: String,
     /// Whether it runs in an emulator.
     pub emulated: bool,
-    /// Whether it was upgraded to the program in [`Record::next`].
+    /// Whether it was upgraded to the program in [`ClusterRecord::next`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub upgraded: bool,
 }
@@ -97,7 +97,7 @@ impl ToolImage {
 
 /// The description of a cluster: the content of `cluster.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Record {
+pub struct ClusterRecord {
     /// The version of the format.
     pub schema: u32,
     /// The ID of the `rehearse up` that created it.
@@ -105,7 +105,7 @@ pub struct Record {
     /// The process that created it.
     pub owner: String,
     /// The state of its start.
-    pub phase: Phase,
+    pub phase: StartPhase,
     /// When it was created, in seconds since 1970.
     pub created: u64,
     /// The specification of the cluster.
@@ -115,7 +115,7 @@ pub struct Record {
     pub version: Version,
     /// What its agents can be upgraded to; `None` if no upgrade was requested.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub next: Option<Next>,
+    pub next: Option<UpgradeProgram>,
     /// The image for tools that run beside an agent; `None` if no image contains them.
     pub tools: Option<ToolImage>,
     /// Why clients cannot run containers on this engine; `None` if they can.
@@ -137,7 +137,7 @@ fn no_containers_by_default() -> Option<String> {
     Some("this cluster was created by an earlier version of rehearse".to_owned())
 }
 
-impl Record {
+impl ClusterRecord {
     /// Returns the current version of the format.
     #[must_use]
     pub fn schema() -> u32 {
@@ -166,6 +166,6 @@ impl Record {
 }
 
 /// Returns whether the process that created the cluster is running; `None` if this cannot be known.
-pub(in crate::local) fn owner_lives(record: &Record) -> Option<bool> {
-    record.owner.parse::<Owner>().ok()?.lives()
+pub(in crate::local) fn owner_lives(record: &ClusterRecord) -> Option<bool> {
+    record.owner.parse::<OwnerProcess>().ok()?.lives()
 }

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use rehearse_nomad::client::Token;
-use rehearse_nomad::tls::{self, Authority, LeafKind, Pair};
+use rehearse_nomad::tls::{self, CertificateAndKey, CertificateAuthority, LeafKind};
 
-use super::{Folder, FolderError, private_file, private_folder};
+use super::{ClusterFolder, ClusterFolderError, private_file, private_folder};
 
 /// The file with the licence, in the cluster's folder.
 const LICENSE_FILE: &str = "license.hclic";
@@ -18,8 +18,11 @@ pub(in crate::local) struct RelayAccess {
     pub secret: String,
 }
 
-impl Folder {
-    pub(in crate::local) fn write_relay(&self, access: &RelayAccess) -> Result<(), FolderError> {
+impl ClusterFolder {
+    pub(in crate::local) fn write_relay(
+        &self,
+        access: &RelayAccess,
+    ) -> Result<(), ClusterFolderError> {
         let text = serde_json::to_string(access).expect("a number and a text are JSON");
         private_file(&self.path.join(RELAY_FILE), &text)
     }
@@ -36,10 +39,10 @@ impl Folder {
     pub fn write_secrets(
         &self,
         region: &str,
-        authority: &Authority,
-        cli: &Pair,
+        authority: &CertificateAuthority,
+        cli: &CertificateAndKey,
         gossip_key: &str,
-    ) -> Result<(), FolderError> {
+    ) -> Result<(), ClusterFolderError> {
         let tls = self.tls_folder();
         private_folder(&tls)?;
         private_file(&tls.join(tls::CA_KEY_FILE), &authority.pair().key)?;
@@ -51,8 +54,8 @@ impl Folder {
         &self,
         region: &str,
         authority: &str,
-        cli: &Pair,
-    ) -> Result<(), FolderError> {
+        cli: &CertificateAndKey,
+    ) -> Result<(), ClusterFolderError> {
         let files = self.cli_files(region);
         private_file(&files.ca, authority)?;
         private_file(&files.certificate, &cli.certificate)?;
@@ -63,7 +66,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_license(&self, text: &str) -> Result<(), FolderError> {
+    pub fn write_license(&self, text: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join(LICENSE_FILE), text)
     }
 
@@ -71,7 +74,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn read_license(&self) -> Result<Option<String>, FolderError> {
+    pub fn read_license(&self) -> Result<Option<String>, ClusterFolderError> {
         let path = self.path.join(LICENSE_FILE);
         path.exists().then(|| self.read_text(&path)).transpose()
     }
@@ -80,7 +83,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_gossip_key(&self, key: &str) -> Result<(), FolderError> {
+    pub fn write_gossip_key(&self, key: &str) -> Result<(), ClusterFolderError> {
         private_file(&self.path.join("gossip.key"), key)
     }
 
@@ -88,7 +91,7 @@ impl Folder {
     ///
     /// # Errors
     /// If there is none.
-    pub fn read_gossip_key(&self) -> Result<String, FolderError> {
+    pub fn read_gossip_key(&self) -> Result<String, ClusterFolderError> {
         self.read_text(&self.path.join("gossip.key"))
     }
 
@@ -96,9 +99,9 @@ impl Folder {
     ///
     /// # Errors
     /// If a file is missing.
-    pub fn read_authority(&self) -> Result<Pair, FolderError> {
+    pub fn read_authority(&self) -> Result<CertificateAndKey, ClusterFolderError> {
         let tls = self.tls_folder();
-        Ok(Pair {
+        Ok(CertificateAndKey {
             certificate: self.read_text(&tls.join(tls::CA_FILE))?,
             key: self.read_text(&tls.join(tls::CA_KEY_FILE))?,
         })
@@ -108,7 +111,7 @@ impl Folder {
     ///
     /// # Errors
     /// If the disk refuses it.
-    pub fn write_token(&self, token: &Token) -> Result<(), FolderError> {
+    pub fn write_token(&self, token: &Token) -> Result<(), ClusterFolderError> {
         private_file(&self.token_file(), token.secret())
     }
 
@@ -116,7 +119,7 @@ impl Folder {
     ///
     /// # Errors
     /// If there is none.
-    pub fn read_token(&self) -> Result<Token, FolderError> {
+    pub fn read_token(&self) -> Result<Token, ClusterFolderError> {
         self.read_text(&self.token_file()).map(Token::new)
     }
 
@@ -131,11 +134,14 @@ impl Folder {
     ///
     /// # Errors
     /// If a file is missing.
-    pub fn read_cli(&self, region: &str) -> Result<(String, Pair), FolderError> {
+    pub fn read_cli(
+        &self,
+        region: &str,
+    ) -> Result<(String, CertificateAndKey), ClusterFolderError> {
         let files = self.cli_files(region);
         Ok((
             self.read_text(&files.ca)?,
-            Pair {
+            CertificateAndKey {
                 certificate: self.read_text(&files.certificate)?,
                 key: self.read_text(&files.key)?,
             },

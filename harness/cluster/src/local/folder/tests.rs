@@ -5,7 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use rehearse_nomad::client::Token;
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_nomad::target::EngineInfo;
-use rehearse_nomad::tls::Authority;
+use rehearse_nomad::tls::CertificateAuthority;
 
 use super::*;
 
@@ -69,7 +69,7 @@ fn several_threads_never_hold_the_same_lock() {
 fn secrets_can_only_be_read_by_their_owner() {
     let root = tempfile::tempdir().unwrap();
     let folder = StateRoot::new(root.path().join("deep/state")).cluster("demo");
-    let authority = Authority::new("global", time::OffsetDateTime::now_utc()).unwrap();
+    let authority = CertificateAuthority::new("global", time::OffsetDateTime::now_utc()).unwrap();
     let cli = authority.cli_leaf().unwrap();
     folder
         .write_secrets("global", &authority, &cli, "key")
@@ -128,7 +128,8 @@ fn settings_of_adopted_agents_can_only_be_read_by_their_owner() {
     private_folder(folder.path()).unwrap();
     private_file(&folder.path().join("cluster.json"), &record.to_string()).unwrap();
     let mut record = folder.read().unwrap();
-    let agent = |record: &mut Record| record.spec.adoption.as_mut().unwrap().agents.remove(0);
+    let agent =
+        |record: &mut ClusterRecord| record.spec.adoption.as_mut().unwrap().agents.remove(0);
     assert_eq!(agent(&mut record.clone()).settings, []);
     record.spec.adoption.as_mut().unwrap().agents[0].settings = vec![setting.clone()];
     folder.write(&record).unwrap();
@@ -143,7 +144,10 @@ fn settings_of_adopted_agents_can_only_be_read_by_their_owner() {
 fn a_record_with_another_format_is_refused() {
     let root = tempfile::tempdir().unwrap();
     let folder = StateRoot::new(root.path()).cluster("demo");
-    assert!(matches!(folder.read(), Err(FolderError::Absent { .. })));
+    assert!(matches!(
+        folder.read(),
+        Err(ClusterFolderError::Absent { .. })
+    ));
     private_folder(folder.path()).unwrap();
     private_file(&folder.path().join("cluster.json"), r#"{"schema": 1}"#).unwrap();
     let error = folder.read().unwrap_err();

@@ -10,12 +10,12 @@ use semver::Version;
 pub use self::file::Snapshot;
 use rehearse_nomad::agent_config::DATA_DIR;
 use rehearse_nomad::client::{ApiError, Exchange, Query, segment};
-use rehearse_nomad::poll::{Look, PollError, eventually};
+use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::spec::ClusterSpec;
 use rehearse_nomad::target::Target as _;
 
-use super::{DockerCluster, UpError};
-use crate::engine::Program;
+use super::{LocalCluster, UpError};
+use crate::engine::AgentProgram;
 
 /// The first version with root keys. A new management token can have a chosen secret there, too.
 const OLDEST: Version = Version::new(1, 4, 0);
@@ -68,7 +68,11 @@ impl Snapshot {
         }
     }
 
-    pub(super) fn check(&self, spec: &ClusterSpec, program: &Program) -> Result<(), SnapshotError> {
+    pub(super) fn check(
+        &self,
+        spec: &ClusterSpec,
+        program: &AgentProgram,
+    ) -> Result<(), SnapshotError> {
         let runs = program.version.clone();
         let has_clients =
             spec.clients > 0 || spec.adoption.is_some() || spec.set.contains_key("client.enabled");
@@ -93,7 +97,7 @@ impl Snapshot {
     }
 }
 
-impl DockerCluster {
+impl LocalCluster {
     /// Returns a note if something could not be restored.
     pub(super) async fn restore(&self, snapshot: &Snapshot) -> Result<Option<String>, UpError> {
         let api = self.first_api();
@@ -139,8 +143,8 @@ impl DockerCluster {
         let what = "management access to the snapshot's state";
         Ok(eventually(ANSWERS_WITHIN, LOOK_AGAIN, what, || async {
             match self.get_access().await {
-                Ok(()) => Look::Done(()),
-                Err(error) => Look::NotYet(error.to_string()),
+                Ok(()) => PollOutcome::Done(()),
+                Err(error) => PollOutcome::NotYet(error.to_string()),
             }
         })
         .await?)

@@ -6,13 +6,13 @@ use std::path::PathBuf;
 use serde::Serialize;
 
 use super::{SweepError, collect};
-use crate::docker::{DockerEngine, labels};
+use crate::docker::{AgentRuntime, labels};
 use crate::local::folder::StateRoot;
 
 /// The state of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state")]
-pub enum Health {
+pub enum LocalClusterState {
     /// All agents are running.
     Running,
     /// Some agents are running.
@@ -37,7 +37,7 @@ pub enum Health {
     },
 }
 
-impl fmt::Display for Health {
+impl fmt::Display for LocalClusterState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Running => f.write_str("running"),
@@ -57,7 +57,7 @@ pub struct ClusterSummary {
     pub name: String,
     /// Its state.
     #[serde(flatten)]
-    pub health: Health,
+    pub health: LocalClusterState,
     /// Its agents' program, e.g. `simulator 1.8.3`.
     pub engine: Option<String>,
     /// Number of agents.
@@ -70,7 +70,7 @@ pub struct ClusterSummary {
 /// # Errors
 /// [`SweepError`].
 pub async fn list(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     root: &StateRoot,
 ) -> Result<Vec<ClusterSummary>, SweepError> {
     let (runs, engine) =
@@ -93,7 +93,7 @@ pub async fn list(
         if record.docker == engine.id && !runs.iter().any(|run| run.run == record.run) {
             clusters.push(ClusterSummary {
                 name: folder.name().to_owned(),
-                health: Health::Gone,
+                health: LocalClusterState::Gone,
                 engine: Some(format!("{} {}", record.engine.kind, record.engine.version)),
                 agents: 0,
                 folder: Some(folder.path().to_owned()),

@@ -10,17 +10,17 @@ mod run;
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use rehearse_nomad::owner::Owner;
+use rehearse_nomad::owner::OwnerProcess;
 use rehearse_nomad::poll;
 
-use super::folder::{self, Folder, FolderError, Phase, StateRoot};
-use crate::docker::{ContainerFacts, DockerEngine, DockerError, labels};
-use crate::progress::Progress;
+use super::folder::{self, ClusterFolder, ClusterFolderError, StartPhase, StateRoot};
+use crate::docker::{AgentRuntime, ContainerFacts, DockerError, labels};
+use crate::progress::ProgressReporter;
 
-pub use self::list::{ClusterSummary, Health, list};
-pub use self::removal::Swept;
+pub use self::list::{ClusterSummary, LocalClusterState, list};
+pub use self::removal::RemovedObjects;
 pub(super) use self::removal::remove_objects;
-pub(super) use self::run::{Run, collect};
+pub(super) use self::run::{ClusterObjects, collect};
 
 /// How many times a removal is tried. The engine may still create objects that a killed process
 /// requested.
@@ -36,7 +36,7 @@ pub enum SweepError {
     Docker(#[from] DockerError),
     /// A folder cannot be used.
     #[error(transparent)]
-    Folder(#[from] FolderError),
+    Folder(#[from] ClusterFolderError),
     /// Objects cannot be removed, or appear again.
     #[error("could not remove run `{run}` of cluster `{cluster}` in {tries} tries: {left} is left")]
     Stays {
@@ -75,9 +75,9 @@ impl SweepError {
 
 /// The result of a sweep.
 #[derive(Debug, Default)]
-pub struct Sweep {
+pub struct SweepResult {
     /// What was removed.
-    pub swept: Vec<Swept>,
+    pub swept: Vec<RemovedObjects>,
     /// Why something was not removed, one error for each such run.
     pub stays: Vec<SweepError>,
 }
@@ -87,8 +87,8 @@ pub struct Sweep {
 ///
 /// # Errors
 /// [`SweepError`] if it cannot be found out what is garbage. The next sweep tries again.
-pub async fn sweep(docker: &dyn DockerEngine, root: &StateRoot) -> Result<Sweep, SweepError> {
-    let mut sweep = Sweep::default();
+pub async fn sweep(docker: &dyn AgentRuntime, root: &StateRoot) -> Result<SweepResult, SweepError> {
+    let mut sweep = SweepResult::default();
     let mut failed = Vec::new();
     let mut clean_checks = 0;
     // Objects that a killed process requested may appear late. So if anything was found, two checks in
@@ -109,9 +109,9 @@ pub async fn sweep(docker: &dyn DockerEngine, root: &StateRoot) -> Result<Sweep,
 
 /// Checks once, and returns whether anything was removed. Runs in `failed` are not tried again.
 async fn sweep_once(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     root: &StateRoot,
-    sweep: &mut Sweep,
+    sweep: &mut SweepResult,
     failed: &mut Vec<String>,
 ) -> Result<bool, SweepError> {
     let before = sweep.swept.len();
@@ -148,7 +148,10 @@ async fn sweep_once(
 }
 
 /// Removes the helpers of killed processes in a cluster that still exists.
-async fn sweep_tools(docker: &dyn DockerEngine, run: Run) -> Result<Option<Swept>, SweepError> {
+async fn sweep_tools(
+    docker: &dyn AgentRuntime,
+    run: ClusterObjects,
+) -> Result<Option<RemovedObjects>, SweepError> {
     let tools: Vec<&ContainerFacts> = run
         .containers
         .iter()
@@ -158,7 +161,7 @@ async fn sweep_tools(docker: &dyn DockerEngine, run: Run) -> Result<Option<Swept
         return Ok(None);
     }
     try_join_all(tools.iter().map(|tool| docker.remove_container(&tool.id))).await?;
-    Ok(Some(Swept {
+    Ok(Some(RemovedObjects {
         cluster: run.cluster.clone(),
         run: run.run.clone(),
         containers: tools.len(),
@@ -170,35 +173,35 @@ async fn sweep_tools(docker: &dyn DockerEngine, run: Run) -> Result<Option<Swept
 
 fn is_abandoned_tool(container: &ContainerFacts) -> bool {
     let tags = &container.labels;
-    let owner = labels::get(tags, labels::OWNER).and_then(|text| text.parse::<Owner>().ok());
+    let owner = labels::get(tags, labels::OWNER).and_then(|text| text.parse::<OwnerProcess>().ok());
     labels::is_tool(tags) && owner.and_then(|owner| owner.lives()) == Some(false)
 }
 
 /// Removes a folder whose cluster has no objects on this engine, unless a `rehearse up` is about to
 /// create them.
 async fn sweep_folder(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     root: &StateRoot,
-    folder: &Folder,
+    folder: &ClusterFolder,
     engine: &str,
     runs: &[String],
-) -> Result<Option<Swept>, SweepError> {
+) -> Result<Option<RemovedObjects>, SweepError> {
     // Lock the name first, because another process may be using this folder.
     let _lock = match root.lock(folder.name()) {
         Ok(lock) => lock,
         // On a read-only disk, nothing can be removed either.
-        Err(FolderError::Busy { .. } | FolderError::Disk { .. }) => return Ok(None),
+        Err(ClusterFolderError::Busy { .. } | ClusterFolderError::Disk { .. }) => return Ok(None),
         Err(error) => return Err(error.into()),
     };
     let (run, unused) = match folder.read() {
         Ok(record) => {
             let unused = record.docker == engine && !runs.contains(&record.run);
             let is_starting =
-                record.phase == Phase::ComingUp && folder::owner_lives(&record) == Some(true);
+                record.phase == StartPhase::ComingUp && folder::owner_lives(&record) == Some(true);
             (record.run, unused && !is_starting)
         }
         // Its process was killed before it wrote a description. The folder contains nothing yet.
-        Err(FolderError::Absent { .. }) => (String::new(), true),
+        Err(ClusterFolderError::Absent { .. }) => (String::new(), true),
         Err(_) => return Ok(None),
     };
     if !unused {
@@ -215,7 +218,7 @@ async fn sweep_folder(
         Err(error) if error.is_read_only() => return Ok(None),
         removed => removed?,
     }
-    Ok(Some(Swept {
+    Ok(Some(RemovedObjects {
         cluster: folder.name().to_owned(),
         run,
         containers: 0,
@@ -226,7 +229,7 @@ async fn sweep_folder(
 }
 
 /// What prevents the creation of a cluster.
-pub(super) enum InTheWay {
+pub(super) enum ClusterNameConflict {
     Nothing,
     /// There is a cluster with this name, in this state.
     Cluster(String),
@@ -239,13 +242,14 @@ pub(super) enum InTheWay {
 /// `rehearse up` does it. If garbage of other clusters cannot be removed, this is reported, but it is
 /// not an error.
 pub(super) async fn clear_for(
-    docker: &dyn DockerEngine,
-    folder: &Folder,
+    docker: &dyn AgentRuntime,
+    folder: &ClusterFolder,
     engine: &str,
-    progress: &Progress,
-) -> Result<InTheWay, SweepError> {
+    progress: &ProgressReporter,
+) -> Result<ClusterNameConflict, SweepError> {
     let runs = collect(docker, &[(labels::RUN, None)]).await?;
-    let (garbage, kept): (Vec<Run>, Vec<Run>) = runs.into_iter().partition(Run::is_garbage);
+    let (garbage, kept): (Vec<ClusterObjects>, Vec<ClusterObjects>) =
+        runs.into_iter().partition(ClusterObjects::is_garbage);
     let found = !garbage.is_empty();
     let removals = garbage.into_iter().map(async |run| {
         let ours = run.cluster == folder.name();
@@ -265,15 +269,17 @@ pub(super) async fn clear_for(
     }
     if let Some(run) = kept.iter().find(|run| run.cluster == folder.name()) {
         return Ok(match run.health(folder) {
-            Health::Broken { missing } => InTheWay::Broken(missing),
-            health => InTheWay::Cluster(health.to_string()),
+            LocalClusterState::Broken { missing } => ClusterNameConflict::Broken(missing),
+            health => ClusterNameConflict::Cluster(health.to_string()),
         });
     }
     match folder.read() {
         Ok(record) if record.docker != engine => {
-            return Ok(InTheWay::Cluster("on another Docker daemon".to_owned()));
+            return Ok(ClusterNameConflict::Cluster(
+                "on another Docker daemon".to_owned(),
+            ));
         }
-        Ok(_) | Err(FolderError::Absent { .. }) => folder.remove()?,
+        Ok(_) | Err(ClusterFolderError::Absent { .. }) => folder.remove()?,
         Err(error) => return Err(error.into()),
     }
     if found {
@@ -287,5 +293,5 @@ pub(super) async fn clear_for(
             }
         }
     }
-    Ok(InTheWay::Nothing)
+    Ok(ClusterNameConflict::Nothing)
 }

@@ -7,9 +7,9 @@ use futures::{StreamExt as _, stream};
 use rehearse_nomad::poll;
 use serde::Serialize;
 
-use super::{RETRY_INTERVAL, ROUNDS_MAX, Run, SweepError, collect};
+use super::{ClusterObjects, RETRY_INTERVAL, ROUNDS_MAX, SweepError, collect};
 use crate::docker::{
-    ContainerFacts, ContainerState, DockerEngine, DockerError, DockerErrorKind, labels,
+    AgentRuntime, ContainerFacts, ContainerState, DockerError, DockerErrorKind, labels,
 };
 use crate::local::folder;
 
@@ -19,13 +19,13 @@ const NETWORK_ROUNDS_MAX: usize = 5;
 /// How many stopped containers are removed at the same time. More are slower.
 const AT_ONCE: usize = 8;
 
-impl Run {
+impl ClusterObjects {
     /// Removes all its objects and its folder.
     pub(in crate::local) async fn remove(
         self,
-        docker: &dyn DockerEngine,
-    ) -> Result<Swept, SweepError> {
-        let mut swept = Swept {
+        docker: &dyn AgentRuntime,
+    ) -> Result<RemovedObjects, SweepError> {
+        let mut swept = RemovedObjects {
             cluster: self.cluster.clone(),
             run: self.run.clone(),
             containers: self.containers.len(),
@@ -47,8 +47,8 @@ impl Run {
 
 /// Removes objects until none is left. Containers are removed first, because they use the others.
 pub(in crate::local) async fn remove_objects(
-    docker: &dyn DockerEngine,
-    mut left: Run,
+    docker: &dyn AgentRuntime,
+    mut left: ClusterObjects,
 ) -> Result<(), SweepError> {
     let (run, cluster) = (left.run.clone(), left.cluster.clone());
     let mut tries = 0;
@@ -91,7 +91,7 @@ pub(in crate::local) async fn remove_objects(
 }
 
 /// Tries to remove every object once, even if some cannot be removed.
-async fn remove_once(docker: &dyn DockerEngine, run: &Run) -> Result<(), DockerError> {
+async fn remove_once(docker: &dyn AgentRuntime, run: &ClusterObjects) -> Result<(), DockerError> {
     // The deputy goes last, because it takes over if this process is killed.
     let (deputies, others): (Vec<_>, Vec<_>) =
         run.containers.iter().cloned().partition(|container| {
@@ -108,7 +108,7 @@ async fn remove_once(docker: &dyn DockerEngine, run: &Run) -> Result<(), DockerE
 /// If two containers leave a network at the same time, Docker may count only one of them, and then keeps the network
 /// until it is restarted (moby/moby#42119). So those that run are removed one by one.
 async fn remove_containers(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     all: &[ContainerFacts],
 ) -> Result<(), DockerError> {
     let (mut running, others): (Vec<_>, Vec<_>) = all.iter().partition(|container| {
@@ -154,7 +154,7 @@ fn first_error(outcomes: Vec<Result<(), DockerError>>) -> Result<(), DockerError
 
 /// What was removed from one run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Swept {
+pub struct RemovedObjects {
     pub cluster: String,
     pub run: String,
     /// Number of containers.
@@ -167,7 +167,7 @@ pub struct Swept {
     pub folder: bool,
 }
 
-impl fmt::Display for Swept {
+impl fmt::Display for RemovedObjects {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = if self.cluster.is_empty() {
             "no cluster"

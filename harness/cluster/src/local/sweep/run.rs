@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use rehearse_nomad::owner::{Owner, now_secs};
+use rehearse_nomad::owner::{OwnerProcess, now_secs};
 
-use super::Health;
+use super::LocalClusterState;
 use crate::docker::{
-    ContainerFacts, ContainerState, DockerEngine, DockerError, Labels, NetworkFacts, VolumeFacts,
+    AgentRuntime, ContainerFacts, ContainerState, DockerError, Labels, NetworkFacts, VolumeFacts,
     labels,
 };
-use crate::local::folder::{self, Folder, Phase};
+use crate::local::folder::{self, ClusterFolder, StartPhase};
 use crate::local::missing;
 
 /// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
@@ -19,10 +19,10 @@ const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// All objects of one `rehearse up`.
 #[derive(Debug, Default)]
-pub(in crate::local) struct Run {
+pub(in crate::local) struct ClusterObjects {
     pub(in crate::local) run: String,
     pub(super) cluster: String,
-    owner: Option<Owner>,
+    owner: Option<OwnerProcess>,
     expires: Option<u64>,
     pub(in crate::local) folder: Option<PathBuf>,
     pub(super) engine: Option<String>,
@@ -33,7 +33,7 @@ pub(in crate::local) struct Run {
     pub(super) volumes: Vec<VolumeFacts>,
 }
 
-impl Run {
+impl ClusterObjects {
     /// Reads the facts about the run from an object's labels.
     fn read_labels(&mut self, tags: &Labels) {
         let text = |key| labels::get(tags, key);
@@ -68,14 +68,14 @@ impl Run {
         if let Some(path) = &self.folder
             && let Some(record) = folder::read_record_of(path, &self.run)
         {
-            return record.phase != Phase::ComingUp;
+            return record.phase != StartPhase::ComingUp;
         }
         self.ready
     }
 
     /// Removes the marker in Docker that it is ready. If the removal is then interrupted, the rest is
     /// garbage.
-    pub(in crate::local) async fn remove_ready_marker(&self, docker: &dyn DockerEngine) {
+    pub(in crate::local) async fn remove_ready_marker(&self, docker: &dyn AgentRuntime) {
         let is_marker =
             |volume: &&VolumeFacts| labels::get(&volume.labels, labels::READY).is_some();
         for volume in self.volumes.iter().filter(is_marker) {
@@ -89,7 +89,7 @@ impl Run {
         if !self.ephemeral && self.came_up() {
             return false;
         }
-        match self.owner.as_ref().and_then(Owner::lives) {
+        match self.owner.as_ref().and_then(OwnerProcess::lives) {
             Some(lives) => !lives,
             None if self.came_up() => self.has_expired_for(IN_USE_MAX),
             None => self.has_expired_for(Duration::ZERO),
@@ -113,7 +113,7 @@ impl Run {
     }
 
     /// Returns the cluster's state. Only its folder shows whether containers were removed.
-    pub(in crate::local) fn health(&self, folder: &Folder) -> Health {
+    pub(in crate::local) fn health(&self, folder: &ClusterFolder) -> LocalClusterState {
         let total = self.agent_count(folder);
         let running = self
             .agents()
@@ -121,24 +121,24 @@ impl Run {
             .count();
         if !self.came_up() {
             return if self.is_garbage() {
-                Health::Garbage
+                LocalClusterState::Garbage
             } else {
-                Health::ComingUp
+                LocalClusterState::ComingUp
             };
         }
         if let Some(missing) = missing::find_missing(self, folder) {
-            return Health::Broken { missing };
+            return LocalClusterState::Broken { missing };
         }
         match running {
-            0 if total == 0 => Health::Gone,
-            0 => Health::Stopped,
-            _ if running == total => Health::Running,
-            _ => Health::Partly { running, total },
+            0 if total == 0 => LocalClusterState::Gone,
+            0 => LocalClusterState::Stopped,
+            _ if running == total => LocalClusterState::Running,
+            _ => LocalClusterState::Partly { running, total },
         }
     }
 
     /// Returns how many agents the cluster should have.
-    pub(super) fn agent_count(&self, folder: &Folder) -> usize {
+    pub(super) fn agent_count(&self, folder: &ClusterFolder) -> usize {
         let record = folder.read().ok();
         let record = record.filter(|record| record.run == self.run);
         let seen = self.agents().count();
@@ -148,15 +148,15 @@ impl Run {
 
 /// Returns all runs with objects that have these labels.
 pub(in crate::local) async fn collect(
-    docker: &dyn DockerEngine,
+    docker: &dyn AgentRuntime,
     filter: &[(&str, Option<&str>)],
-) -> Result<Vec<Run>, DockerError> {
+) -> Result<Vec<ClusterObjects>, DockerError> {
     let (containers, networks, volumes) = futures::try_join!(
         docker.containers(filter),
         docker.networks(),
         docker.volumes(filter)
     )?;
-    let mut runs: BTreeMap<String, Run> = BTreeMap::new();
+    let mut runs: BTreeMap<String, ClusterObjects> = BTreeMap::new();
     for network in networks {
         if let Some(run) = run_of(&mut runs, &network.labels, filter) {
             run.networks.push(network);
@@ -178,10 +178,10 @@ pub(in crate::local) async fn collect(
 /// Returns the run to which an object belongs, updated from the object's labels; `None` if the object has no run or
 /// does not match the filter. A new run is added to `runs`.
 fn run_of<'r>(
-    runs: &'r mut BTreeMap<String, Run>,
+    runs: &'r mut BTreeMap<String, ClusterObjects>,
     tags: &Labels,
     filter: &[(&str, Option<&str>)],
-) -> Option<&'r mut Run> {
+) -> Option<&'r mut ClusterObjects> {
     let id = labels::get(tags, labels::RUN)?;
     if !labels::matches(tags, filter) {
         return None;
@@ -196,7 +196,7 @@ fn run_of<'r>(
 mod tests {
     use super::*;
 
-    fn run(ready: bool, ephemeral: bool, owner: &str, expires: u64) -> Run {
+    fn run(ready: bool, ephemeral: bool, owner: &str, expires: u64) -> ClusterObjects {
         let mut tags: Labels = [
             (labels::RUN, "r1".to_owned()),
             (labels::CLUSTER, "demo".to_owned()),
@@ -211,14 +211,14 @@ mod tests {
         if ephemeral {
             tags.insert(labels::EPHEMERAL.to_owned(), "true".to_owned());
         }
-        let mut run = Run::default();
+        let mut run = ClusterObjects::default();
         run.read_labels(&tags);
         run
     }
 
     #[test]
     fn a_run_is_garbage_if_its_process_is_gone_and_it_is_not_ready() {
-        let (living, far) = (Owner::this().to_string(), now_secs() + 1000);
+        let (living, far) = (OwnerProcess::this().to_string(), now_secs() + 1000);
         let dead = living.rsplit_once('/').unwrap().0.to_owned() + "/1";
         let elsewhere = "elsewhere-1/2/3/4";
         for (ready, ephemeral, owner, expires, garbage) in [

@@ -1,15 +1,15 @@
 //! Finds why a script has stopped after the start of Nomad, and what is missing here that could excuse it.
 
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 
 use crate::agent::{is_of_package, is_read};
-use crate::as_written::agent::{Agent, silent_failure};
+use crate::as_written::agent::{BootedAgent, silent_failure};
 use crate::as_written::doubts::Stop;
 use crate::as_written::late::COPIES;
 use crate::disk::{is_in, parent};
-use crate::missing::{self, FileError};
+use crate::missing::{self, FileCommandError};
 use crate::scripts::asks_nomad;
-use crate::{End, Kind, trace};
+use crate::{ScriptEnd, ShimCallKind, trace};
 
 /// The exit code of a shell that does not find a program.
 const NOT_FOUND: i64 = 127;
@@ -29,7 +29,7 @@ const MAY_BE_REFUSED: [&str; 9] = [
     "wget",
 ];
 
-impl Agent {
+impl BootedAgent {
     /// Returns why the last call was refused, unless the script has gone on to something else.
     pub(super) fn refusal_before_stop(&self, command: &str) -> Option<&str> {
         let (boot, run) = (&self.boot, &self.boot.ran.first);
@@ -44,7 +44,7 @@ impl Agent {
             .filter(|_| boot.cause_of_stop() == Stop::Refusal);
         let is_cause = MAY_BE_REFUSED.contains(&program)
             || program.contains('/')
-            || asks_nomad(&Words::of_script(command))
+            || asks_nomad(&ScriptWords::of_script(command))
             || failed_call
                 .as_ref()
                 .is_some_and(|call| call.command.split(' ').next() == Some(program));
@@ -69,11 +69,11 @@ impl Agent {
 
     pub(super) fn doubt_about_command(&self, command: &str) -> Option<String> {
         let (boot, run) = (&self.boot, &self.boot.ran.first);
-        if run.end == End::Exited(NOT_FOUND) && !run.lacking.is_empty() {
+        if run.end == ScriptEnd::Exited(NOT_FOUND) && !run.lacking.is_empty() {
             return boot.other_source();
         }
         let is_silent = silent_failure(run, command).is_some();
-        if is_silent && run.end == End::Exited(1) {
+        if is_silent && run.end == ScriptEnd::Exited(1) {
             return None;
         }
         // An imitation may close a pipe early, or give an answer that sets no variable.
@@ -82,14 +82,16 @@ impl Agent {
         }
         let message = run.said.last().map_or("", String::as_str);
         match (missing::file_error(message, command), &run.end) {
-            (_, End::Exited(KILLED) | End::OverTime(_)) => Some("what it waits for".to_owned()),
-            (Some(FileError::Missing(name)), _)
+            (_, ScriptEnd::Exited(KILLED) | ScriptEnd::OverTime(_)) => {
+                Some("what it waits for".to_owned())
+            }
+            (Some(FileCommandError::Missing(name)), _)
                 if !boot.is_really_missing(&name) || self.may_create(&name) =>
             {
                 Some(format!("`{name}`"))
             }
-            (Some(FileError::Missing(name)), _) => boot.source_of(&name),
-            (Some(FileError::Other), _) => boot.imitation_to_blame(),
+            (Some(FileCommandError::Missing(name)), _) => boot.source_of(&name),
+            (Some(FileCommandError::Other), _) => boot.imitation_to_blame(),
             (None, _) => boot
                 .imitation_to_blame()
                 .or(Some("a machine with running services".to_owned())),
@@ -111,8 +113,10 @@ impl Agent {
         folders.extend(log.as_deref().map(parent));
         let name = path.rsplit('/').next().unwrap_or(path);
         let is_named = self.boot.ran.calls.iter().any(|call| {
-            matches!(call.kind, Kind::Agent | Kind::Cloud | Kind::Machine)
-                && call.words.iter().any(|word| word.ends_with(name))
+            matches!(
+                call.kind,
+                ShimCallKind::Agent | ShimCallKind::Cloud | ShimCallKind::Machine
+            ) && call.words.iter().any(|word| word.ends_with(name))
         });
         is_named || is_in(path, &folders)
     }
@@ -133,7 +137,7 @@ impl Agent {
         self.boot.ran.agent_files().iter().all(|(path, text)| {
             // A reload changes the certificates, but no other setting of the API.
             let is_too_late =
-                self.late.contains_key(path) && !Words::of_file(text).mention(&["tls"]);
+                self.late.contains_key(path) && !ScriptWords::of_file(text).mention(&["tls"]);
             path.ends_with(".hcl")
                 && (is_too_late || disk.get(&format!("{COPIES}{path}")).is_some())
         })

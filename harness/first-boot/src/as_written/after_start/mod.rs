@@ -5,19 +5,19 @@
 
 mod cause;
 
-use rehearse_nomad::finding::{Finding, Kind};
-use rehearse_plan::aws::Step;
-use rehearse_shell::Words;
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
+use rehearse_plan::aws::CloudInitScript;
+use rehearse_shell::ScriptWords;
 
-use super::agent::{Agent, failure_of_image, last_words, with_inner_line};
+use super::agent::{BootedAgent, failure_of_image, last_words, with_inner_line};
 use super::doubts::Stop;
-use crate::End;
+use crate::ScriptEnd;
 use crate::scripts::asks_nomad;
 use crate::verdict::{BootFinding as _, doubt, problem};
 
-impl Agent {
+impl BootedAgent {
     /// Returns a failure that leaves some of the script's work undone.
-    pub(super) fn failure_after_start(&self) -> Option<Finding> {
+    pub(super) fn failure_after_start(&self) -> Option<RunFinding> {
         if self.boot.has_failed_image() {
             return failure_of_image(self);
         }
@@ -28,16 +28,19 @@ impl Agent {
     }
 
     /// Returns what was not tested because of a failure that is not certain, or that the script may expect.
-    pub(super) fn gap_after_start(&self) -> Option<Finding> {
+    pub(super) fn gap_after_start(&self) -> Option<RunFinding> {
         if let Some((number, line)) = &self.boot.ran.first.line
             && !self.boot.has_failed_image()
         {
             let place = self.lines.at(*number, line);
             let text = format!("the user data from {place} on, where it stops here");
-            return Some(Kind::BootNotTested.with(text).at(place));
+            return Some(RunFindingKind::BootNotTested.with(text).at(place));
         }
         let why = self.refused_request()?;
-        Some(Kind::BootNotTested.with(format!("whether a rejected request matters ({why})")))
+        Some(
+            RunFindingKind::BootNotTested
+                .with(format!("whether a rejected request matters ({why})")),
+        )
     }
 
     fn refused_request(&self) -> Option<&str> {
@@ -45,7 +48,7 @@ impl Agent {
     }
 
     /// Without `set -e`, a script goes on after a request that it needs.
-    fn ignored_refusal(&self) -> Option<Finding> {
+    fn ignored_refusal(&self) -> Option<RunFinding> {
         let why = self.refused_request()?;
         for failure in self.boot.ran.first.went_on.iter().rev() {
             let place = self.place_in_step(failure.line, &failure.text);
@@ -58,7 +61,7 @@ impl Agent {
                 .lines()
                 .take(2)
                 .any(|line| line.contains("$?") || line.contains("PIPESTATUS"));
-            if asks_nomad(&Words::of_script(command))
+            if asks_nomad(&ScriptWords::of_script(command))
                 && !reads_exit_code
                 && !place.is_some_and(|(step, line)| step.only_prints(line..=line))
             {
@@ -72,7 +75,7 @@ impl Agent {
     }
 
     /// In a function or a pipeline, a request can fail unnoticed. The script may also expect that.
-    fn refused_change(&self) -> Option<Finding> {
+    fn refused_change(&self) -> Option<RunFinding> {
         let disk = self.disk();
         let name = disk.names("/rehearse/refused-changes").pop()?;
         let (why, request) = disk
@@ -83,7 +86,7 @@ impl Agent {
         Some(doubt(&self.machine, text, &place).followed_by(format!("\n  note: {why}")))
     }
 
-    fn stop(&self) -> Option<Finding> {
+    fn stop(&self) -> Option<RunFinding> {
         let run = &self.boot.ran.first;
         let Some((number, command)) = &run.line else {
             if self.boot.ran.is_well() {
@@ -91,7 +94,7 @@ impl Agent {
             }
             return Some(self.fails_somewhere().followed_by(last_words(run, "")));
         };
-        if let End::Exited(_) = run.end
+        if let ScriptEnd::Exited(_) = run.end
             && let Some((step, line)) = self.place_in_step(*number, command)
             && step.only_prints(line..=usize::MAX)
         {
@@ -118,13 +121,13 @@ impl Agent {
         Some(finding.excused_by(doubt))
     }
 
-    fn fails_somewhere(&self) -> Finding {
+    fn fails_somewhere(&self) -> RunFinding {
         let (name, place) = (&self.machine.name, &self.machine.user_data.site);
         let text = format!("the user data of `{name}` starts Nomad, but a part of it fails here");
         doubt(&self.machine, text, place)
     }
 
-    fn fails_at(&self, number: usize, command: &str, why: &str) -> Finding {
+    fn fails_at(&self, number: usize, command: &str, why: &str) -> RunFinding {
         let (name, place) = (&self.machine.name, self.lines.at(number, command));
         let command = match command {
             "" => "its end".to_owned(),
@@ -135,7 +138,7 @@ impl Agent {
     }
 
     /// Returns the script that has this line of the user data, and the line's number in it.
-    fn place_in_step(&self, number: usize, command: &str) -> Option<(&Step, usize)> {
+    fn place_in_step(&self, number: usize, command: &str) -> Option<(&CloudInitScript, usize)> {
         for step in &self.boot.steps {
             for (index, text) in step.text.lines().enumerate() {
                 if step.lines.get(index) == Some(&number) && text.trim() == command {
@@ -148,10 +151,10 @@ impl Agent {
 }
 
 /// Returns the lines of a script from the command on that has this line, which may be a continued one.
-fn from_command(step: &Step, line: usize) -> Words {
+fn from_command(step: &CloudInitScript, line: usize) -> ScriptWords {
     let lines = Vec::from_iter(step.text.lines());
     let before = lines[..line - 1]
         .iter()
         .rposition(|text| !text.ends_with('\\'));
-    Words::of_file(&lines[before.map_or(0, |at| at + 1)..].join("\n"))
+    ScriptWords::of_file(&lines[before.map_or(0, |at| at + 1)..].join("\n"))
 }

@@ -6,13 +6,13 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use rehearse_plan::aws::Unit;
-use rehearse_shell::{Script, Words};
+use rehearse_plan::aws::SystemdUnit;
+use rehearse_shell::{ScriptWords, ShellScript};
 use semver::Version;
 
 use self::preparation::{SKIPPED, credentials_folder};
 use super::start::{NoStart, Start};
-use crate::disk::{Content, Disk, is_in};
+use crate::disk::{DiskFileContent, MachineDisk, is_in};
 
 /// In the order in which systemd searches them.
 const UNIT_FOLDERS: [&str; 4] = [
@@ -46,15 +46,15 @@ const UNDERSTOOD: &str = "CacheDirectory ConfigurationDirectory Delegate Environ
     StateDirectoryMode SuccessExitStatus SyslogIdentifier TasksMax TimeoutSec TimeoutStartSec TimeoutStopSec Type User \
     WorkingDirectory";
 
-pub(super) struct Service<'a> {
+pub(super) struct ServiceOnDisk<'a> {
     name: String,
-    pub unit: Unit,
-    disk: &'a Disk,
+    pub unit: SystemdUnit,
+    disk: &'a MachineDisk,
 }
 
-impl<'a> Service<'a> {
+impl<'a> ServiceOnDisk<'a> {
     /// Reads a unit with its drop-in files.
-    pub fn read(disk: &'a Disk, name: &str) -> Option<Self> {
+    pub fn read(disk: &'a MachineDisk, name: &str) -> Option<Self> {
         let name = if name.contains('.') {
             name.to_owned()
         } else {
@@ -101,7 +101,7 @@ impl<'a> Service<'a> {
             }
             texts.push(parts.join("%"));
         }
-        let unit = Unit::parse(texts.iter().map(String::as_str));
+        let unit = SystemdUnit::parse(texts.iter().map(String::as_str));
         Some(Self { name, unit, disk })
     }
 
@@ -111,10 +111,10 @@ impl<'a> Service<'a> {
         let scripts = command.iter().filter_map(|word| self.disk.text(word));
         let scripts = scripts.filter(|text| !text.starts_with("#!/bin/sh\n# Shim"));
         let written = self.unit.all("ExecStart").iter().map(String::as_str);
-        let words: Words = scripts
+        let words: ScriptWords = scripts
             .chain(written)
             .chain([command.join(" ").as_str()])
-            .map(Words::of_script)
+            .map(ScriptWords::of_script)
             .collect();
         self.name == "nomad.service"
             || self.name.starts_with("nomad@")
@@ -131,7 +131,7 @@ impl<'a> Service<'a> {
     }
 
     pub fn command(&self) -> Vec<String> {
-        Unit::words(
+        SystemdUnit::words(
             self.unit.last("ExecStart").unwrap_or_default(),
             &self.environment(),
         )
@@ -166,7 +166,7 @@ impl<'a> Service<'a> {
             && shell.ends_with("sh")
             && option == "-c"
             && !script.contains('$')
-            && let [only] = Vec::from_iter(Script::read(script).commands())[..]
+            && let [only] = Vec::from_iter(ShellScript::read(script).commands())[..]
             && only.program() == "nomad"
         {
             arguments = only.words.clone();
@@ -241,7 +241,7 @@ impl<'a> Service<'a> {
         };
         let is_only_for_root = file.mode & 0o001 == 0 && (file.user, file.group) == (0, 0);
         if file.mode & 0o111 == 0
-            || file.content == Content::Folder
+            || file.content == DiskFileContent::Folder
             || is_only_for_root && self.user() != "root"
         {
             return self.refuse("ExecStart", program, "which is not executable");

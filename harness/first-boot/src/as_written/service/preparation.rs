@@ -1,10 +1,10 @@
 //! What systemd does before it starts a service: it creates folders, copies credentials and runs `ExecStartPre`.
 
 use rehearse_nomad::escape;
-use rehearse_plan::aws::Unit;
+use rehearse_plan::aws::SystemdUnit;
 
-use super::{NOT_RECORDED, NoStart, Service};
-use crate::disk::{Content, is_in};
+use super::{NOT_RECORDED, NoStart, ServiceOnDisk};
+use crate::disk::{DiskFileContent, is_in};
 
 /// The keys that create folders, with their parents.
 const OWN_FOLDERS: [(&str, &str); 5] = [
@@ -25,7 +25,7 @@ pub(super) const SKIPPED: [&str; 7] = [
     "SupplementaryGroups",
 ];
 
-impl Service<'_> {
+impl ServiceOnDisk<'_> {
     pub(super) fn own_folders(&self) -> Vec<String> {
         let mut folders = Vec::new();
         for (key, parent) in OWN_FOLDERS {
@@ -73,7 +73,7 @@ impl Service<'_> {
             let variables = environment
                 .iter()
                 .map(|(name, value)| format!("{name}={value}"));
-            for word in variables.chain(Unit::words(command, &environment)) {
+            for word in variables.chain(SystemdUnit::words(command, &environment)) {
                 script += &format!(" {}", escape::shell(&word));
             }
             script += " >&2";
@@ -124,7 +124,7 @@ impl Service<'_> {
             let is_folder = self
                 .disk
                 .get(source)
-                .is_some_and(|entry| entry.content == Content::Folder);
+                .is_some_and(|entry| entry.content == DiskFileContent::Folder);
             if is_folder || !source.starts_with('/') {
                 return Some("LoadCredential");
             }

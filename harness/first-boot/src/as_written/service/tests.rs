@@ -2,20 +2,22 @@
 //! with them: `ci/nightly.sh units` asks it again.
 
 use super::*;
-use crate::disk::Entry;
+use crate::disk::DiskEntry;
 
-fn write(disk: &mut Disk, path: &str, text: &str) {
+fn write(disk: &mut MachineDisk, path: &str, text: &str) {
     disk.entries.insert(
         path.to_owned(),
-        Entry::new(0o755, 0, Content::Text(text.to_owned())),
+        DiskEntry::new(0o755, 0, DiskFileContent::Text(text.to_owned())),
     );
 }
 
-fn machine(files: &str) -> Disk {
-    let mut disk = Disk::default();
+fn machine(files: &str) -> MachineDisk {
+    let mut disk = MachineDisk::default();
     for folder in ["/etc/default", "/opt/nomad"] {
-        disk.entries
-            .insert(folder.to_owned(), Entry::new(0o755, 0, Content::Folder));
+        disk.entries.insert(
+            folder.to_owned(),
+            DiskEntry::new(0o755, 0, DiskFileContent::Folder),
+        );
     }
     write(&mut disk, "/usr/bin/nomad", "");
     write(&mut disk, "/etc/hostname", "laptop\n");
@@ -47,7 +49,7 @@ fn units_start_as_under_the_real_systemd() {
     for line in include_str!("units.txt").lines() {
         let (name, files) = line.split_once(" | ").unwrap();
         let mut disk = machine(files);
-        let script = Service::read(&disk, "nomad").unwrap().preparation();
+        let script = ServiceOnDisk::read(&disk, "nomad").unwrap().preparation();
         let output = std::process::Command::new("sh")
             .args(["-c", &script])
             .output()
@@ -59,7 +61,7 @@ fn units_start_as_under_the_real_systemd() {
             "/rehearse/prepared",
             &String::from_utf8_lossy(&output.stdout),
         );
-        let answer = match Service::read(&disk, "nomad").unwrap().start(true) {
+        let answer = match ServiceOnDisk::read(&disk, "nomad").unwrap().start(true) {
             Ok(start) if start.may_write("/opt/nomad/data") => {
                 format!("runs [{}]", start.arguments.join("]["))
             }

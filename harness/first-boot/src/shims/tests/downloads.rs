@@ -1,7 +1,7 @@
 //! Tests downloads, archives and installers.
 
 use super::with_shims;
-use crate::log::{self, Kind};
+use crate::log::{self, ShimCallKind};
 
 #[test]
 fn the_url_determines_the_content_of_an_archive_even_if_it_is_renamed() {
@@ -121,7 +121,7 @@ fn running_a_downloaded_installer_is_only_logged() {
         let last = calls.last().unwrap();
         assert_eq!(
             (last.kind, last.line().as_str()),
-            (Kind::Install, "get.docker.com docker"),
+            (ShimCallKind::Install, "get.docker.com docker"),
             "{script}: {output}"
         );
     }

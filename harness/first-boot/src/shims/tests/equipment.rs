@@ -1,7 +1,7 @@
 //! Tests what a script gets from AWS, with the answers that follow from a configuration.
 
 use rehearse_plan::aws::AwsCluster;
-use rehearse_terraform::{Inputs, read};
+use rehearse_terraform::{VariableInputs, read};
 
 use super::with_shims;
 
@@ -61,7 +61,7 @@ fn output(edits: &[(&str, &str)], script: &str) -> String {
         text = text.replacen(old, &new.replace('@', old), 1);
     }
     let scratch = tempfile::tempdir().unwrap();
-    let (dir, inputs) = (scratch.path(), Inputs::default());
+    let (dir, inputs) = (scratch.path(), VariableInputs::default());
     std::fs::write(dir.join("main.tf"), text).unwrap();
     let mut cluster = AwsCluster::of(&read(dir, &inputs).unwrap(), dir);
     cluster.fill_in_placeholders(dir, &inputs);

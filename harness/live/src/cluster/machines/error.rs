@@ -9,7 +9,7 @@ use crate::aws::AwsError;
 
 /// Why an action on a machine failed.
 #[derive(Debug, thiserror::Error)]
-pub enum LeverError {
+pub enum MachineError {
     /// The machine must not be changed.
     #[error(transparent)]
     Refused(#[from] Refused),
@@ -56,7 +56,7 @@ pub enum LeverError {
     },
 }
 
-impl LeverError {
+impl MachineError {
     /// Returns a hint for the user.
     #[must_use]
     pub fn hint(&self) -> Option<String> {

@@ -11,27 +11,27 @@ use std::mem::discriminant;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-use super::attachment::Attachment;
-use super::discovery::{Discovery, Refused, instances, refusal};
-use super::journal::{Done, Entry, Journal};
-use super::scripts::Scripted;
-use crate::aws::{Aws, AwsError, Instance, InstanceState};
+use super::attachment::AwsClusterDescription;
+use super::discovery::{MachineDiscovery, Refused, instances, refusal};
+use super::journal::{MachineChange, MachineJournal, MachineJournalEntry};
+use super::scripts::ScriptedFault;
+use crate::aws::{AwsClient, AwsError, Ec2Instance, InstanceState};
 
-pub use self::error::LeverError;
-pub(crate) use self::shell::Shell;
-pub(super) use self::shell::{AT_ONCE, Courier};
+pub use self::error::MachineError;
+pub(crate) use self::shell::ScriptTransport;
+pub(super) use self::shell::{AT_ONCE, ScriptRunner};
 
 /// EC2's answers lag behind its changes. AWS names no limit: this is a guess.
 const CHANGE_SHOWS_WITHIN: Duration = Duration::from_secs(20);
 
 /// How long actions on AWS may take.
 #[derive(Clone, Copy, Debug)]
-pub struct Waits {
+pub struct AwsTimeouts {
     /// Until a machine changes its state. Stopping takes one minute, or ten if the machine hangs.
     pub power: Duration,
     /// Until a script has run.
@@ -42,7 +42,7 @@ pub struct Waits {
     pub interval: Duration,
 }
 
-impl Default for Waits {
+impl Default for AwsTimeouts {
     fn default() -> Self {
         Self {
             power: Duration::from_secs(15 * 60),
@@ -54,14 +54,14 @@ impl Default for Waits {
 }
 
 /// The machines of an attached cluster.
-pub struct Machines {
-    attachment: Attachment,
-    pub(super) courier: Courier,
-    journal: Mutex<Journal>,
+pub struct LiveMachines {
+    attachment: AwsClusterDescription,
+    pub(super) courier: ScriptRunner,
+    journal: Mutex<MachineJournal>,
     faults: Mutex<scripted::Faults>,
 }
 
-impl std::fmt::Debug for Machines {
+impl std::fmt::Debug for LiveMachines {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Machines")
             .field("name", &self.attachment.name)
@@ -69,16 +69,21 @@ impl std::fmt::Debug for Machines {
     }
 }
 
-impl Machines {
+impl LiveMachines {
     /// Creates the value. `journal` is locked, so no other process can change the machines at the same
     /// time.
-    pub fn new(attachment: Attachment, aws: Arc<Aws>, waits: Waits, journal: Journal) -> Self {
+    pub fn new(
+        attachment: AwsClusterDescription,
+        aws: Arc<AwsClient>,
+        waits: AwsTimeouts,
+        journal: MachineJournal,
+    ) -> Self {
         Self {
             attachment,
-            courier: Courier {
+            courier: ScriptRunner {
                 aws,
                 waits,
-                shell: Shell::default(),
+                shell: ScriptTransport::default(),
                 pending: journal.path().with_file_name("commands"),
             },
             journal: Mutex::new(journal),
@@ -86,39 +91,39 @@ impl Machines {
         }
     }
 
-    pub(crate) fn with_shell(mut self, shell: Shell) -> Self {
+    pub(crate) fn with_shell(mut self, shell: ScriptTransport) -> Self {
         self.courier.shell = shell;
         self
     }
 
-    pub(super) fn aws(&self) -> &Aws {
+    pub(super) fn aws(&self) -> &AwsClient {
         &self.courier.aws
     }
 
     /// Returns the description of the cluster.
     #[must_use]
-    pub fn attachment(&self) -> &Attachment {
+    pub fn attachment(&self) -> &AwsClusterDescription {
         &self.attachment
     }
 
     /// Returns the timeouts.
     #[must_use]
-    pub fn waits(&self) -> &Waits {
+    pub fn waits(&self) -> &AwsTimeouts {
         &self.courier.waits
     }
 
-    fn journal(&self) -> MutexGuard<'_, Journal> {
+    fn journal(&self) -> MutexGuard<'_, MachineJournal> {
         self.journal.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Returns the changes that are not undone yet, newest first.
     #[must_use]
-    pub fn unhealed(&self) -> Vec<Entry> {
+    pub fn unhealed(&self) -> Vec<MachineJournalEntry> {
         self.journal().unhealed()
     }
 
     /// Returns whether the journal has a change of this kind.
-    fn has(&self, agent: &AgentName, kind: &Done) -> bool {
+    fn has(&self, agent: &AgentName, kind: &MachineChange) -> bool {
         let mut entries = self.unhealed().into_iter();
         entries
             .any(|entry| entry.agent == *agent && discriminant(&entry.done) == discriminant(kind))
@@ -126,16 +131,17 @@ impl Machines {
 
     /// Returns whether an agent's machine was stopped while it was isolated, which has removed its packet filter.
     pub(super) fn has_lost_filter(&self, agent: &AgentName) -> bool {
-        self.has(agent, &Done::Stop) && self.has(agent, &Done::Isolate { peers: Vec::new() })
+        self.has(agent, &MachineChange::Stop)
+            && self.has(agent, &MachineChange::Isolate { peers: Vec::new() })
     }
 
-    fn id(&self, agent: &AgentName) -> Result<String, LeverError> {
+    fn id(&self, agent: &AgentName) -> Result<String, MachineError> {
         if let Some(found) = self.attachment.agent(agent) {
             return Ok(found.instance_id.clone());
         }
         let agents = self.attachment.agents.iter();
         let names: Vec<_> = agents.map(|agent| format!("`{}`", agent.name)).collect();
-        Err(LeverError::NoAgent {
+        Err(MachineError::NoAgent {
             agent: agent.clone(),
             known: names.join(", "),
         })
@@ -144,8 +150,8 @@ impl Machines {
     /// Returns an error if one of the machines must not be changed.
     ///
     /// # Errors
-    /// [`LeverError::Refused`].
-    pub fn permit(&self, discovery: &Discovery) -> Result<(), LeverError> {
+    /// [`MachineError::Refused`].
+    pub fn permit(&self, discovery: &MachineDiscovery) -> Result<(), MachineError> {
         let reasons = discovery.refusals();
         if reasons.is_empty() {
             return Ok(());
@@ -153,30 +159,30 @@ impl Machines {
         Err(self.refused(reasons))
     }
 
-    fn refused(&self, reasons: Vec<String>) -> LeverError {
+    fn refused(&self, reasons: Vec<String>) -> MachineError {
         let name = self.attachment.name.clone();
-        LeverError::Refused(Refused { name, reasons })
+        MachineError::Refused(Refused { name, reasons })
     }
 
     /// Returns all machines that still exist, by their IDs.
     ///
     /// # Errors
     /// The error of AWS.
-    pub async fn look(&self) -> Result<BTreeMap<String, Instance>, AwsError> {
+    pub async fn look(&self) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
         instances(&self.attachment, &self.courier.aws).await
     }
 
-    /// Like [`Machines::look`], for a task of its own.
+    /// Like [`LiveMachines::look`], for a task of its own.
     pub(super) fn look_later(
         &self,
-    ) -> impl Future<Output = Result<BTreeMap<String, Instance>, AwsError>> + use<> {
+    ) -> impl Future<Output = Result<BTreeMap<String, Ec2Instance>, AwsError>> + use<> {
         let (attachment, aws) = (self.attachment.clone(), self.courier.aws.clone());
         async move { instances(&attachment, &aws).await }
     }
 
     /// Returns the current state of an agent's machine, if it may still be changed. This may be
     /// different than when the cluster was attached.
-    async fn machine(&self, agent: &AgentName) -> Result<Instance, LeverError> {
+    async fn machine(&self, agent: &AgentName) -> Result<Ec2Instance, MachineError> {
         let id = self.id(agent)?;
         let why = match self.look().await?.remove(&id) {
             None => format!("`{id}` no longer exists or no longer has the cluster's tag"),
@@ -189,7 +195,7 @@ impl Machines {
     }
 
     /// Records a change to an agent's machine before it is made.
-    fn about_to(&self, agent: &AgentName, done: Done) -> Result<u64, LeverError> {
+    fn about_to(&self, agent: &AgentName, done: MachineChange) -> Result<u64, MachineError> {
         let id = self.id(agent)?;
         Ok(self.journal().about_to(agent, &id, done)?)
     }
@@ -198,8 +204,8 @@ impl Machines {
     fn record_undone(
         &self,
         agent: &AgentName,
-        which: impl Fn(&Done) -> bool,
-    ) -> Result<(), LeverError> {
+        which: impl Fn(&MachineChange) -> bool,
+    ) -> Result<(), MachineError> {
         let mut journal = self.journal();
         for entry in journal.unhealed() {
             if entry.agent == *agent && which(&entry.done) {
@@ -210,7 +216,11 @@ impl Machines {
     }
 
     /// Waits until a machine has this state.
-    async fn until(&self, agent: &AgentName, state: InstanceState) -> Result<Instance, LeverError> {
+    async fn until(
+        &self,
+        agent: &AgentName,
+        state: InstanceState,
+    ) -> Result<Ec2Instance, MachineError> {
         self.until_or_stopped(agent, state, None).await
     }
 
@@ -221,35 +231,35 @@ impl Machines {
         agent: &AgentName,
         state: InstanceState,
         old_reason: Option<String>,
-    ) -> Result<Instance, LeverError> {
+    ) -> Result<Ec2Instance, MachineError> {
         let (id, since) = (self.id(agent)?, Instant::now());
         let what = format!("`{agent}` (`{id}`) is {state}");
         let found = poll::eventually(self.waits().power, self.waits().interval, &what, || async {
             match self.look().await {
                 Ok(mut found) => match found.remove(&id) {
-                    Some(instance) if instance.state == state => Look::Done(instance),
+                    Some(instance) if instance.state == state => PollOutcome::Done(instance),
                     Some(instance) if instance.state == InstanceState::Terminated => {
-                        Look::Never("it is terminated".to_owned())
+                        PollOutcome::Never("it is terminated".to_owned())
                     }
                     Some(instance) if instance.state == InstanceState::Stopped => {
                         let reason = self.aws().state_reason(&id).await;
                         if (reason.is_none() || reason == old_reason)
                             && since.elapsed() < CHANGE_SHOWS_WITHIN
                         {
-                            return Look::NotYet("it is stopped".to_owned());
+                            return PollOutcome::NotYet("it is stopped".to_owned());
                         }
-                        Look::Never(format!(
+                        PollOutcome::Never(format!(
                             "EC2 has not started it ({}). If its disk has a key of your own, you need `kms:CreateGrant`",
                             reason.as_deref().unwrap_or("it gives no reason")
                         ))
                     }
-                    Some(instance) => Look::NotYet(format!("it is {}", instance.state)),
-                    None => Look::Never(
+                    Some(instance) => PollOutcome::NotYet(format!("it is {}", instance.state)),
+                    None => PollOutcome::Never(
                         "it no longer exists or no longer has the cluster's tag".to_owned(),
                     ),
                 },
-                Err(error) if error.is_passing() => Look::NotYet(error.to_string()),
-                Err(error) => Look::Never(error.to_string()),
+                Err(error) if error.is_passing() => PollOutcome::NotYet(error.to_string()),
+                Err(error) => PollOutcome::Never(error.to_string()),
             }
         });
         Ok(found.await?)
@@ -258,10 +268,10 @@ impl Machines {
     /// Stops an agent's machine. The agent gets SIGTERM, and the disk is kept.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn stop(&self, agent: &AgentName) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn stop(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Stop)?;
+        self.about_to(agent, MachineChange::Stop)?;
         self.tag_as_stopped(&machine.id).await;
         self.aws().stop_instance(&machine.id).await?;
         self.until(agent, InstanceState::Stopped).await.map(drop)
@@ -270,7 +280,8 @@ impl Machines {
     /// Returns how much longer EC2 may report a machine as running that was just asked to stop.
     fn stop_may_show_within(&self, agent: &AgentName) -> Option<Duration> {
         let mut entries = self.unhealed().into_iter();
-        let stop = entries.find(|entry| entry.agent == *agent && entry.done == Done::Stop)?;
+        let stop =
+            entries.find(|entry| entry.agent == *agent && entry.done == MachineChange::Stop)?;
         let age = OffsetDateTime::now_utc() - OffsetDateTime::parse(&stop.at, &Rfc3339).ok()?;
         CHANGE_SHOWS_WITHIN.checked_sub(age.try_into().ok()?)
     }
@@ -279,10 +290,10 @@ impl Machines {
     /// still stopping, waits for that first. Returns the machine with its new public address.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn start(&self, agent: &AgentName) -> Result<Instance, LeverError> {
+    /// [`MachineError`].
+    pub async fn start(&self, agent: &AgentName) -> Result<Ec2Instance, MachineError> {
         let mut machine = self.machine_to_heal(agent).await.inspect_err(|_| {
-            self.stop_renewing(agent, Scripted::Kill);
+            self.stop_renewing(agent, ScriptedFault::Kill);
         })?;
         if self.forget_healed_stop(agent, &machine)? {
             return Err(self.refused(vec![format!(
@@ -294,8 +305,8 @@ impl Machines {
         {
             let look = || async {
                 match self.machine(agent).await {
-                    Ok(now) if now.state != InstanceState::Running => Look::Done(now),
-                    _ => Look::NotYet("it is running".to_owned()),
+                    Ok(now) if now.state != InstanceState::Running => PollOutcome::Done(now),
+                    _ => PollOutcome::NotYet("it is running".to_owned()),
                 }
             };
             // If it still runs after that, the request to stop it never arrived.
@@ -306,7 +317,7 @@ impl Machines {
         if machine.state == InstanceState::Stopping {
             machine = self.until(agent, InstanceState::Stopped).await?;
         }
-        let killed = self.has(agent, &Done::Kill);
+        let killed = self.has(agent, &MachineChange::Kill);
         let was_off = machine.state != InstanceState::Running;
         if was_off {
             // A `pending` machine is already starting, and EC2 refuses a second start.
@@ -318,37 +329,37 @@ impl Machines {
             machine = self
                 .until_or_stopped(agent, InstanceState::Running, old_reason)
                 .await?;
-            self.stop_renewing(agent, Scripted::Kill);
-            self.stop_renewing(agent, Scripted::Pause);
+            self.stop_renewing(agent, ScriptedFault::Kill);
+            self.stop_renewing(agent, ScriptedFault::Pause);
         } else if killed {
-            self.undo_scripted(agent, Scripted::Kill).await?;
-            if self.has(agent, &Done::Pause) {
+            self.undo_scripted(agent, ScriptedFault::Kill).await?;
+            if self.has(agent, &MachineChange::Pause) {
                 self.resume(agent).await?;
             }
         }
         self.untag_as_stopped(&machine).await;
         // A process that was not restarted may still be frozen.
         self.record_undone(agent, |done| match done {
-            Done::Stop | Done::Kill | Done::Reboot => true,
-            Done::Pause => was_off,
+            MachineChange::Stop | MachineChange::Kill | MachineChange::Reboot => true,
+            MachineChange::Pause => was_off,
             _ => false,
         })?;
         Ok(machine)
     }
 
-    /// Like [`Machines::start`], but always starts the service on a running machine, because the agent
+    /// Like [`LiveMachines::start`], but always starts the service on a running machine, because the agent
     /// may have ended for another reason than a recorded change.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn start_all(&self, agent: &AgentName) -> Result<Instance, LeverError> {
+    /// [`MachineError`].
+    pub async fn start_all(&self, agent: &AgentName) -> Result<Ec2Instance, MachineError> {
         let before = self.machine(agent).await?;
         self.forget_healed_stop(agent, &before)?;
         let runs = before.state == InstanceState::Running;
         let machine = self.start(agent).await?;
         if runs {
-            self.forget_token(agent, Scripted::Kill);
-            self.undo_scripted(agent, Scripted::Kill).await?;
+            self.forget_token(agent, ScriptedFault::Kill);
+            self.undo_scripted(agent, ScriptedFault::Kill).await?;
         }
         Ok(machine)
     }
@@ -357,35 +368,39 @@ impl Machines {
     /// was undone.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn record_drain(&self, agent: &AgentName, draining: bool) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn record_drain(
+        &self,
+        agent: &AgentName,
+        draining: bool,
+    ) -> Result<(), MachineError> {
         if !draining {
-            return self.record_undone(agent, |done| *done == Done::Drain);
+            return self.record_undone(agent, |done| *done == MachineChange::Drain);
         }
         self.machine(agent).await?;
-        self.about_to(agent, Done::Drain).map(drop)
+        self.about_to(agent, MachineChange::Drain).map(drop)
     }
 
     /// Reboots an agent's machine, and waits until EC2 reports it as running (which it does all the
     /// time).
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn reboot(&self, agent: &AgentName) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn reboot(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Reboot)?;
+        self.about_to(agent, MachineChange::Reboot)?;
         self.aws().reboot_instance(&machine.id).await?;
         self.until(agent, InstanceState::Running).await?;
-        self.record_undone(agent, |done| *done == Done::Reboot)
+        self.record_undone(agent, |done| *done == MachineChange::Reboot)
     }
 
     /// Terminates an agent's machine. Only Terraform can create a new one.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn terminate(&self, agent: &AgentName) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn terminate(&self, agent: &AgentName) -> Result<(), MachineError> {
         let machine = self.machine(agent).await?;
-        self.about_to(agent, Done::Terminate)?;
+        self.about_to(agent, MachineChange::Terminate)?;
         Ok(self.aws().terminate_instance(&machine.id).await?)
     }
 
@@ -393,23 +408,25 @@ impl Machines {
     /// API.
     ///
     /// # Errors
-    /// [`LeverError`]. The entry is kept.
-    pub async fn undo(&self, entry: &Entry) -> Result<(), LeverError> {
+    /// [`MachineError`]. The entry is kept.
+    pub async fn undo(&self, entry: &MachineJournalEntry) -> Result<(), MachineError> {
         let agent = entry.agent.clone();
         match &entry.done {
-            Done::Stop | Done::Kill | Done::Reboot => self.start(&agent).await.map(drop),
-            Done::Drain => Err(LeverError::ByNomad { agent }),
-            Done::Pause => self.resume(&agent).await,
-            Done::Isolate { .. } => self.rejoin(&agent).await,
-            Done::Terminate => Err(LeverError::Terminated { agent }),
+            MachineChange::Stop | MachineChange::Kill | MachineChange::Reboot => {
+                self.start(&agent).await.map(drop)
+            }
+            MachineChange::Drain => Err(MachineError::ByNomad { agent }),
+            MachineChange::Pause => self.resume(&agent).await,
+            MachineChange::Isolate { .. } => self.rejoin(&agent).await,
+            MachineChange::Terminate => Err(MachineError::Terminated { agent }),
         }
     }
 
     /// Removes an entry from the journal that cannot be undone here.
     ///
     /// # Errors
-    /// [`LeverError::Journal`].
-    pub fn forget(&self, entry: &Entry) -> Result<(), LeverError> {
+    /// [`MachineError::Journal`].
+    pub fn forget(&self, entry: &MachineJournalEntry) -> Result<(), MachineError> {
         Ok(self.journal().healed(entry.number)?)
     }
 }

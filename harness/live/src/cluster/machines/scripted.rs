@@ -10,10 +10,10 @@ use rehearse_nomad::poll;
 use rehearse_nomad::spec::AgentName;
 use tokio::task::JoinSet;
 
-use super::{AT_ONCE, Courier, LeverError, Machines};
-use crate::aws::{Instance, InstanceState, STOPPED_TAG};
-use crate::cluster::scripts::{self, Scripted};
-use crate::cluster::{Discovery, Done, Entry};
+use super::{AT_ONCE, LiveMachines, MachineError, ScriptRunner};
+use crate::aws::{Ec2Instance, InstanceState, STOPPED_TAG};
+use crate::cluster::scripts::{self, ScriptedFault};
+use crate::cluster::{MachineChange, MachineDiscovery, MachineJournalEntry};
 
 /// How long a fault outlives its last renewal. The machine's timer adds up to 11 s.
 const LIFETIME: Duration = Duration::from_secs(90);
@@ -27,16 +27,16 @@ pub(super) struct Faults {
     /// Otherwise they stay until they are undone, like those of `lever`.
     are_renewed: bool,
     /// The task that renews each fault whose effect was seen. It ends when it is dropped.
-    renewals: BTreeMap<(AgentName, Scripted), JoinSet<()>>,
+    renewals: BTreeMap<(AgentName, ScriptedFault), JoinSet<()>>,
     /// The token of each permit that has reached its machine.
-    tokens: BTreeMap<(AgentName, Scripted), u64>,
+    tokens: BTreeMap<(AgentName, ScriptedFault), u64>,
     /// The machines as EC2 described them before their faults.
-    machines: BTreeMap<AgentName, Instance>,
+    machines: BTreeMap<AgentName, Ec2Instance>,
     /// The agents whose fault was over when it was to be undone.
     ended_early: BTreeSet<AgentName>,
 }
 
-impl Machines {
+impl LiveMachines {
     fn faults(&self) -> MutexGuard<'_, Faults> {
         self.faults.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -51,11 +51,11 @@ impl Machines {
         self.faults().ended_early.remove(agent)
     }
 
-    /// Kills an agent's process. It is not restarted until [`Machines::start`].
+    /// Kills an agent's process. It is not restarted until [`LiveMachines::start`].
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn kill(&self, agent: &AgentName) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn kill(&self, agent: &AgentName) -> Result<(), MachineError> {
         self.end_process(agent, scripts::KILL).await.map(drop)
     }
 
@@ -64,11 +64,11 @@ impl Machines {
         &self,
         agent: &AgentName,
         script: &str,
-    ) -> Result<Option<i64>, LeverError> {
+    ) -> Result<Option<i64>, MachineError> {
         let output = self
-            .inject(agent, Done::Kill, Scripted::Kill, script)
+            .inject(agent, MachineChange::Kill, ScriptedFault::Kill, script)
             .await?;
-        self.stop_renewing(agent, Scripted::Pause);
+        self.stop_renewing(agent, ScriptedFault::Pause);
         Ok(output
             .lines()
             .find_map(|line| line.strip_prefix("exit ")?.parse().ok()))
@@ -77,52 +77,62 @@ impl Machines {
     /// Freezes an agent's process.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn pause(&self, agent: &AgentName) -> Result<(), LeverError> {
-        self.inject(agent, Done::Pause, Scripted::Pause, scripts::PAUSE)
-            .await
-            .map(drop)
+    /// [`MachineError`].
+    pub async fn pause(&self, agent: &AgentName) -> Result<(), MachineError> {
+        self.inject(
+            agent,
+            MachineChange::Pause,
+            ScriptedFault::Pause,
+            scripts::PAUSE,
+        )
+        .await
+        .map(drop)
     }
 
     /// Lets a frozen process continue.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn resume(&self, agent: &AgentName) -> Result<(), LeverError> {
-        self.undo_scripted(agent, Scripted::Pause).await?;
-        self.record_undone(agent, |done| *done == Done::Pause)
+    /// [`MachineError`].
+    pub async fn resume(&self, agent: &AgentName) -> Result<(), MachineError> {
+        self.undo_scripted(agent, ScriptedFault::Pause).await?;
+        self.record_undone(agent, |done| *done == MachineChange::Pause)
     }
 
     /// Drops packets between an agent's machine and these addresses, in addition to those that are
     /// already blocked.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn isolate(&self, agent: &AgentName, peers: &[Ipv4Addr]) -> Result<(), LeverError> {
+    /// [`MachineError`].
+    pub async fn isolate(&self, agent: &AgentName, peers: &[Ipv4Addr]) -> Result<(), MachineError> {
         let peers = add_blocked_peers(self.unhealed(), agent, peers);
         let script = scripts::isolate(&peers);
-        self.inject(agent, Done::Isolate { peers }, Scripted::Isolate, &script)
-            .await
-            .map(drop)
+        self.inject(
+            agent,
+            MachineChange::Isolate { peers },
+            ScriptedFault::Isolate,
+            &script,
+        )
+        .await
+        .map(drop)
     }
 
-    /// Undoes all calls of [`Machines::isolate`].
+    /// Undoes all calls of [`LiveMachines::isolate`].
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn rejoin(&self, agent: &AgentName) -> Result<(), LeverError> {
-        self.undo_scripted(agent, Scripted::Isolate).await?;
-        self.record_undone(agent, |done| matches!(done, Done::Isolate { .. }))
+    /// [`MachineError`].
+    pub async fn rejoin(&self, agent: &AgentName) -> Result<(), MachineError> {
+        self.undo_scripted(agent, ScriptedFault::Isolate).await?;
+        self.record_undone(agent, |done| matches!(done, MachineChange::Isolate { .. }))
     }
 
     /// Returns what the script has printed.
     async fn inject(
         &self,
         agent: &AgentName,
-        done: Done,
-        fault: Scripted,
+        done: MachineChange,
+        fault: ScriptedFault,
         script: &str,
-    ) -> Result<String, LeverError> {
+    ) -> Result<String, MachineError> {
         let machine = self.machine(agent).await?;
         self.about_to(agent, done)?;
         self.faults()
@@ -131,8 +141,8 @@ impl Machines {
         let is_renewed = self.faults().are_renewed;
         let lifetime = match fault {
             _ if is_renewed => Some(LIFETIME),
-            Scripted::Isolate => Some(FILTER_LIFETIME),
-            Scripted::Kill | Scripted::Pause => None,
+            ScriptedFault::Isolate => Some(FILTER_LIFETIME),
+            ScriptedFault::Kill | ScriptedFault::Pause => None,
         };
         let token = rand::random();
         self.forget_token(agent, fault);
@@ -158,15 +168,17 @@ impl Machines {
     pub(super) async fn undo_scripted(
         &self,
         agent: &AgentName,
-        fault: Scripted,
-    ) -> Result<(), LeverError> {
+        fault: ScriptedFault,
+    ) -> Result<(), MachineError> {
         let was_active = self.stop_renewing(agent, fault);
         let machine = self.machine_to_heal(agent).await?;
         let token = self.faults().tokens.get(&(agent.clone(), fault)).copied();
         let ran = self.courier.run(&machine, &fault.undo(token)).await?;
         self.forget_token(agent, fault);
         // A packet filter also ends with a stop of its machine, which may be the run's own.
-        if was_active && fault != Scripted::Isolate && ran.output.lines().any(|line| line == "over")
+        if was_active
+            && fault != ScriptedFault::Isolate
+            && ran.output.lines().any(|line| line == "over")
         {
             self.faults().ended_early.insert(agent.clone());
         }
@@ -174,27 +186,27 @@ impl Machines {
     }
 
     /// Lets the next undo work on whichever fault of this kind the machine has.
-    pub(super) fn forget_token(&self, agent: &AgentName, fault: Scripted) {
+    pub(super) fn forget_token(&self, agent: &AgentName, fault: ScriptedFault) {
         self.faults().tokens.remove(&(agent.clone(), fault));
     }
 
     /// Returns whether the fault was active.
-    pub(super) fn stop_renewing(&self, agent: &AgentName, fault: Scripted) -> bool {
+    pub(super) fn stop_renewing(&self, agent: &AgentName, fault: ScriptedFault) -> bool {
         self.faults()
             .renewals
             .remove(&(agent.clone(), fault))
             .is_some()
     }
 
-    /// Like [`Machines::machine`], but what `ssh` has done can be undone without AWS, whose keys may have expired.
+    /// Like [`LiveMachines::machine`], but what `ssh` has done can be undone without AWS, whose keys may have expired.
     pub(in crate::cluster) async fn machine_to_heal(
         &self,
         agent: &AgentName,
-    ) -> Result<Instance, LeverError> {
+    ) -> Result<Ec2Instance, MachineError> {
         let answer = self.machine(agent).await;
         match (answer, self.faults().machines.get(agent)) {
-            (Err(LeverError::Aws(_)), Some(known))
-                if self.courier.uses_ssh(&known.id) && !self.has(agent, &Done::Stop) =>
+            (Err(MachineError::Aws(_)), Some(known))
+                if self.courier.uses_ssh(&known.id) && !self.has(agent, &MachineChange::Stop) =>
             {
                 Ok(known.clone())
             }
@@ -207,15 +219,15 @@ impl Machines {
     #[doc(hidden)]
     pub async fn find_unrecorded(
         &self,
-        discovery: &Discovery,
-    ) -> (Vec<(AgentName, Done)>, Vec<AgentName>) {
+        discovery: &MachineDiscovery,
+    ) -> (Vec<(AgentName, MachineChange)>, Vec<AgentName>) {
         let searches = stream::iter(&self.attachment.agents)
             .map(async |agent| (&agent.name, self.faults_on(&agent.name, discovery).await));
         let (mut found, mut unsearched) = (Vec::new(), Vec::new());
         for (agent, faults) in searches.buffered(AT_ONCE).collect::<Vec<_>>().await {
             match faults {
                 Some(faults) => found.extend(faults.into_iter().map(|done| (agent.clone(), done))),
-                None if self.has(agent, &Done::Stop) => {}
+                None if self.has(agent, &MachineChange::Stop) => {}
                 None => unsearched.push(agent.clone()),
             }
         }
@@ -223,10 +235,14 @@ impl Machines {
         (found, unsearched)
     }
 
-    async fn faults_on(&self, agent: &AgentName, discovery: &Discovery) -> Option<Vec<Done>> {
+    async fn faults_on(
+        &self,
+        agent: &AgentName,
+        discovery: &MachineDiscovery,
+    ) -> Option<Vec<MachineChange>> {
         let machine = discovery.instance(agent)?;
         if machine.tags.contains_key(STOPPED_TAG) {
-            return Some(vec![Done::Stop]);
+            return Some(vec![MachineChange::Stop]);
         }
         if machine.state != InstanceState::Running || self.shell().unreached.contains_key(agent) {
             return None;
@@ -237,24 +253,32 @@ impl Machines {
             .await
             .ok()?
             .output;
-        let mut faults = vec![Done::Isolate { peers: Vec::new() }, Done::Pause, Done::Kill];
+        let mut faults = vec![
+            MachineChange::Isolate { peers: Vec::new() },
+            MachineChange::Pause,
+            MachineChange::Kill,
+        ];
         faults.retain(|done| output.lines().any(|line| line == done.verb()));
         Some(faults)
     }
 
-    /// Undoes a fault from [`Machines::find_unrecorded`].
+    /// Undoes a fault from [`LiveMachines::find_unrecorded`].
     #[doc(hidden)]
-    pub async fn undo_unrecorded(&self, agent: &AgentName, done: &Done) -> Result<(), LeverError> {
+    pub async fn undo_unrecorded(
+        &self,
+        agent: &AgentName,
+        done: &MachineChange,
+    ) -> Result<(), MachineError> {
         match done {
-            Done::Kill => self.undo_scripted(agent, Scripted::Kill).await,
-            Done::Pause => self.resume(agent).await,
-            Done::Isolate { .. } => self.rejoin(agent).await,
+            MachineChange::Kill => self.undo_scripted(agent, ScriptedFault::Kill).await,
+            MachineChange::Pause => self.resume(agent).await,
+            MachineChange::Isolate { .. } => self.rejoin(agent).await,
             _ => self.start(agent).await.map(drop),
         }
     }
 }
 
-async fn renew(courier: Courier, machine: Instance, fault: Scripted, token: u64) {
+async fn renew(courier: ScriptRunner, machine: Ec2Instance, fault: ScriptedFault, token: u64) {
     let granted = Instant::now();
     loop {
         poll::rest(RENEW_EVERY).await;
@@ -266,10 +290,14 @@ async fn renew(courier: Courier, machine: Instance, fault: Scripted, token: u64)
 
 /// Adds the addresses that are already blocked for an agent, because the script replaces the whole
 /// filter.
-fn add_blocked_peers(unhealed: Vec<Entry>, agent: &AgentName, peers: &[Ipv4Addr]) -> Vec<Ipv4Addr> {
+fn add_blocked_peers(
+    unhealed: Vec<MachineJournalEntry>,
+    agent: &AgentName,
+    peers: &[Ipv4Addr],
+) -> Vec<Ipv4Addr> {
     let mut all: BTreeSet<Ipv4Addr> = peers.iter().copied().collect();
     for entry in unhealed {
-        if let Done::Isolate { peers } = entry.done
+        if let MachineChange::Isolate { peers } = entry.done
             && entry.agent == *agent
         {
             all.extend(peers);
@@ -288,17 +316,21 @@ mod tests {
     fn a_second_isolation_keeps_the_first_one_of_the_same_agent() {
         let name = |number| AgentName::new(Role::Server, number);
         let ip = |last| Ipv4Addr::new(10, 0, 0, last);
-        let entry = |number: u16, done| Entry {
+        let entry = |number: u16, done| MachineJournalEntry {
             number: number.into(),
             at: String::new(),
             agent: name(number),
             instance_id: format!("i-{number}"),
             done,
         };
-        let peers = |last| Done::Isolate {
+        let peers = |last| MachineChange::Isolate {
             peers: vec![ip(last)],
         };
-        let unhealed = vec![entry(1, peers(4)), entry(2, peers(5)), entry(1, Done::Kill)];
+        let unhealed = vec![
+            entry(1, peers(4)),
+            entry(2, peers(5)),
+            entry(1, MachineChange::Kill),
+        ];
         let cut = add_blocked_peers(unhealed, &name(1), &[ip(6), ip(4)]);
         assert_eq!(cut, [ip(4), ip(6)]);
     }

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt as _, stream};
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 
-use super::{LeverError, Machines, Waits};
-use crate::attach::{Host, Ssh};
-use crate::aws::{Aws, Instance, InstanceState, Invocation};
-use crate::cluster::{Discovery, Seen};
+use super::{AwsTimeouts, LiveMachines, MachineError};
+use crate::attach::{Ssh, SshHost};
+use crate::aws::{AwsClient, Ec2Instance, InstanceState, SsmInvocation};
+use crate::cluster::{MachineDiscovery, Seen};
 
 /// The limit of AWS for the machines of one command.
 const MACHINES_PER_COMMAND: usize = 50;
@@ -22,7 +22,7 @@ pub(in crate::cluster) const AT_ONCE: usize = 8;
 
 /// How scripts reach the machines.
 #[derive(Clone, Default)]
-pub(crate) struct Shell {
+pub(crate) struct ScriptTransport {
     /// The IDs of the machines that need `ssh`.
     ssh: BTreeMap<String, Arc<Ssh>>,
     /// The agents that scripts do not reach, and why.
@@ -31,9 +31,9 @@ pub(crate) struct Shell {
     pub(crate) jump_host: Option<AgentName>,
 }
 
-impl Shell {
+impl ScriptTransport {
     /// Tries `ssh` on the machines that Systems Manager does not reach.
-    pub(crate) async fn find(discovery: &Discovery, ssh: &Arc<Ssh>) -> Self {
+    pub(crate) async fn find(discovery: &MachineDiscovery, ssh: &Arc<Ssh>) -> Self {
         let mut shell = Self::default();
         let Some(without_ssm) = discovery.without_ssm() else {
             return shell;
@@ -47,7 +47,7 @@ impl Shell {
             others.clone().map(
                 async |Seen { agent, .. }| match discovery.instance(&agent.name) {
                     Some(machine) if machine.state == InstanceState::Running => {
-                        let login = ssh.login(&Host::of(machine)).await;
+                        let login = ssh.login(&SshHost::of(machine)).await;
                         let login = login
                             .map_err(|error| format!("`ssh` to `{}` fails: {error}", agent.name))?;
                         Ok((machine.id.clone(), login))
@@ -86,13 +86,13 @@ impl Shell {
     }
 }
 
-impl Machines {
+impl LiveMachines {
     /// Runs a script that only reads on many machines, with as few commands as possible. Returns what each has printed.
     pub(in crate::cluster) async fn read_all(
         &self,
-        machines: &[&Instance],
+        machines: &[&Ec2Instance],
         script: &str,
-    ) -> Vec<Result<String, LeverError>> {
+    ) -> Vec<Result<String, MachineError>> {
         let courier = &self.courier;
         let mut ids: Vec<&str> = machines.iter().map(|machine| machine.id.as_str()).collect();
         ids.retain(|id| !courier.uses_ssh(id));
@@ -126,15 +126,19 @@ impl Machines {
         }
     }
 
-    pub(in crate::cluster) fn shell(&self) -> &Shell {
+    pub(in crate::cluster) fn shell(&self) -> &ScriptTransport {
         &self.courier.shell
     }
 
     /// Runs a script on an agent's machine. It is an error if the script fails.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn run(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
+    /// [`MachineError`].
+    pub async fn run(
+        &self,
+        agent: &AgentName,
+        script: &str,
+    ) -> Result<SsmInvocation, MachineError> {
         let machine = self.machine(agent).await?;
         self.courier.run(&machine, script).await
     }
@@ -142,14 +146,18 @@ impl Machines {
     /// Runs a script on an agent's machine and returns its result, even if it fails.
     ///
     /// # Errors
-    /// [`LeverError`].
-    pub async fn exec(&self, agent: &AgentName, script: &str) -> Result<Invocation, LeverError> {
+    /// [`MachineError`].
+    pub async fn exec(
+        &self,
+        agent: &AgentName,
+        script: &str,
+    ) -> Result<SsmInvocation, MachineError> {
         let machine = self.machine(agent).await?;
         self.courier.run_to_end(&machine, script).await
     }
 }
 
-fn successful(ended: Invocation, machine: &Instance) -> Result<Invocation, LeverError> {
+fn successful(ended: SsmInvocation, machine: &Ec2Instance) -> Result<SsmInvocation, MachineError> {
     if ended.status == "Success" {
         return Ok(ended);
     }
@@ -157,7 +165,7 @@ fn successful(ended: Invocation, machine: &Instance) -> Result<Invocation, Lever
         .into_iter()
         .find_map(|text| text.lines().next_back())
         .unwrap_or("no output");
-    Err(LeverError::Script {
+    Err(MachineError::Script {
         instance_id: machine.id.clone(),
         status: ended.status.clone(),
         code: ended.code,
@@ -167,15 +175,15 @@ fn successful(ended: Invocation, machine: &Instance) -> Result<Invocation, Lever
 
 /// Takes scripts to the machines. A task can own a copy.
 #[derive(Clone)]
-pub(in crate::cluster) struct Courier {
-    pub(super) aws: Arc<Aws>,
-    pub(super) waits: Waits,
-    pub(super) shell: Shell,
+pub(in crate::cluster) struct ScriptRunner {
+    pub(super) aws: Arc<AwsClient>,
+    pub(super) waits: AwsTimeouts,
+    pub(super) shell: ScriptTransport,
     /// A folder with an empty file for each command that is on its way, named after its ID.
     pub(super) pending: PathBuf,
 }
 
-impl Courier {
+impl ScriptRunner {
     pub(super) fn uses_ssh(&self, id: &str) -> bool {
         self.shell.ssh.contains_key(id)
     }
@@ -187,19 +195,23 @@ impl Courier {
     /// Runs a script. It is an error if the script fails.
     pub(in crate::cluster) async fn run(
         &self,
-        machine: &Instance,
+        machine: &Ec2Instance,
         script: &str,
-    ) -> Result<Invocation, LeverError> {
+    ) -> Result<SsmInvocation, MachineError> {
         successful(self.run_to_end(machine, script).await?, machine)
     }
 
-    async fn run_to_end(&self, machine: &Instance, script: &str) -> Result<Invocation, LeverError> {
+    async fn run_to_end(
+        &self,
+        machine: &Ec2Instance,
+        script: &str,
+    ) -> Result<SsmInvocation, MachineError> {
         let id = &machine.id;
         if let Some(ssh) = self.shell.ssh.get(id) {
             let ran = ssh
-                .run_as_root(&Host::of(machine), script, self.waits.script)
+                .run_as_root(&SshHost::of(machine), script, self.waits.script)
                 .await;
-            return ran.map_err(|error| LeverError::Script {
+            return ran.map_err(|error| MachineError::Script {
                 instance_id: id.clone(),
                 status: "Undeliverable".to_owned(),
                 code: -1,
@@ -229,18 +241,18 @@ impl Courier {
         drop(std::fs::remove_file(self.file_of(command)));
     }
 
-    async fn wait_for(&self, command: &str, id: &str) -> Result<Invocation, LeverError> {
+    async fn wait_for(&self, command: &str, id: &str) -> Result<SsmInvocation, MachineError> {
         let what = format!("the script on `{id}` has run");
         let interval = self.waits.interval.min(Duration::from_millis(500));
         let ended = poll::eventually(self.waits.script, interval, &what, || async {
             match self.aws.command(command, id).await {
-                Ok(Some(invocation)) if invocation.is_over() => Look::Done(invocation),
+                Ok(Some(invocation)) if invocation.is_over() => PollOutcome::Done(invocation),
                 Ok(Some(invocation)) => {
-                    Look::NotYet(format!("its status is `{}`", invocation.status))
+                    PollOutcome::NotYet(format!("its status is `{}`", invocation.status))
                 }
-                Ok(None) => Look::NotYet("Systems Manager does not know it yet".to_owned()),
-                Err(error) if error.is_passing() => Look::NotYet(error.to_string()),
-                Err(error) => Look::Never(error.to_string()),
+                Ok(None) => PollOutcome::NotYet("Systems Manager does not know it yet".to_owned()),
+                Err(error) if error.is_passing() => PollOutcome::NotYet(error.to_string()),
+                Err(error) => PollOutcome::Never(error.to_string()),
             }
         });
         Ok(ended.await?)

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use rehearse_nomad::spec::AgentName;
 
-use super::{LeverError, Machines};
-use crate::aws::{AwsError, Instance, InstanceState, STOPPED_TAG};
-use crate::cluster::discovery::Discovery;
-use crate::cluster::journal::Done;
+use super::{LiveMachines, MachineError};
+use crate::aws::{AwsError, Ec2Instance, InstanceState, STOPPED_TAG};
+use crate::cluster::discovery::MachineDiscovery;
+use crate::cluster::journal::MachineChange;
 
-impl Machines {
+impl LiveMachines {
     /// This file has the tag's value while the machine should have it.
     fn tag_file(&self, id: &str) -> PathBuf {
         self.journal()
@@ -29,7 +29,7 @@ impl Machines {
         }
     }
 
-    pub(super) async fn untag_as_stopped(&self, machine: &Instance) {
+    pub(super) async fn untag_as_stopped(&self, machine: &Ec2Instance) {
         self.forget_tag(&machine.id);
         if let Some(value) = machine.tags.get(STOPPED_TAG)
             && let Err(error) = self.aws().untag_as_stopped(&machine.id, value).await
@@ -47,8 +47,8 @@ impl Machines {
     pub(super) fn forget_healed_stop(
         &self,
         agent: &AgentName,
-        machine: &Instance,
-    ) -> Result<bool, LeverError> {
+        machine: &Ec2Instance,
+    ) -> Result<bool, MachineError> {
         let Ok(own) = std::fs::read_to_string(self.tag_file(&machine.id)) else {
             return Ok(false);
         };
@@ -59,15 +59,15 @@ impl Machines {
         ) && machine.tags.get(STOPPED_TAG) != Some(&own)
             && self.stop_may_show_within(agent).is_none();
         if is_of_another {
-            self.record_undone(agent, |done| *done == Done::Stop)?;
+            self.record_undone(agent, |done| *done == MachineChange::Stop)?;
             self.forget_tag(&machine.id);
         }
         Ok(is_of_another)
     }
 
-    /// Does [`Machines::forget_healed_stop`] for all machines.
+    /// Does [`LiveMachines::forget_healed_stop`] for all machines.
     #[doc(hidden)]
-    pub fn forget_healed_stops(&self, discovery: &Discovery) -> Result<(), LeverError> {
+    pub fn forget_healed_stops(&self, discovery: &MachineDiscovery) -> Result<(), MachineError> {
         for agent in &self.attachment.agents {
             if let Some(machine) = discovery.instance(&agent.name) {
                 self.forget_healed_stop(&agent.name, machine)?;

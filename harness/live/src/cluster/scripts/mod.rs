@@ -30,14 +30,14 @@ pub(super) const RELOAD: &str = about_agent!("reload.sh");
 
 /// A fault that a script makes. `permit.sh` explains the order of its commands.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Scripted {
+pub(super) enum ScriptedFault {
     /// Also a stop of the service.
     Kill,
     Pause,
     Isolate,
 }
 
-impl Scripted {
+impl ScriptedFault {
     /// Without a `lifetime`, the permit does not expire.
     pub(super) fn grant(self, token: u64, lifetime: Option<Duration>) -> String {
         let expire = self.script(&format!("has_expired || exit 0\n{}", self.undo_commands()));
@@ -118,8 +118,8 @@ mod tests {
         let words = ["echo".to_owned(), "it's".to_owned()];
         let made = [isolate(&peers), logs(20), exec(&words)];
         let (grant, undo) = (
-            Scripted::Isolate.grant(1, None),
-            Scripted::Kill.undo(Some(1)),
+            ScriptedFault::Isolate.grant(1, None),
+            ScriptedFault::Kill.undo(Some(1)),
         );
         let fixed = [KILL, STOP, INSPECT, PAUSE, RELOAD, NETWORK, &grant, &undo];
         for script in made.iter().map(String::as_str).chain(fixed) {
@@ -183,7 +183,7 @@ mod tests {
             if let Some(token) = token {
                 std::fs::write(permit.join("token"), token).unwrap();
             }
-            let script = Scripted::Kill.undo(Some(7));
+            let script = ScriptedFault::Kill.undo(Some(7));
             let script = script.replace("/run/", &format!("{}/", folder.path().display()));
             let programs = [
                 ("flock", ":"),

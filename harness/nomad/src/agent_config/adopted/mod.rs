@@ -12,7 +12,7 @@ use super::{
     CLIENT_COMPUTE_MHZ, CLIENT_DISK_MB, CLIENT_MEMORY_MB, DATA_DIR, DISK_FREE_IGNORED,
     HTTP_CONNECTIONS_MAX, TLS_DIR,
 };
-use crate::setting::Path;
+use crate::setting::SettingPath;
 use crate::spec::{
     Adopted, AgentPlan, CloudJoin, ClusterSpec, PLACEHOLDER_INSTANCE, RPC_PORT, Role, SERF_PORT,
     Substitution,
@@ -43,13 +43,13 @@ pub(super) struct ChangedKey {
 
 /// An agent in its cluster.
 #[derive(Clone, Copy)]
-pub(super) struct Site<'a> {
+pub(super) struct AgentInCluster<'a> {
     pub(super) spec: &'a ClusterSpec,
     pub(super) plan: &'a [AgentPlan],
     pub(super) agent: &'a AgentPlan,
 }
 
-impl Site<'_> {
+impl AgentInCluster<'_> {
     /// Returns the addresses of the other servers.
     pub(super) fn servers(self, port: u16) -> Vec<String> {
         self.plan
@@ -61,7 +61,12 @@ impl Site<'_> {
 }
 
 /// Returns the agent's configuration as a tree.
-pub(super) fn tree(adopted: &Adopted, site: Site<'_>, version: &Version, gossip_key: &str) -> Tree {
+pub(super) fn tree(
+    adopted: &Adopted,
+    site: AgentInCluster<'_>,
+    version: &Version,
+    gossip_key: &str,
+) -> Tree {
     let changes = find_changes(adopted, site, version, gossip_key);
     let mut tree = Tree::default();
     for setting in &adopted.settings {
@@ -87,7 +92,7 @@ pub fn substitutions(
     version: &Version,
 ) -> Vec<Substitution> {
     let mut substitutions = Vec::new();
-    for change in find_changes(adopted, Site { spec, plan, agent }, version, "") {
+    for change in find_changes(adopted, AgentInCluster { spec, plan, agent }, version, "") {
         let setting = adopted
             .settings
             .iter()
@@ -110,12 +115,12 @@ pub fn substitutions(
 
 fn find_changes(
     adopted: &Adopted,
-    site: Site<'_>,
+    site: AgentInCluster<'_>,
     version: &Version,
     gossip_key: &str,
 ) -> Vec<ChangedKey> {
-    let Site { spec, agent, .. } = site;
-    let mut all = Changes {
+    let AgentInCluster { spec, agent, .. } = site;
+    let mut all = AdoptionChanges {
         adopted,
         version,
         made: Vec::new(),
@@ -200,7 +205,7 @@ enum JoinAddress {
     ByServers(String),
 }
 
-fn translate_address(entry: &str, site: Site<'_>) -> JoinAddress {
+fn translate_address(entry: &str, site: AgentInCluster<'_>) -> JoinAddress {
     let adoption = site.spec.adoption.as_ref();
     if let Some(why) = adoption.and_then(|adoption| adoption.joined.as_ref()) {
         return JoinAddress::ByServers(why.clone());
@@ -227,7 +232,7 @@ fn translate_address(entry: &str, site: Site<'_>) -> JoinAddress {
 }
 
 /// Replaces the original addresses of machines with those that they have here.
-pub(super) fn replace_addresses(text: &str, site: Site<'_>) -> String {
+pub(super) fn replace_addresses(text: &str, site: AgentInCluster<'_>) -> String {
     let mut out = String::new();
     let mut rest = text;
     while let Some(begin) = rest.find(|c: char| c.is_ascii_digit()) {
@@ -252,13 +257,13 @@ pub(super) fn replace_addresses(text: &str, site: Site<'_>) -> String {
 }
 
 /// The differences for an agent, as far as they were found.
-pub(super) struct Changes<'a> {
+pub(super) struct AdoptionChanges<'a> {
     pub(super) adopted: &'a Adopted,
     pub(super) version: &'a Version,
     pub(super) made: Vec<ChangedKey>,
 }
 
-impl Changes<'_> {
+impl AdoptionChanges<'_> {
     pub(super) fn theirs(&self, key: &str) -> Option<&serde_json::Value> {
         let settings = self.adopted.settings.iter();
         settings
@@ -300,7 +305,7 @@ impl Changes<'_> {
             self.made.push(ChangedKey {
                 key: setting.key.clone(),
                 ours: None,
-                hidden: Path::parse(&setting.key).is_secret(),
+                hidden: SettingPath::parse(&setting.key).is_secret(),
                 shown: None,
                 why,
             });
@@ -310,7 +315,7 @@ impl Changes<'_> {
     /// Sets the addresses of the servers. The original addresses are replaced with those that the
     /// machines have here. An address that belongs to none of the machines stays, because it did not
     /// work in the original cluster either.
-    fn join_servers(&mut self, site: Site<'_>) {
+    fn join_servers(&mut self, site: AgentInCluster<'_>) {
         for key in JOINING {
             let Some(theirs) = self.theirs(key).map(entries) else {
                 continue;
@@ -358,7 +363,7 @@ impl Changes<'_> {
 
     /// Replaces values that contain the original addresses of machines, and names that AWS would
     /// provide.
-    fn replace_machine_values(&mut self, site: Site<'_>) {
+    fn replace_machine_values(&mut self, site: AgentInCluster<'_>) {
         for setting in &self.adopted.settings {
             let theirs = setting.value.to_string();
             let own = quote(site.agent.name.as_str());

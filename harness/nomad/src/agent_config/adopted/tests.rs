@@ -41,7 +41,7 @@ pub(in crate::agent_config) fn written(
         .position(|planned| planned.role == adopted.role)
         .unwrap();
     plan[at].name = adopted.name.clone();
-    let site = Site {
+    let site = AgentInCluster {
         spec: &spec,
         plan: &plan,
         agent: &plan[at],
@@ -144,7 +144,7 @@ fn cloud_discovery_is_kept_if_its_requests_are_answered() {
             joined: None,
             version: None,
         });
-        let site = Site {
+        let site = AgentInCluster {
             spec: &spec,
             plan: &plan,
             agent: &plan[0],

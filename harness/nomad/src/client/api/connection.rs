@@ -44,9 +44,9 @@ impl reqwest::dns::Resolve for SharedAddress {
 
 /// The connections and the trusted authorities (PEM). Clones share them, also after a change.
 #[derive(Clone)]
-pub(super) struct Way(pub(super) Arc<Mutex<(reqwest::Client, Arc<str>)>>);
+pub(super) struct SharedHttpClient(pub(super) Arc<Mutex<(reqwest::Client, Arc<str>)>>);
 
-impl Way {
+impl SharedHttpClient {
     pub(super) fn new(http: reqwest::Client, ca_pem: &str) -> Self {
         Self(Arc::new(Mutex::new((http, ca_pem.into()))))
     }

@@ -20,7 +20,7 @@ use reqwest::Method;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use self::connection::{Way, client};
+use self::connection::{SharedHttpClient, client};
 use self::contact::Contact;
 use self::error::sort_failure;
 use self::reply::{Nulls, decode, decode_edited, header_texts, without_body};
@@ -87,7 +87,7 @@ impl fmt::Debug for ApiConfig {
 /// [`Api::get_value`] and [`Api::post_value`] reach the endpoints that have no method.
 #[derive(Clone)]
 pub struct Api {
-    way: Way,
+    way: SharedHttpClient,
     addr: Arc<str>,
     token: Option<Token>,
     /// The agent's current address, if the name in its URL is only for the certificate.
@@ -141,7 +141,7 @@ impl Api {
         }
         let shown = Some((config.cert_pem.as_str(), config.key_pem.as_str()));
         Ok(Self {
-            way: Way::new(
+            way: SharedHttpClient::new(
                 client(&addr, &config.ca_pem, shown, place.as_ref())?,
                 &config.ca_pem,
             ),
@@ -167,7 +167,7 @@ impl Api {
         let (_, ca_pem) = self.way.get();
         let http = client(&self.addr, &ca_pem, certificate, self.place.as_ref())?;
         Ok(Self {
-            way: Way::new(http, &ca_pem),
+            way: SharedHttpClient::new(http, &ca_pem),
             ..self.clone()
         })
     }

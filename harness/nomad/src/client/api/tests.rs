@@ -9,7 +9,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
 
 use super::*;
-use crate::tls::{Authority, Pair};
+use crate::tls::{CertificateAndKey, CertificateAuthority};
 
 async fn serve(router: Router) -> Api {
     let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0))
@@ -344,8 +344,14 @@ async fn an_agent_with_a_new_address_is_reached_with_its_old_name() {
 
 /// Calls a TLS server that only accepts certificates of its own authority. The client trusts the authority `trusted`,
 /// and presents a certificate of `presented`.
-async fn handshake_error(own: &Authority, trusted: &Authority, presented: &Authority) -> ApiError {
-    let der = |pair: &Pair| CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap();
+async fn handshake_error(
+    own: &CertificateAuthority,
+    trusted: &CertificateAuthority,
+    presented: &CertificateAuthority,
+) -> ApiError {
+    let der = |pair: &CertificateAndKey| {
+        CertificateDer::from_pem_slice(pair.certificate.as_bytes()).unwrap()
+    };
     let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
     let mut roots = rustls::RootCertStore::empty();
     roots.add(der(own.pair())).unwrap();
@@ -382,7 +388,8 @@ async fn handshake_error(own: &Authority, trusted: &Authority, presented: &Autho
 
 #[tokio::test]
 async fn a_failed_handshake_shows_which_side_refused_the_other() {
-    let authority = || Authority::new("global", time::OffsetDateTime::now_utc()).unwrap();
+    let authority =
+        || CertificateAuthority::new("global", time::OffsetDateTime::now_utc()).unwrap();
     let (own, foreign) = (authority(), authority());
 
     let by_agent = handshake_error(&own, &own, &foreign).await;

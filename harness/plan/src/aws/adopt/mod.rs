@@ -18,13 +18,13 @@ use rehearse_nomad::spec::{
     Adopted, AdoptedSetting, Adoption, AgentName, Filter, HTTP_PORT, RPC_PORT, Role, SERF_PORT,
     Subnet,
 };
-use rehearse_terraform::{Configuration, without_keys};
+use rehearse_terraform::{TerraformConfiguration, without_keys};
 
 use super::machines::is_module_or_machine;
 use super::network::cloud::cloud_join;
 use super::network::joining::find_setting;
 use super::user_data::parts;
-use super::{AwsCluster, Machine, Setting};
+use super::{AgentConfigEntry, AwsCluster, PlannedMachine};
 use crate::lists::{grouped, machine_and_others, quoted};
 
 /// Why agents cannot run elsewhere. Contains all problems.
@@ -66,7 +66,7 @@ const REPLACED: &[&str] = &[
 ///
 /// If an agent's configuration is not completely known, or the agents would not use the usual ports.
 pub fn adopt(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
     source: &Path,
 ) -> Result<Agents, AdoptError> {
@@ -122,7 +122,11 @@ pub fn adopt(
 
 /// Returns the message that there is no server, with the blocks that may create one but could not be
 /// evaluated.
-fn no_server_message(configuration: &Configuration, cluster: &AwsCluster, source: &Path) -> String {
+fn no_server_message(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+    source: &Path,
+) -> String {
     if let Some(why) = super::text::not_downloaded(cluster) {
         return format!("found no server in `{}`: {why}", source.display());
     }
@@ -179,7 +183,7 @@ const OTHER_MACHINES: &[&str] = &[
 ];
 
 /// Returns the provider of another cloud with which the configuration creates machines, e.g. `google`.
-fn other_cloud(configuration: &Configuration) -> Option<&str> {
+fn other_cloud(configuration: &TerraformConfiguration) -> Option<&str> {
     let mut kinds = configuration
         .resources
         .iter()
@@ -189,7 +193,7 @@ fn other_cloud(configuration: &Configuration) -> Option<&str> {
 }
 
 /// Returns the variable that seems to switch off Nomad, e.g. `nomad_enabled`.
-fn switched_off(configuration: &Configuration) -> Option<&String> {
+fn switched_off(configuration: &TerraformConfiguration) -> Option<&String> {
     let words = ["enable", "create", "deploy", "install", "use_"];
     for (name, variable) in &configuration.variables {
         let is_switch = name.contains("nomad") && words.iter().any(|word| name.contains(word));
@@ -204,7 +208,7 @@ fn switched_off(configuration: &Configuration) -> Option<&String> {
 const LISTED_ERRORS_MAX: usize = 3;
 
 /// Returns one message for all machines that have a problem.
-fn shared_problem((what, mut machines): (String, Vec<(&Machine, Site)>)) -> String {
+fn shared_problem((what, mut machines): (String, Vec<(&PlannedMachine, Site)>)) -> String {
     machines.dedup_by_key(|(machine, _)| machine.address.clone());
     let (first, site) = &machines[0];
     let names = machine_and_others(&first.address, machines.len());
@@ -239,12 +243,12 @@ fn filters(cluster: &AwsCluster) -> Vec<Filter> {
     filters
 }
 
-fn agent_name(machine: &Machine) -> AgentName {
+fn agent_name(machine: &PlannedMachine) -> AgentName {
     AgentName(machine.name.known().cloned().unwrap_or_default())
 }
 
 /// Returns why a machine's agent cannot run elsewhere.
-fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
+fn problems_of(machine: &PlannedMachine) -> Vec<(Site, String)> {
     let (agent, mut problems) = (&machine.agent, Vec::new());
     if agent.is_unseen() {
         return vec![(machine.user_data.site.clone(), why_no_agent(machine))];
@@ -265,7 +269,7 @@ fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
         problems.push((machine.site.clone(), what.to_owned()));
         return problems;
     }
-    for Setting { key, value, site } in agent.settings() {
+    for AgentConfigEntry { key, value, site } in agent.settings() {
         let text = value.to_json().to_string();
         // Secrets, names from AWS and downloads have placeholders, which count as known.
         let is_unknown = value.unknown("").is_some() || !agent.executed && needs_shell(&text);
@@ -276,7 +280,7 @@ fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
     }
     // The usual ports are needed to watch it.
     for (name, port) in [("http", HTTP_PORT), ("rpc", RPC_PORT), ("serf", SERF_PORT)] {
-        if let Some(Setting { key, value, site }) = agent.get(&format!("ports.{name}"))
+        if let Some(AgentConfigEntry { key, value, site }) = agent.get(&format!("ports.{name}"))
             && let Some(own) = value.to_text().filter(|own| *own != port.to_string())
         {
             let what = format!("`{key}` is {own}, but agents are reached through {port} here");
@@ -286,7 +290,7 @@ fn problems_of(machine: &Machine) -> Vec<(Site, String)> {
     problems
 }
 
-pub(crate) fn adopted(cluster: &AwsCluster, machine: &Machine, role: Role) -> Adopted {
+pub(crate) fn adopted(cluster: &AwsCluster, machine: &PlannedMachine, role: Role) -> Adopted {
     let host = cluster.hosts.get(&machine.address);
     let settings = machine.agent.settings().into_iter();
     let settings = settings.map(|setting| AdoptedSetting {
@@ -306,7 +310,7 @@ pub(crate) fn adopted(cluster: &AwsCluster, machine: &Machine, role: Role) -> Ad
 }
 
 /// Returns whether an agent finds the servers with Consul. This is Nomad's default.
-pub(crate) fn joins_by_consul(machine: &Machine, role: Role) -> bool {
+pub(crate) fn joins_by_consul(machine: &PlannedMachine, role: Role) -> bool {
     let files = &machine.agent;
     let names_consul = files.iter().any(|own| own.key.starts_with("consul."));
     let allowed = files.flag(&format!("consul.{role}_auto_join")) != Some(false);
@@ -314,7 +318,7 @@ pub(crate) fn joins_by_consul(machine: &Machine, role: Role) -> bool {
 }
 
 /// Returns why no agent configuration was found.
-fn why_no_agent(machine: &Machine) -> String {
+fn why_no_agent(machine: &PlannedMachine) -> String {
     let data = &machine.user_data;
     let unknown = (!data.unknown.is_empty()).then(|| Cause::all(&data.unknown));
     let ignored = data.text.as_deref().map(parts::ignored);
@@ -367,7 +371,7 @@ fn common_region(agents: &[Adopted], problems: &mut Vec<String>) -> String {
 }
 
 /// Returns the first 256 addresses of the first known subnet, or of the VPC.
-fn preferred_network(configuration: &Configuration) -> Option<Subnet> {
+fn preferred_network(configuration: &TerraformConfiguration) -> Option<Subnet> {
     for kind in ["aws_subnet", "aws_vpc"] {
         for resource in configuration.resources_of_type(kind) {
             if let Some(cidr) = resource.text("cidr_block")
@@ -385,7 +389,7 @@ fn preferred_network(configuration: &Configuration) -> Option<Subnet> {
 #[cfg(test)]
 mod tests {
     use rehearse_nomad::spec::CloudJoin;
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -407,9 +411,9 @@ mod tests {
             "operator_cidrs".to_owned(),
             "[\"198.51.100.7/32\"]".to_owned(),
         )];
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             vars,
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
         let configuration = read(scratch.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
@@ -432,7 +436,7 @@ mod tests {
         ] {
             let text = format!("resource \"{kind}\" \"server\" {{}}\n");
             std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-            let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+            let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
             let cluster = AwsCluster::of(&configuration, scratch.path());
             let error = adopt(&configuration, &cluster, Path::new("a")).unwrap_err();
             assert_eq!(error.to_string().lines().next(), Some(expected));
@@ -507,7 +511,7 @@ mod tests {
         let text = "resource \"aws_instance\" \"jump\" {\n  count = 2\n  tags = { Name = \"jump\" }\n}\nresource \"aws_instance\" \"server\" {}\n";
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         for (wanted, left) in [
             ("jump", 1),
             ("aws_instance.jump", 1),
@@ -563,7 +567,7 @@ resource "aws_autoscaling_group" "nomad_server" {
 "##;
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, scratch.path());
         cluster.count_out();
         let agents = adopt(&configuration, &cluster, Path::new("aws")).unwrap();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use rehearse_nomad::spec::Role;
 
-use crate::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, PlannedMachine};
 use crate::lists::quoted;
 
 /// Nomad's default region.
@@ -15,7 +15,7 @@ impl AwsCluster {
     /// Keeps only the machines that belong to a running cluster, by its Nomad region. If all servers have the same one,
     /// keeps those that [`keep_region`](Self::keep_region) would choose. Returns a message about it.
     pub fn keep_region_of_cluster(&mut self, nomad_region: &str) -> Option<String> {
-        let several = self.servers_by(Machine::region_of_nomad).len() > 1;
+        let several = self.servers_by(PlannedMachine::region_of_nomad).len() > 1;
         self.keep_region(several.then_some(nomad_region)).ok()?
     }
 
@@ -32,11 +32,11 @@ impl AwsCluster {
     }
 
     fn keep_one_region(&mut self, wanted: Option<&str>) -> Result<Option<String>, String> {
-        let by_nomad = self.servers_by(Machine::region_of_nomad);
+        let by_nomad = self.servers_by(PlannedMachine::region_of_nomad);
         let by_aws = self.servers_by(region_of_aws);
-        let (servers, region_of): (_, fn(&Machine) -> String) = match by_nomad.len() {
+        let (servers, region_of): (_, fn(&PlannedMachine) -> String) = match by_nomad.len() {
             0 | 1 => (by_aws, region_of_aws),
-            _ => (by_nomad, Machine::region_of_nomad),
+            _ => (by_nomad, PlannedMachine::region_of_nomad),
         };
         let names = quoted(servers.keys());
         let chosen = match wanted {
@@ -82,7 +82,7 @@ impl AwsCluster {
     }
 
     /// Returns the number of servers in each region.
-    fn servers_by(&self, region: fn(&Machine) -> String) -> BTreeMap<String, usize> {
+    fn servers_by(&self, region: fn(&PlannedMachine) -> String) -> BTreeMap<String, usize> {
         let mut all = BTreeMap::new();
         for machine in self.of_role(Role::Server) {
             *all.entry(region(machine)).or_default() += 1;
@@ -91,11 +91,11 @@ impl AwsCluster {
     }
 }
 
-fn region_of_aws(machine: &Machine) -> String {
+fn region_of_aws(machine: &PlannedMachine) -> String {
     machine.region.to_string()
 }
 
-impl Machine {
+impl PlannedMachine {
     #[doc(hidden)]
     #[must_use]
     pub fn region_of_nomad(&self) -> String {
@@ -107,7 +107,7 @@ impl Machine {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -115,7 +115,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let providers = "provider \"aws\" {\n  region = \"eu-west-1\"\n}\nprovider \"aws\" {\n  alias  = \"us\"\n  region = \"us-east-1\"\n}\n";
         std::fs::write(dir.path().join("main.tf"), format!("{providers}{text}")).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         AwsCluster::of(&configuration, dir.path())
     }
 

@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
-use crate::aws::{AwsCluster, Machine, reference};
+use crate::aws::{AwsCluster, PlannedMachine, reference};
 
 /// Returns a machine's VPC, unless that is unknown or may be connected to another one.
-pub(crate) fn closed_vpc(configuration: &Configuration, machine: &Machine) -> Option<String> {
+pub(crate) fn closed_vpc(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+) -> Option<String> {
     let group = configuration.resource(machine.groups.first()?)?;
     let vpc = configuration.resource(&reference(group, "vpc_id")?)?;
     let is_connected = configuration.has("aws_vpc_peering_connection")
@@ -29,7 +32,7 @@ impl AwsCluster {
         let agents = self.machines.iter().filter(|agent| agent.role.is_some());
         let searched = BTreeSet::from_iter(agents.clone().flat_map(searches));
         let knows_vpcs = agents.clone().all(|all| all.agent.of_machine.vpc.is_some());
-        let mut groups: Vec<(BTreeSet<_>, Vec<&Machine>)> = Vec::new();
+        let mut groups: Vec<(BTreeSet<_>, Vec<&PlannedMachine>)> = Vec::new();
         for machine in agents {
             let vpc = machine.agent.of_machine.vpc.as_ref().filter(|_| knows_vpcs);
             let found_by = self
@@ -61,7 +64,7 @@ impl AwsCluster {
     }
 
     /// Returns the tags and addresses by which others can find a machine.
-    fn names_of(&self, machine: &Machine) -> impl Iterator<Item = String> {
+    fn names_of(&self, machine: &PlannedMachine) -> impl Iterator<Item = String> {
         let tags = machine.tags.iter();
         tags.map(|(key, value)| format!("{key}={value}"))
             .chain(self.hosts.get(&machine.address).cloned())
@@ -81,7 +84,7 @@ impl AwsCluster {
 }
 
 /// Returns the tags and addresses that a machine's Nomad and Consul look for.
-fn searches(machine: &Machine) -> impl Iterator<Item = String> {
+fn searches(machine: &PlannedMachine) -> impl Iterator<Item = String> {
     let of_nomad = machine.agent.joins().into_iter().map(|(text, _)| text);
     let all = of_nomad.chain(machine.agent.consul_joins.clone());
     all.map(|text| {
@@ -93,12 +96,12 @@ fn searches(machine: &Machine) -> impl Iterator<Item = String> {
     })
 }
 
-fn expected_servers(server: &Machine) -> Option<usize> {
+fn expected_servers(server: &PlannedMachine) -> Option<usize> {
     server.agent.text("server.bootstrap_expect")?.parse().ok()
 }
 
 /// Returns whether the servers wait for just their own number. A server that is all alone has rather lost the others.
-fn is_complete(members: &[&Machine]) -> bool {
+fn is_complete(members: &[&PlannedMachine]) -> bool {
     let mut servers = members.iter().filter(|member| member.is_server());
     let count: usize = servers.clone().map(|server| server.assumed_count()).sum();
     (count > 1 || count == 1 && members.len() > 1)

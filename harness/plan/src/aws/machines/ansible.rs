@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 
 use super::packer::{ending_with, folders_near};
-use crate::aws::{Machine, Setup};
+use crate::aws::{PlannedMachine, ProvisioningStep};
 
 /// The maximum size of a playbook, in bytes.
 const PLAYBOOK_MAX: u64 = 64 * 1024;
@@ -42,12 +42,12 @@ fn is_playbook(path: &Path) -> bool {
 
 /// Returns whether a machine's user data or provisioners run Ansible.
 #[must_use]
-pub fn runs_ansible(machine: &Machine) -> bool {
+pub fn runs_ansible(machine: &PlannedMachine) -> bool {
     let scripts = machine.setup.iter().filter_map(|step| match step {
-        Setup::Script(text) => Some(Words::of_script(text)),
-        Setup::File { .. } | Setup::Files { .. } => None,
+        ProvisioningStep::Script(text) => Some(ScriptWords::of_script(text)),
+        ProvisioningStep::File { .. } | ProvisioningStep::Files { .. } => None,
     });
-    let words: Words = scripts.chain([machine.user_data.words()]).collect();
+    let words: ScriptWords = scripts.chain([machine.user_data.words()]).collect();
     words.mention(&["ansible-playbook", "ansible-pull"])
 }
 

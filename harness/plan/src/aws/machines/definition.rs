@@ -2,12 +2,12 @@
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 
 use super::disks::disks;
-use crate::aws::machines::Disk;
-use crate::aws::{Fact, addresses, reference};
+use crate::aws::machines::MachineVolume;
+use crate::aws::{TerraformFact, addresses, reference};
 
 /// The blocks that define a machine: its own, and its launch template.
 pub(crate) struct MachineDefinition<'a> {
@@ -23,7 +23,7 @@ impl<'a> MachineDefinition<'a> {
     pub(crate) fn of(
         resource: &'a Resource,
         grouped: bool,
-        configuration: &'a Configuration,
+        configuration: &'a TerraformConfiguration,
     ) -> Self {
         let mut definition = Self {
             blocks: Vec::from_iter((!grouped).then_some(resource)),
@@ -67,15 +67,19 @@ impl<'a> MachineDefinition<'a> {
         })
     }
 
-    pub(crate) fn fact<T>(&self, paths: &[&str], convert: impl Fn(&Value) -> Option<T>) -> Fact<T> {
+    pub(crate) fn fact<T>(
+        &self,
+        paths: &[&str],
+        convert: impl Fn(&Value) -> Option<T>,
+    ) -> TerraformFact<T> {
         match (self.first_that_sets(paths), &self.external_template) {
-            (Some((block, path)), _) => Fact::of(block, path, convert),
-            (None, Some((expression, site))) => Fact::unknown(expression, site),
-            (None, None) => Fact::Absent,
+            (Some((block, path)), _) => TerraformFact::of(block, path, convert),
+            (None, Some((expression, site))) => TerraformFact::unknown(expression, site),
+            (None, None) => TerraformFact::Absent,
         }
     }
 
-    pub(crate) fn text(&self, paths: &[&str]) -> Fact<String> {
+    pub(crate) fn text(&self, paths: &[&str]) -> TerraformFact<String> {
         self.fact(paths, Value::to_text)
     }
 
@@ -109,8 +113,8 @@ impl<'a> MachineDefinition<'a> {
     }
 
     /// Returns the disks of all blocks. If several define the same device, the first one wins.
-    pub(crate) fn disks(&self) -> Vec<Disk> {
-        let mut all: Vec<Disk> = Vec::new();
+    pub(crate) fn disks(&self) -> Vec<MachineVolume> {
+        let mut all: Vec<MachineVolume> = Vec::new();
         for block in &self.blocks {
             let from_earlier_blocks = all.len();
             for disk in disks(block) {
@@ -134,7 +138,7 @@ impl<'a> MachineDefinition<'a> {
 
 /// Returns the launch template or launch configuration that a value refers to, by address or name.
 fn find_template<'a>(
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
     path: &str,
     reference: &Value,
 ) -> Option<&'a Resource> {

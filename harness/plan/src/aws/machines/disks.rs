@@ -2,14 +2,14 @@
 
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 
 use super::definition::MachineDefinition;
-use crate::aws::machines::{Disk, whole_number};
-use crate::aws::{Fact, addresses, reference};
+use crate::aws::machines::{MachineVolume, whole_number};
+use crate::aws::{TerraformFact, addresses, reference};
 
-pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
+pub(crate) fn disks(template: &Resource) -> Vec<MachineVolume> {
     let mut disks = Vec::new();
     for (block, inner) in [
         ("root_block_device", ""),
@@ -19,10 +19,14 @@ pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
         for index in 0..template.list(block).len() {
             let path = format!("{block}[{index}]{inner}");
             let device = template.text(&format!("{block}[{index}].device_name"));
-            disks.push(Disk {
+            disks.push(MachineVolume {
                 device: device.unwrap_or_else(|| "root".to_owned()),
                 size_gib: whole_number(template, &format!("{path}.volume_size")),
-                encrypted: Fact::of(template, &format!("{path}.encrypted"), Value::as_bool),
+                encrypted: TerraformFact::of(
+                    template,
+                    &format!("{path}.encrypted"),
+                    Value::as_bool,
+                ),
                 volume: None,
                 site: template.site_of(&path),
             });
@@ -33,10 +37,10 @@ pub(crate) fn disks(template: &Resource) -> Vec<Disk> {
 
 /// Returns the disks created with a machine, and the volumes attached to it.
 pub(crate) fn all_disks(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     machine: &Resource,
     definition: &MachineDefinition<'_>,
-) -> Vec<Disk> {
+) -> Vec<MachineVolume> {
     let mut all = definition.disks();
     let attachments = configuration
         .resources_of_type("aws_volume_attachment")
@@ -53,7 +57,7 @@ pub(crate) fn all_disks(
     all
 }
 
-fn attached_disk(configuration: &Configuration, attachment: &Resource) -> Disk {
+fn attached_disk(configuration: &TerraformConfiguration, attachment: &Resource) -> MachineVolume {
     let device = attachment
         .field("device_name")
         .map_or_else(String::new, super::tags::text_or_expression);
@@ -63,22 +67,22 @@ fn attached_disk(configuration: &Configuration, attachment: &Resource) -> Disk {
         let site = attachment.site_of("volume_id");
         return unknown(&device, Some(volume_address), &site);
     };
-    Disk {
+    MachineVolume {
         device,
         size_gib: whole_number(volume, "size"),
-        encrypted: Fact::of(volume, "encrypted", Value::as_bool),
+        encrypted: TerraformFact::of(volume, "encrypted", Value::as_bool),
         volume: Some(volume_address),
         site: volume.site.clone(),
     }
 }
 
 /// Returns a disk that is defined outside of the configuration.
-pub(super) fn unknown(device: &str, volume: Option<String>, site: &Site) -> Disk {
+pub(super) fn unknown(device: &str, volume: Option<String>, site: &Site) -> MachineVolume {
     let expression = volume.as_deref().unwrap_or(device);
-    Disk {
+    MachineVolume {
         device: device.to_owned(),
-        size_gib: Fact::unknown(expression, site),
-        encrypted: Fact::unknown(expression, site),
+        size_gib: TerraformFact::unknown(expression, site),
+        encrypted: TerraformFact::unknown(expression, site),
         volume,
         site: site.clone(),
     }

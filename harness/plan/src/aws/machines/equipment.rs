@@ -2,14 +2,14 @@
 
 use regex::regex;
 use rehearse_hcl::source::Site;
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spec::Arch;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use crate::aws::network::grants::grants;
 use crate::aws::network::hosts::PublicAddress;
 use crate::aws::user_data::made_up;
-use crate::aws::{Fact, Machine, addresses, place_of_policy};
+use crate::aws::{PlannedMachine, TerraformFact, addresses, place_of_policy};
 
 /// The services whose calls the shims check.
 const SERVICES: [&str; 8] = [
@@ -30,7 +30,7 @@ const XEN: &[&str] = &[
 
 /// The default is for a machine of which nothing is known.
 #[derive(Clone, Debug, Default)]
-pub struct Equipment {
+pub struct MachineProfile {
     /// Its permissions in the format of the shims, or why it gets no keys.
     pub grants: Option<Result<String, String>>,
     /// For services of AWS, the place of the role's policy to look at if a call is refused.
@@ -58,7 +58,7 @@ pub struct Device {
 
 impl Device {
     /// With NVMe, udev adds a link that is named after the volume.
-    fn add_volume_id(&mut self, configuration: &Configuration, machine: &Machine) {
+    fn add_volume_id(&mut self, configuration: &TerraformConfiguration, machine: &PlannedMachine) {
         let mut disks = machine.disks.iter();
         let disk = disks.find(|disk| disk.device.trim_start_matches("/dev/") == self.attached_as);
         let Some(volume) = disk.and_then(|disk| disk.volume.as_deref()) else {
@@ -80,8 +80,8 @@ impl Device {
     }
 }
 
-impl Equipment {
-    pub(crate) fn of(configuration: &Configuration, machine: &Machine) -> Self {
+impl MachineProfile {
+    pub(crate) fn of(configuration: &TerraformConfiguration, machine: &PlannedMachine) -> Self {
         // Families that certainly have no instance store: a `d` after the generation stands for one.
         let only_ebs = regex!(r"^(?:[at]\d|[cmr][4-9])[^d]*$");
         let search = image_search(configuration, machine);
@@ -120,25 +120,25 @@ impl Equipment {
     }
 }
 
-impl Machine {
+impl PlannedMachine {
     /// Most of it is unknown before [`fill_in_placeholders`](crate::aws::AwsCluster::fill_in_placeholders).
     #[doc(hidden)]
     #[must_use]
-    pub fn equipment(&self) -> Equipment {
+    pub fn equipment(&self) -> MachineProfile {
         self.agent
             .of_machine
             .equipment
             .clone()
-            .unwrap_or_else(|| Equipment {
+            .unwrap_or_else(|| MachineProfile {
                 devices: devices(self, "", true),
-                ..Equipment::default()
+                ..MachineProfile::default()
             })
     }
 
     /// Returns why AWS does not start it, or does not run its user data.
     #[doc(hidden)]
     #[must_use]
-    pub fn cannot_start(&self, configuration: &Configuration) -> Option<Finding> {
+    pub fn cannot_start(&self, configuration: &TerraformConfiguration) -> Option<RunFinding> {
         if self.count.known() == Some(&0) {
             return None;
         }
@@ -151,10 +151,14 @@ impl Machine {
                 "`{}` has the type `{}`, which is {own}  {of_type}\n  but its image is for {other}  {of_image}",
                 self.address, self.instance_type
             );
-            return Some(Kind::Problem.with(text).at_all([of_type, of_image]));
+            return Some(
+                RunFindingKind::Problem
+                    .with(text)
+                    .at_all([of_type, of_image]),
+            );
         }
         let needs_user_data = self.is_stock || !self.agent.paths().is_empty();
-        if let Fact::Known { value, site } = &self.metadata.endpoint
+        if let TerraformFact::Known { value, site } = &self.metadata.endpoint
             && value == "disabled"
             && needs_user_data
             && self.user_data.text.is_some()
@@ -164,18 +168,18 @@ impl Machine {
                 "`{}` has no metadata service, so cloud-init gets no user data  {site}",
                 self.address
             );
-            return Some(Kind::Problem.with(text).at(site));
+            return Some(RunFindingKind::Problem.with(text).at(site));
         }
         None
     }
 }
 
 /// Returns the texts with which the configuration looks for the machine's image.
-fn image_search(configuration: &Configuration, machine: &Machine) -> String {
+fn image_search(configuration: &TerraformConfiguration, machine: &PlannedMachine) -> String {
     if let Some(search) = machine.named_system(machine.image_id()) {
         return search.to_owned();
     }
-    let Fact::Unknown { expression, .. } = &machine.image else {
+    let TerraformFact::Unknown { expression, .. } = &machine.image else {
         return machine.image.to_string();
     };
     let address = expression
@@ -201,12 +205,12 @@ fn image_arch(search: &str) -> Option<Arch> {
     }
 }
 
-fn family(machine: &Machine) -> Option<&str> {
+fn family(machine: &PlannedMachine) -> Option<&str> {
     let (family, _) = machine.instance_type.known()?.split_once('.')?;
     machine.other_types.is_empty().then_some(family)
 }
 
-fn devices(machine: &Machine, root: &str, may_link: bool) -> Vec<Device> {
+fn devices(machine: &PlannedMachine, root: &str, may_link: bool) -> Vec<Device> {
     let is_xen = family(machine).map(|family| XEN.contains(&family));
     let mut devices = Vec::new();
     for disk in &machine.disks {
@@ -237,7 +241,7 @@ fn devices(machine: &Machine, root: &str, may_link: bool) -> Vec<Device> {
     devices
 }
 
-fn knows_all_volumes(configuration: &Configuration, machine: &Machine) -> bool {
+fn knows_all_volumes(configuration: &TerraformConfiguration, machine: &PlannedMachine) -> bool {
     for attachment in configuration.resources_of_type("aws_volume_attachment") {
         let owners = addresses(attachment.field("instance_id"));
         if owners

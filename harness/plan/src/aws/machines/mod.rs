@@ -22,11 +22,11 @@ use rehearse_nomad::spec::{Arch, PLACEHOLDER, PLACEHOLDER_INSTANCE, Role, Subnet
 use serde::Serialize;
 
 use self::resources::name_from_address;
-use super::Setup;
-use super::fact::Fact;
+use super::ProvisioningStep;
+use super::fact::TerraformFact;
 use super::network::subnets::PossibleSubnet;
 use super::roles::enabled_role;
-use super::user_data::agent_files::AgentFiles;
+use super::user_data::agent_files::MergedAgentConfig;
 use super::user_data::script::WrittenFile;
 
 pub(crate) use self::resources::{
@@ -36,32 +36,32 @@ pub(crate) use self::resources::{
 
 /// A machine that runs an agent, or a group of such machines.
 #[derive(Clone, Debug, Serialize)]
-pub struct Machine {
+pub struct PlannedMachine {
     /// Address in the configuration.
     pub address: String,
     /// Its name: from the agent's configuration, or the tag `Name`.
-    pub name: Fact<String>,
+    pub name: TerraformFact<String>,
     /// How many there are.
-    pub count: Fact<usize>,
+    pub count: TerraformFact<usize>,
     /// The role of its agent.
     pub role: Option<Role>,
     /// How the role was determined.
     pub role_from: String,
     /// AWS region.
-    pub region: Fact<String>,
+    pub region: TerraformFact<String>,
     /// Instance type. If a group may use several, the first.
-    pub instance_type: Fact<String>,
+    pub instance_type: TerraformFact<String>,
     /// Other types that its group may use.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other_types: Vec<String>,
     /// Architecture, if it is the same for all types.
     pub arch: Option<Arch>,
-    pub image: Fact<String>,
+    pub image: TerraformFact<String>,
     /// Whether the image certainly contains only an operating system.
     #[serde(skip)]
     pub is_stock: bool,
     /// Availability zone, or the subnet that decides it.
-    pub place: Fact<String>,
+    pub place: TerraformFact<String>,
     /// Subnets of the configuration that it may be in; empty if any of them is unknown.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub spots: Vec<PossibleSubnet>,
@@ -69,7 +69,7 @@ pub struct Machine {
     #[serde(skip)]
     pub networks: Vec<Subnet>,
     /// Tags, including the provider's default tags. Unknown values are written as `<expression>`. Known ones
-    /// may look the same: [`Machine::known_tag`] distinguishes them.
+    /// may look the same: [`PlannedMachine::known_tag`] distinguishes them.
     #[serde(skip)]
     pub tags: BTreeMap<String, String>,
     /// The same tags for output, without the values of sensitive variables.
@@ -86,8 +86,8 @@ pub struct Machine {
     /// Security groups, by address.
     pub groups: Vec<String>,
     /// Options of the instance metadata service.
-    pub metadata: Metadata,
-    pub disks: Vec<Disk>,
+    pub metadata: InstanceMetadataOptions,
+    pub disks: Vec<MachineVolume>,
     /// Where its disks must be configured: in its own block, or in the launch template.
     #[serde(skip)]
     pub disks_site: Site,
@@ -95,15 +95,15 @@ pub struct Machine {
     #[serde(skip)]
     pub launch_template: Option<String>,
     /// Instance profile.
-    pub profile: Fact<String>,
+    pub profile: TerraformFact<String>,
     pub user_data: UserData,
     /// Other changes to the machine, e.g. by provisioners.
     #[serde(skip)]
-    pub setup: Vec<Setup>,
+    pub setup: Vec<ProvisioningStep>,
     /// The agent's configuration in the user data.
-    pub agent: AgentFiles,
+    pub agent: MergedAgentConfig,
     /// What happens to running machines when the user data changes.
-    pub rollout: Rollout,
+    pub rollout: UserDataRollout,
     /// Where its block begins.
     pub site: Site,
 }
@@ -116,31 +116,31 @@ const NAME_MAX: usize = 32;
 
 /// Options of the instance metadata service.
 #[derive(Clone, Debug, Serialize)]
-pub struct Metadata {
+pub struct InstanceMetadataOptions {
     /// `required` or `optional`.
-    pub tokens: Fact<String>,
+    pub tokens: TerraformFact<String>,
     /// How many network hops an answer may travel.
-    pub hops: Fact<usize>,
+    pub hops: TerraformFact<usize>,
     /// `enabled` or `disabled`.
-    pub endpoint: Fact<String>,
+    pub endpoint: TerraformFact<String>,
     /// Whether the configuration sets options that do not reach the machine, as for a spot request.
     #[serde(skip)]
     pub without_effect: bool,
     /// Whether the service provides the machine's tags: `enabled` or `disabled`.
     #[serde(skip)]
-    pub tags: Fact<String>,
+    pub tags: TerraformFact<String>,
     /// Where these options are set, or must be set.
     #[serde(skip)]
     pub site: Site,
 }
 
 #[derive(Clone, Debug, Serialize)]
-pub struct Disk {
+pub struct MachineVolume {
     /// `root` or its device name.
     pub device: String,
-    pub size_gib: Fact<usize>,
+    pub size_gib: TerraformFact<usize>,
     /// Whether it is encrypted.
-    pub encrypted: Fact<bool>,
+    pub encrypted: TerraformFact<bool>,
     /// Address of the volume, if it is a separate resource that is attached.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub volume: Option<String>,
@@ -178,7 +178,7 @@ pub struct UserData {
     pub site: Site,
 }
 
-impl Machine {
+impl PlannedMachine {
     /// Returns whether its agent is a client. A server may be one, too.
     pub(crate) fn runs_tasks(&self) -> bool {
         self.role == Some(Role::Client) || self.agent.is_on("client.enabled")
@@ -261,13 +261,13 @@ impl Machine {
     pub fn each(&self) -> Vec<Self> {
         let name = self.name.known_or(&name_from_address(&self.address));
         let with_name = |name, count| Self {
-            name: Fact::new(name, &self.site),
+            name: TerraformFact::new(name, &self.site),
             count,
             ..self.clone()
         };
         match &self.count {
-            Fact::Known { value, site } if *value != 1 => (1..=*value)
-                .map(|number| with_name(format!("{name}-{number}"), Fact::new(1, site)))
+            TerraformFact::Known { value, site } if *value != 1 => (1..=*value)
+                .map(|number| with_name(format!("{name}-{number}"), TerraformFact::new(1, site)))
                 .collect(),
             count => vec![with_name(name, count.clone())],
         }
@@ -310,7 +310,7 @@ impl Machine {
     /// executing the user data created, given as path and text.
     pub fn booted(&mut self, files: &[(String, String)]) {
         let facts = std::mem::take(&mut self.agent.of_machine);
-        self.agent = AgentFiles::left(files, &self.agent);
+        self.agent = MergedAgentConfig::left(files, &self.agent);
         self.agent.of_machine = facts;
         let text = self.user_data.text.as_deref().unwrap_or_default();
         let downloads = self
@@ -326,7 +326,7 @@ impl Machine {
         if let Some((value, site)) = self.agent.text_at("name")
             && !value.contains(PLACEHOLDER_INSTANCE)
         {
-            self.name = Fact::Known { value, site };
+            self.name = TerraformFact::Known { value, site };
         }
     }
 }
@@ -361,7 +361,7 @@ impl UserData {
 /// What happens to running machines when the user data changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Rollout {
+pub enum UserDataRollout {
     /// Nothing: the change is ignored until a machine is replaced on purpose.
     Ignored,
     /// All machines are stopped, changed and started again, but do not run the new user data.

@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use rehearse_hcl::functions::cleaned;
 
-use super::packer::{Image, Templates, repository_root};
-use crate::aws::{AwsCluster, Fact, Machine};
+use super::packer::{PackerImage, PackerTemplates, repository_root};
+use crate::aws::{AwsCluster, PlannedMachine, TerraformFact};
 use crate::lists::quoted;
 
 /// The public systems, each with a search that finds its image on AWS.
@@ -29,7 +29,7 @@ pub(crate) type NamedImages = BTreeMap<String, NamedImage>;
 pub(crate) enum NamedImage {
     /// With the search that finds it.
     System(&'static str),
-    Template(Arc<Image>),
+    Template(Arc<PackerImage>),
 }
 
 impl AwsCluster {
@@ -42,7 +42,7 @@ impl AwsCluster {
         if names.is_empty() {
             return Ok(());
         }
-        let mut templates = Image::find_near(dir);
+        let mut templates = PackerImage::find_near(dir);
         let mut named = NamedImages::new();
         for (id, name) in names {
             let image = match SYSTEMS.iter().find(|(system, _)| system == name) {
@@ -55,7 +55,7 @@ impl AwsCluster {
             };
             named.insert(id.clone(), image);
         }
-        let mut ids = BTreeSet::from_iter(self.machines.iter().map(Machine::image_id));
+        let mut ids = BTreeSet::from_iter(self.machines.iter().map(PlannedMachine::image_id));
         ids.extend(
             templates
                 .iter()
@@ -74,15 +74,15 @@ impl AwsCluster {
     }
 }
 
-impl Machine {
+impl PlannedMachine {
     /// Returns the ID of its image. If only AWS knows that, returns its expression, or else the machine's address.
     #[doc(hidden)]
     #[must_use]
     pub fn image_id(&self) -> &str {
         match &self.image {
-            Fact::Known { value, .. } => value,
-            Fact::Unknown { expression, .. } => expression,
-            Fact::Absent => &self.address,
+            TerraformFact::Known { value, .. } => value,
+            TerraformFact::Unknown { expression, .. } => expression,
+            TerraformFact::Absent => &self.address,
         }
     }
 
@@ -103,7 +103,7 @@ impl Machine {
         }
     }
 
-    pub(super) fn named_template(&self) -> Option<&Arc<Image>> {
+    pub(super) fn named_template(&self) -> Option<&Arc<PackerImage>> {
         match self.agent.of_machine.named_images.get(self.image_id())? {
             NamedImage::Template(image) => Some(image),
             NamedImage::System(_) => None,
@@ -112,7 +112,7 @@ impl Machine {
 }
 
 /// Reads the template that `PATH` or `PATH:BUILD` names. The path is that of a file or of its folder.
-fn template(name: &str, dir: &Path) -> Result<Image, String> {
+fn template(name: &str, dir: &Path) -> Result<PackerImage, String> {
     let with_build = || {
         let (path, build) = name.rsplit_once(':')?;
         Some((existing(path, dir)?, Some(build)))
@@ -127,12 +127,12 @@ fn template(name: &str, dir: &Path) -> Result<Image, String> {
         ));
     };
     let folder = path.parent().filter(|_| path.is_file()).unwrap_or(&path);
-    let Templates {
+    let PackerTemplates {
         mut images,
         unreadable,
-    } = Templates::in_folder(folder);
+    } = PackerTemplates::in_folder(folder);
     images.retain(|image| image.file.starts_with(&path));
-    let labels = quoted(images.iter().map(Image::label));
+    let labels = quoted(images.iter().map(PackerImage::label));
     images.retain(|image| build.is_none_or(|build| image.build == build));
     match (images.len(), unreadable.first()) {
         (1, _) => Ok(images.remove(0)),
@@ -154,7 +154,7 @@ fn existing(path: &str, dir: &Path) -> Option<PathBuf> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -167,7 +167,7 @@ mod tests {
     }
 
     /// Returns the machine with the image `ami-1`, and its template.
-    fn named(names: &[(&str, &str)]) -> Result<(Machine, Option<Arc<Image>>), String> {
+    fn named(names: &[(&str, &str)]) -> Result<(PlannedMachine, Option<Arc<PackerImage>>), String> {
         let root = tempfile::tempdir().unwrap();
         for (path, text) in [
             (
@@ -184,7 +184,7 @@ mod tests {
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(path, text).unwrap();
         }
-        let configuration = read(root.path(), &Inputs::default()).unwrap();
+        let configuration = read(root.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, root.path());
         let names = Vec::from_iter(
             names
@@ -193,7 +193,7 @@ mod tests {
         );
         cluster.name_images(&names, root.path())?;
         let machine = cluster.machines.remove(0);
-        let image = Image::of(&Image::find_near(root.path()), &machine);
+        let image = PackerImage::of(&PackerImage::find_near(root.path()), &machine);
         Ok((machine, image))
     }
 

@@ -10,13 +10,13 @@ use rehearse_hcl::functions::{cleaned, from_json};
 use rehearse_hcl::source::{Site, read_text};
 use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 use rehearse_terraform::is_private_file;
 use serde_json::Value as Json;
 
 use super::packer_hcl;
-use super::setup::{self, Setup};
-use crate::aws::Machine;
+use super::setup::{self, ProvisioningStep};
+use crate::aws::PlannedMachine;
 use crate::lists::joined;
 
 /// The number of folders that are searched for a template.
@@ -36,11 +36,11 @@ const TEMPLATE_MAX: u64 = 256 * 1024;
 
 /// An image, as defined by its template.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Image {
+pub struct PackerImage {
     /// The template, or the folder with its files.
     pub template: PathBuf,
     /// The steps that change the machine before the image is created.
-    pub setup: Vec<Setup>,
+    pub setup: Vec<ProvisioningStep>,
     /// Types of provisioners that are not supported here.
     pub unread: Vec<String>,
     /// The file that has its build.
@@ -99,12 +99,12 @@ impl UnreadableTemplate {
 }
 
 #[derive(Default)]
-pub(crate) struct Templates {
-    pub images: Vec<Image>,
+pub(crate) struct PackerTemplates {
+    pub images: Vec<PackerImage>,
     pub unreadable: Vec<UnreadableTemplate>,
 }
 
-impl Templates {
+impl PackerTemplates {
     pub(super) fn in_folder(folder: &Path) -> Self {
         let mut templates = packer_hcl::templates(folder);
         for path in ending_with(folder, ".json") {
@@ -126,7 +126,7 @@ impl Templates {
             for folder in folders {
                 if seen.insert(folder.clone()) {
                     let Self { images, unreadable } = Self::in_folder(&folder);
-                    let with_nomad = images.into_iter().filter(Image::mentions_nomad);
+                    let with_nomad = images.into_iter().filter(PackerImage::mentions_nomad);
                     near.images.extend(with_nomad);
                     near.unreadable.extend(unreadable);
                 }
@@ -142,16 +142,16 @@ impl Templates {
     }
 }
 
-impl Image {
+impl PackerImage {
     /// Finds templates of images with Nomad in the configuration's folder and its parents. Returns
     /// those of the nearest folder that contains any.
     #[must_use]
     pub fn find_near(dir: &Path) -> Vec<Arc<Self>> {
-        Vec::from_iter(Templates::near(dir).images.into_iter().map(Arc::new))
+        Vec::from_iter(PackerTemplates::near(dir).images.into_iter().map(Arc::new))
     }
 
     fn mentions_nomad(&self) -> bool {
-        self.setup.iter().any(Setup::mentions_nomad)
+        self.setup.iter().any(ProvisioningStep::mentions_nomad)
     }
 
     /// Returns how the user can name it.
@@ -175,8 +175,8 @@ impl Image {
 
     #[doc(hidden)]
     #[must_use]
-    pub fn words(&self) -> Words {
-        self.setup.iter().map(Setup::words).collect()
+    pub fn words(&self) -> ScriptWords {
+        self.setup.iter().map(ProvisioningStep::words).collect()
     }
 
     /// Returns whether a machine certainly needs the image: it searches for it, has no user data, or uses
@@ -184,8 +184,10 @@ impl Image {
     #[must_use]
     pub fn is_needed(&self, user_data: &str) -> bool {
         let targets = self.setup.iter().filter_map(|step| match step {
-            Setup::File { to, .. } | Setup::Files { to, .. } => Some(to.trim_end_matches('/')),
-            Setup::Script(_) => None,
+            ProvisioningStep::File { to, .. } | ProvisioningStep::Files { to, .. } => {
+                Some(to.trim_end_matches('/'))
+            }
+            ProvisioningStep::Script(_) => None,
         });
         let mut targets = targets.filter(|to| to.len() > 1 && !to.starts_with("/tmp"));
         let words = crate::aws::words_of(user_data);
@@ -197,7 +199,7 @@ impl Image {
     /// Returns the image that a machine most likely uses: the one that the user has named, or whose name it searches
     /// for. Otherwise, the files that its user data names decide, then the words in its names, and then the nearer folder.
     #[must_use]
-    pub fn of(images: &[Arc<Self>], machine: &Machine) -> Option<Arc<Self>> {
+    pub fn of(images: &[Arc<Self>], machine: &PlannedMachine) -> Option<Arc<Self>> {
         let named = machine.named_template();
         let mut image = named
             .cloned()
@@ -210,7 +212,7 @@ impl Image {
         Some(image)
     }
 
-    fn likeliest(images: &[Arc<Self>], machine: &Machine) -> Option<Arc<Self>> {
+    fn likeliest(images: &[Arc<Self>], machine: &PlannedMachine) -> Option<Arc<Self>> {
         let role = joined(machine.role, "");
         let machine_words = words(&format!("{} {} {role}", machine.address, machine.image));
         let user_data = machine.user_data.words();
@@ -239,7 +241,7 @@ impl Image {
     }
 
     /// Returns whether the machine's search may find it.
-    pub(crate) fn has_name_for(&self, machine: &Machine) -> bool {
+    pub(crate) fn has_name_for(&self, machine: &PlannedMachine) -> bool {
         let wanted = &machine.agent.of_machine.image_names;
         self.is_named
             || wanted.is_empty()
@@ -249,9 +251,12 @@ impl Image {
     /// Returns the files that the template or a command names. A copied folder may have others, which nothing reads.
     #[doc(hidden)]
     #[must_use]
-    pub fn used_files(&self, machine: &Machine) -> Vec<&(PathBuf, String)> {
-        let texts = self.sources.iter().map(|(_, text)| Words::of_file(text));
-        let words: Words = texts.chain([machine.user_data.words()]).collect();
+    pub fn used_files(&self, machine: &PlannedMachine) -> Vec<&(PathBuf, String)> {
+        let texts = self
+            .sources
+            .iter()
+            .map(|(_, text)| ScriptWords::of_file(text));
+        let words: ScriptWords = texts.chain([machine.user_data.words()]).collect();
         let files = self.sources[1..].iter();
         files
             .filter(|(path, _)| {
@@ -264,7 +269,7 @@ impl Image {
     fn files_named_in(&self, text: &str) -> usize {
         self.setup
             .iter()
-            .flat_map(Setup::targets)
+            .flat_map(ProvisioningStep::targets)
             .filter(|path| !path.starts_with("/tmp") && text.contains(path.as_str()))
             .count()
     }
@@ -359,7 +364,7 @@ fn is_searched(path: &Path) -> bool {
 }
 
 /// Reads a template in the old JSON format. Returns `None` for other files, and for the images of other clouds.
-fn read_json_template(path: &Path) -> Result<Option<Image>, UnreadableTemplate> {
+fn read_json_template(path: &Path) -> Result<Option<PackerImage>, UnreadableTemplate> {
     let text = read_text(path).unwrap_or_default();
     if !text.contains("\"builders\"") {
         return Ok(None);
@@ -370,7 +375,7 @@ fn read_json_template(path: &Path) -> Result<Option<Image>, UnreadableTemplate> 
     }
 }
 
-fn image_of_json(path: &Path, mut text: String, written: &Json) -> Option<Image> {
+fn image_of_json(path: &Path, mut text: String, written: &Json) -> Option<PackerImage> {
     let folder = path.parent()?;
     let call = regex!(r#"\{\{\s*(user|env|template_dir|pwd)\b[\s`\\"']*([\w.-]*)[^}]*\}\}"#);
     // The default of a variable may call a function, too. The environment is empty here.
@@ -392,7 +397,7 @@ fn image_of_json(path: &Path, mut text: String, written: &Json) -> Option<Image>
             .into_owned();
     }
     let template = from_json(&serde_json::from_str(&text).ok()?, &Site::start_of(path));
-    let (mut image, mut name) = (Image::empty(path), String::new());
+    let (mut image, mut name) = (PackerImage::empty(path), String::new());
     let builders = template.attribute("builders")?.elements()?;
     if let Some(builder) = builders
         .iter()
@@ -420,7 +425,7 @@ fn image_of_json(path: &Path, mut text: String, written: &Json) -> Option<Image>
     Some(image)
 }
 
-impl Image {
+impl PackerImage {
     pub(crate) fn empty(template: &Path) -> Self {
         Self {
             template: template.to_owned(),
@@ -513,7 +518,7 @@ impl Image {
         }
     }
 
-    fn add_step(&mut self, kind: &str, step: Option<Setup>) {
+    fn add_step(&mut self, kind: &str, step: Option<ProvisioningStep>) {
         match step {
             Some(step) => self.setup.push(step),
             None => self.unread.push(kind.to_owned()),
@@ -525,12 +530,12 @@ impl Image {
         let name = rehearse_shell::file_name(&path).to_owned();
         if regex!(r"(certs?|certificates|keys|secrets|ssl|tls)/?$").is_match(&path) {
             let files = vec![(format!("./{name}/.private"), String::new())];
-            return self.setup.push(Setup::Files { files, to });
+            return self.setup.push(ProvisioningStep::Files { files, to });
         }
         let is_code = regex!(r"^[\w./-]+\.(sh|hcl|service)$").is_match(&path);
         if kind == "file" && !is_code && (name.contains('.') || is_private_file(&path)) {
             let text = format!("{PLACEHOLDER} for {name}\n");
-            return self.setup.push(Setup::File { name, text, to });
+            return self.setup.push(ProvisioningStep::File { name, text, to });
         }
         // An earlier provisioner may create it.
         if is_code && self.unread.is_empty() && !path.contains(PLACEHOLDER) {
@@ -542,7 +547,7 @@ impl Image {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -587,20 +592,23 @@ build {
             std::fs::write(folder("packer/shared").join("run.sh"), "run\n").unwrap();
             // Other files are ignored.
             std::fs::write(packer.join("package.json"), "{}").unwrap();
-            assert_eq!(Image::find_near(&configuration), []);
+            assert_eq!(PackerImage::find_near(&configuration), []);
             std::fs::write(packer.join(name), text).unwrap();
-            let image = Image::find_near(&configuration).remove(0);
+            let image = PackerImage::find_near(&configuration).remove(0);
             let script =
                 "#!/bin/sh -e\nexport VERSION='1.8.3'; sudo mkdir /ops\ninstall-nomad $VERSION\n";
             let files = vec![("shared/run.sh".to_owned(), "run\n".to_owned())];
             let to = "/ops".to_owned();
-            let key = Setup::File {
+            let key = ProvisioningStep::File {
                 name: "id.pub".to_owned(),
                 text: "stand-in for id.pub\n".to_owned(),
                 to: "/tmp/id.pub".to_owned(),
             };
-            let script = Setup::Script(script.to_owned());
-            assert_eq!(image.setup, [script, Setup::Files { files, to }, key]);
+            let script = ProvisioningStep::Script(script.to_owned());
+            assert_eq!(
+                image.setup,
+                [script, ProvisioningStep::Files { files, to }, key]
+            );
             assert_eq!(image.unread, ["ansible"]);
             assert!(image.is_needed("bash /ops/shared/run.sh") && image.is_needed(""));
             assert!(!image.is_needed("bash /opt/run.sh"));
@@ -616,12 +624,12 @@ build {
         }
         std::fs::write(projects.join("other/packer/packer.json"), JSON).unwrap();
         let mine = projects.join("mine");
-        assert_eq!(Image::find_near(&mine.join("aws")), []);
+        assert_eq!(PackerImage::find_near(&mine.join("aws")), []);
         std::fs::write(mine.join("README.md"), "").unwrap();
-        assert_eq!(Image::find_near(&mine.join("aws")), []);
+        assert_eq!(PackerImage::find_near(&mine.join("aws")), []);
         std::fs::create_dir(mine.join("packer")).unwrap();
         std::fs::write(mine.join("packer/packer.json"), JSON).unwrap();
-        assert_eq!(Image::find_near(&mine.join("aws")).len(), 1);
+        assert_eq!(PackerImage::find_near(&mine.join("aws")).len(), 1);
     }
 
     #[test]
@@ -638,10 +646,10 @@ build {
         let text =
             r##"resource "aws_instance" "server" { user_data = "#!/bin/sh\n/ops/old/run.sh" }"##;
         std::fs::write(root.path().join("main.tf"), text).unwrap();
-        let images = Image::find_near(root.path());
-        let configuration = read(root.path(), &Inputs::default()).unwrap();
+        let images = PackerImage::find_near(root.path());
+        let configuration = read(root.path(), &VariableInputs::default()).unwrap();
         let machines = crate::aws::AwsCluster::of(&configuration, root.path()).machines;
-        let image = Image::of(&images, &machines[0]).unwrap();
+        let image = PackerImage::of(&images, &machines[0]).unwrap();
         assert!(image.template.ends_with("old/server.json"), "{image:?}");
     }
 
@@ -659,13 +667,13 @@ build {
                     resource \"aws_instance\" \"b\" {}\n";
         let dir = root.path().join("aws");
         std::fs::write(dir.join("main.tf"), text).unwrap();
-        let images = Image::find_near(&dir);
-        let configuration = read(&dir, &Inputs::default()).unwrap();
+        let images = PackerImage::find_near(&dir);
+        let configuration = read(&dir, &VariableInputs::default()).unwrap();
         let machines = crate::aws::AwsCluster::of(&configuration, &dir).machines;
         let template_of = |name: &str| {
             let mut all = machines.iter();
             let machine = all.find(|machine| machine.address.ends_with(name)).unwrap();
-            let template = Image::of(&images, machine).unwrap().template.clone();
+            let template = PackerImage::of(&images, machine).unwrap().template.clone();
             template
                 .strip_prefix(root.path().join("packer"))
                 .unwrap()

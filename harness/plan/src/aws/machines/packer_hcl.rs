@@ -9,9 +9,9 @@ use hcl_edit::structure::{Block, Body};
 use regex::{Captures, regex};
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_terraform::{Configuration, Inputs, VariableOption, read};
+use rehearse_terraform::{TerraformConfiguration, VariableInputs, VariableOption, read};
 
-use super::packer::{Image, Templates, UnreadableTemplate, ending_with};
+use super::packer::{PackerImage, PackerTemplates, UnreadableTemplate, ending_with};
 
 /// A file of a template.
 struct File {
@@ -75,7 +75,7 @@ fn without_own_functions(text: &str) -> String {
 }
 
 /// Reads the templates in a folder. Each `build` creates an image.
-pub(super) fn templates(folder: &Path) -> Templates {
+pub(super) fn templates(folder: &Path) -> PackerTemplates {
     let (mut files, mut unreadable) = (Vec::new(), Vec::new());
     for path in ending_with(folder, ".pkr.hcl").filter(|path| path.is_file()) {
         match File::read(path, folder) {
@@ -112,7 +112,7 @@ pub(super) fn templates(folder: &Path) -> Templates {
     {
         folder.clone_into(&mut only.template);
     }
-    Templates { images, unreadable }
+    PackerTemplates { images, unreadable }
 }
 
 /// Returns the builds of a file. If some are for AWS, the others are omitted.
@@ -133,11 +133,11 @@ fn sources(build: &Block, text: &str) -> String {
 }
 
 /// Evaluates a build in `file`, with all `parts` of its template. Its sources and provisioners become resources.
-fn image(folder: &Path, parts: &[&File], file: &File, build: &Block) -> Option<Image> {
+fn image(folder: &Path, parts: &[&File], file: &File, build: &Block) -> Option<PackerImage> {
     let sources = sources(build, &file.text);
-    let mut inputs = Inputs {
+    let mut inputs = VariableInputs {
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let (mut text, mut builder) = (String::new(), String::new());
     for part in parts {
@@ -184,7 +184,7 @@ fn image(folder: &Path, parts: &[&File], file: &File, build: &Block) -> Option<I
     let scratch = tempfile::tempdir().ok()?;
     std::fs::write(scratch.path().join("main.tf"), text).ok()?;
     let read = read(scratch.path(), &inputs).ok()?;
-    let mut image = Image::empty(&file.path);
+    let mut image = PackerImage::empty(&file.path);
     image.names += &format!(" {sources}");
     image.shares_file = builds_for_aws(file).count() > 1;
     let name = build.body.get_attribute("name");
@@ -202,7 +202,7 @@ fn image(folder: &Path, parts: &[&File], file: &File, build: &Block) -> Option<I
 }
 
 /// Gives an image the name and the base of its evaluated source.
-fn set_builder(image: &mut Image, read: &Configuration) {
+fn set_builder(image: &mut PackerImage, read: &TerraformConfiguration) {
     if let Some(source) = read.resource("packer.builder") {
         let search = crate::aws::addresses(source.field("source_ami")).pop();
         let search = search.and_then(|address| read.resource(&address)?.field("filters"));
@@ -221,7 +221,7 @@ fn labels(block: &Block) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aws::Setup;
+    use crate::aws::ProvisioningStep;
 
     /// Returns the template and the first script of each image.
     fn scripts(files: &[(&str, &str)]) -> Vec<(String, String)> {
@@ -232,7 +232,7 @@ mod tests {
         let images = templates(folder.path()).images.into_iter();
         let first = images.map(|image| {
             let template = image.template.strip_prefix(folder.path()).unwrap();
-            let Setup::Script(script) = &image.setup[0] else {
+            let ProvisioningStep::Script(script) = &image.setup[0] else {
                 panic!("{image:?}");
             };
             let script = script.lines().nth(1).unwrap_or_default();

@@ -6,9 +6,9 @@ use rehearse_hcl::detail;
 use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::file_name;
-use rehearse_terraform::{Configuration, is_private_file};
+use rehearse_terraform::{TerraformConfiguration, is_private_file};
 
-use super::setup::{Setup, provisioners};
+use super::setup::{ProvisioningStep, provisioners};
 use crate::aws::AwsCluster;
 
 /// Resources that create a file from a text.
@@ -16,10 +16,10 @@ const FILES: &[&str] = &["local_file", "local_sensitive_file"];
 
 /// Returns the change that a provisioner `file` makes if the file to copy does not exist yet.
 pub(crate) fn created_file(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     dir: &Path,
     arguments: &std::collections::BTreeMap<String, Value>,
-) -> Option<Setup> {
+) -> Option<ProvisioningStep> {
     let source = arguments.get("source")?.to_text()?;
     let to = arguments.get("destination")?.to_text()?;
     if dir.join(&source).exists() {
@@ -31,11 +31,11 @@ pub(crate) fn created_file(
         None => return None,
     };
     let name = file_name(&source).to_owned();
-    Some(Setup::File { name, text, to })
+    Some(ProvisioningStep::File { name, text, to })
 }
 
 /// Returns the content of a file that a resource creates.
-fn content(configuration: &Configuration, path: &str) -> Option<String> {
+fn content(configuration: &TerraformConfiguration, path: &str) -> Option<String> {
     let path = path.trim_start_matches("./");
     let file = FILES
         .iter()
@@ -64,7 +64,7 @@ impl AwsCluster {
     #[must_use]
     pub fn missing_provisioner_file(
         &self,
-        configuration: &Configuration,
+        configuration: &TerraformConfiguration,
         dir: &Path,
     ) -> Option<Cause> {
         if configuration.resources.iter().any(creates_files) {
@@ -92,19 +92,19 @@ impl AwsCluster {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
     /// Returns the files that a machine gets, and the error about a missing one.
-    fn copied(source: &str, more: &str) -> (Vec<Setup>, Option<String>) {
+    fn copied(source: &str, more: &str) -> (Vec<ProvisioningStep>, Option<String>) {
         let dir = tempfile::tempdir().unwrap();
         let text = format!(
             "resource \"aws_instance\" \"server\" {{\n  provisioner \"file\" {{\n    source      = {source}\n    destination = \"/etc/a\"\n  }}\n}}\n{more}"
         );
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
         std::fs::write(dir.path().join("here.hcl"), "here").unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, dir.path());
         let missing = cluster.missing_provisioner_file(&configuration, dir.path());
         (
@@ -116,7 +116,7 @@ mod tests {
     #[test]
     fn a_file_that_terraform_creates_is_copied_and_a_missing_one_is_an_error() {
         let file = "resource \"local_file\" \"a\" {\n  filename = \"${path.module}/new.hcl\"\n  content  = \"new\"\n}\n";
-        let named = |name: &str, text: &str| Setup::File {
+        let named = |name: &str, text: &str| ProvisioningStep::File {
             name: name.to_owned(),
             text: text.to_owned(),
             to: "/etc/a".to_owned(),

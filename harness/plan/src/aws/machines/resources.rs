@@ -8,21 +8,23 @@ use rehearse_hcl::source::Site;
 use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_nomad::spec::{Arch, PLACEHOLDER};
 use rehearse_terraform::resource::Resource;
-use rehearse_terraform::{Basis, Configuration, Unevaluated, without_keys};
+use rehearse_terraform::{
+    ConfigurationInput, TerraformConfiguration, UnevaluatedPart, without_keys,
+};
 
 use super::definition::MachineDefinition;
 use super::disks::all_disks;
 use super::stock_images::is_stock;
 use super::tags::Tags;
-use super::{Machine, Metadata, Rollout};
+use super::{InstanceMetadataOptions, PlannedMachine, UserDataRollout};
 use crate::aws::adopt::needs_shell;
-use crate::aws::fact::Fact;
-use crate::aws::network::subnets::Location;
+use crate::aws::fact::TerraformFact;
+use crate::aws::network::subnets::MachineLocation;
 use crate::aws::roles::{self, determine_role};
-use crate::aws::user_data::agent_files::{AgentFiles, MachineFacts};
-use crate::aws::user_data::places::Places;
+use crate::aws::user_data::agent_files::{MachineFacts, MergedAgentConfig};
+use crate::aws::user_data::places::TextOrigins;
 use crate::aws::user_data::{USER_DATA, user_data};
-use crate::aws::{Secrets, arch_of};
+use crate::aws::{TerraformSecrets, arch_of};
 use crate::lists::joined;
 
 /// Resources that create machines, but are not supported here.
@@ -53,11 +55,13 @@ pub(crate) fn is_module_or_machine(address: &str) -> bool {
 }
 
 /// Returns the resources that create machines, but are not supported here.
-pub(crate) fn unsupported_resources(configuration: &Configuration) -> Vec<Unevaluated> {
+pub(crate) fn unsupported_resources(
+    configuration: &TerraformConfiguration,
+) -> Vec<UnevaluatedPart> {
     configuration
         .managed()
         .filter(|resource| UNSUPPORTED_RESOURCES.contains(&resource.id.kind.as_str()))
-        .map(|resource| Unevaluated {
+        .map(|resource| UnevaluatedPart {
             address: resource.address.clone(),
             cause: Cause {
                 why: Why::Kind,
@@ -71,24 +75,24 @@ pub(crate) fn unsupported_resources(configuration: &Configuration) -> Vec<Uneval
 
 /// Returns all machines of the configuration.
 pub(crate) fn machines(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     dir: &Path,
-    places: &Places,
-    secrets: &Secrets,
-) -> Vec<Machine> {
+    places: &TextOrigins,
+    secrets: &TerraformSecrets,
+) -> Vec<PlannedMachine> {
     let mut machines = Vec::new();
     for resource in configuration.managed() {
         if SUPPORTED_RESOURCES.contains(&resource.id.kind.as_str()) {
             machines.push(machine((configuration, places, secrets), resource));
         }
     }
-    if configuration.basis != Basis::Files {
+    if configuration.basis != ConfigurationInput::Files {
         for machine in &mut machines {
-            machine.rollout = Rollout::Untold;
+            machine.rollout = UserDataRollout::Untold;
         }
     }
     let is_about_nomad = roles::is_about_nomad(configuration, dir);
-    let is_silent = configuration.basis == Basis::Files && !is_about_nomad;
+    let is_silent = configuration.basis == ConfigurationInput::Files && !is_about_nomad;
     roles::remove_doubtful_roles(&mut machines, is_silent);
     roles::add_roles_by_context(&mut machines, is_about_nomad);
     machines
@@ -96,16 +100,16 @@ pub(crate) fn machines(
 
 /// Returns the machine, or the group of machines, that a resource creates.
 fn machine(
-    (configuration, places, secrets): (&Configuration, &Places, &Secrets),
+    (configuration, places, secrets): (&TerraformConfiguration, &TextOrigins, &TerraformSecrets),
     resource: &Resource,
-) -> Machine {
+) -> PlannedMachine {
     let grouped = resource.id.kind == "aws_autoscaling_group";
     let definition = MachineDefinition::of(resource, grouped, configuration);
     let user_data = user_data(&definition, &resource.site);
     let mut agent = user_data
         .text
         .as_deref()
-        .map(|text| AgentFiles::read(&user_data.files, text, &user_data.site, places))
+        .map(|text| MergedAgentConfig::read(&user_data.files, text, &user_data.site, places))
         .unwrap_or_default();
     let tags = Tags::of(configuration, resource, &definition);
     let has_blocks = grouped && resource.field("tag").is_some();
@@ -114,7 +118,7 @@ fn machine(
     let hints = (&tags.role_hints, &shown_hints);
     let (role, source) = determine_role(&agent, hints, resource, &user_data);
     let (instance_type, other_types) = instance_types(resource, &definition);
-    let location = Location::of(configuration, resource, &definition);
+    let location = MachineLocation::of(configuration, resource, &definition);
     let image = definition.text(&["ami", "image_id"]);
     let (role, role_source) = match role {
         None => roles::role_of_image(&image, &resource.id.name).unwrap_or((None, source)),
@@ -126,7 +130,7 @@ fn machine(
         role_source,
         ..MachineFacts::default()
     };
-    Machine {
+    PlannedMachine {
         address: resource.address.clone(),
         name: name(&tags.role_hints, &agent, &tags_site, secrets),
         count: count(resource, grouped),
@@ -176,18 +180,24 @@ pub(super) fn scaling_group(resource: &Resource) -> Option<String> {
 }
 
 /// Returns the region of a resource, which version 6 of the provider supports, or that of its provider.
-pub(crate) fn region(configuration: &Configuration, resource: &Resource) -> Fact<String> {
-    Fact::of(resource, "region", Value::to_text)
+pub(crate) fn region(
+    configuration: &TerraformConfiguration,
+    resource: &Resource,
+) -> TerraformFact<String> {
+    TerraformFact::of(resource, "region", Value::to_text)
         .or_else(|| region_of_provider(configuration, &resource.provider))
 }
 
-pub(crate) fn region_of_provider(configuration: &Configuration, address: &str) -> Fact<String> {
+pub(crate) fn region_of_provider(
+    configuration: &TerraformConfiguration,
+    address: &str,
+) -> TerraformFact<String> {
     let mut providers = configuration.providers.iter();
     let Some(provider) = providers.find(|provider| provider.address == address) else {
-        return Fact::Absent;
+        return TerraformFact::Absent;
     };
     let site = provider.sites.get("region").unwrap_or(&provider.site);
-    Fact::text(provider.attributes.get("region"), site)
+    TerraformFact::text(provider.attributes.get("region"), site)
 }
 
 /// Returns the instance type, and others that the group may use. Overrides replace the type in the
@@ -195,24 +205,24 @@ pub(crate) fn region_of_provider(configuration: &Configuration, address: &str) -
 fn instance_types(
     resource: &Resource,
     definition: &MachineDefinition<'_>,
-) -> (Fact<String>, Vec<String>) {
+) -> (TerraformFact<String>, Vec<String>) {
     let path = "mixed_instances_policy[0].launch_template[0].override";
     let mut all = (0..resource.list(path).len())
         .map(|index| override_type(resource, &format!("{path}[{index}]")))
-        .filter(|fact| *fact != Fact::Absent);
+        .filter(|fact| *fact != TerraformFact::Absent);
     match all.next() {
         Some(first) => (first, all.map(|fact| fact.to_string()).collect()),
         None => (definition.text(&["instance_type"]), Vec::new()),
     }
 }
 
-fn override_type(resource: &Resource, block: &str) -> Fact<String> {
+fn override_type(resource: &Resource, block: &str) -> TerraformFact<String> {
     // Without a type, AWS chooses one that meets the requirements.
-    let field = |name| Fact::of(resource, &format!("{block}.{name}"), Value::to_text);
+    let field = |name| TerraformFact::of(resource, &format!("{block}.{name}"), Value::to_text);
     field("instance_type").or_else(|| field("instance_requirements"))
 }
 
-pub(super) fn arch(first: &Fact<String>, others: &[String]) -> Option<Arch> {
+pub(super) fn arch(first: &TerraformFact<String>, others: &[String]) -> Option<Arch> {
     let arch = arch_of(first.known()?)?;
     others
         .iter()
@@ -220,20 +230,23 @@ pub(super) fn arch(first: &Fact<String>, others: &[String]) -> Option<Arch> {
         .then_some(arch)
 }
 
-pub(super) fn metadata(resource: &Resource, definition: &MachineDefinition<'_>) -> Metadata {
+pub(super) fn metadata(
+    resource: &Resource,
+    definition: &MachineDefinition<'_>,
+) -> InstanceMetadataOptions {
     let site = definition.site_of("metadata_options", &resource.site);
     if resource.id.kind == "aws_spot_instance_request" {
-        return Metadata {
-            tokens: Fact::Absent,
-            hops: Fact::Absent,
-            endpoint: Fact::Absent,
+        return InstanceMetadataOptions {
+            tokens: TerraformFact::Absent,
+            hops: TerraformFact::Absent,
+            endpoint: TerraformFact::Absent,
             without_effect: resource.field("metadata_options").is_some(),
-            tags: Fact::Absent,
+            tags: TerraformFact::Absent,
             site,
         };
     }
     let hops = "metadata_options[0].http_put_response_hop_limit";
-    Metadata {
+    InstanceMetadataOptions {
         tokens: definition.text(&["metadata_options[0].http_tokens"]),
         hops: definition.fact(&[hops], to_usize),
         endpoint: definition.text(&["metadata_options[0].http_endpoint"]),
@@ -247,13 +260,13 @@ fn to_usize(value: &Value) -> Option<usize> {
     value.as_number().and_then(Number::as_usize)
 }
 
-pub(crate) fn whole_number(resource: &Resource, path: &str) -> Fact<usize> {
-    Fact::of(resource, path, to_usize)
+pub(crate) fn whole_number(resource: &Resource, path: &str) -> TerraformFact<usize> {
+    TerraformFact::of(resource, path, to_usize)
 }
 
-pub(super) fn count(group: &Resource, grouped: bool) -> Fact<usize> {
+pub(super) fn count(group: &Resource, grouped: bool) -> TerraformFact<usize> {
     if !grouped {
-        return Fact::new(1, &group.site);
+        return TerraformFact::new(1, &group.site);
     }
     whole_number(group, "desired_capacity").or_else(|| whole_number(group, "min_size"))
 }
@@ -261,29 +274,33 @@ pub(super) fn count(group: &Resource, grouped: bool) -> Fact<usize> {
 /// Returns the agent's own name, or the tag `Name`. A name that contains a secret is unknown.
 pub(super) fn name(
     tags: &BTreeMap<String, String>,
-    agent: &AgentFiles,
+    agent: &MergedAgentConfig,
     site: &Site,
-    secrets: &Secrets,
-) -> Fact<String> {
+    secrets: &TerraformSecrets,
+) -> TerraformFact<String> {
     let (name, site) = match (agent.text_at("name"), tags.get("Name")) {
         (Some(own), _) if !needs_shell(&own.0) => own,
         (_, Some(tag)) => (tag.clone(), site.clone()),
         // The machine's shell inserts the name.
-        (Some((expression, site)), None) => return Fact::Unknown { expression, site },
-        (None, None) => return Fact::Absent,
+        (Some((expression, site)), None) => return TerraformFact::Unknown { expression, site },
+        (None, None) => return TerraformFact::Absent,
     };
     if secrets.are_in(&name) {
-        return Fact::unknown("sensitive value", &site);
+        return TerraformFact::unknown("sensitive value", &site);
     }
-    Fact::new(name, &site)
+    TerraformFact::new(name, &site)
 }
 
-fn rollout(resource: &Resource, definition: &MachineDefinition<'_>, grouped: bool) -> Rollout {
+fn rollout(
+    resource: &Resource,
+    definition: &MachineDefinition<'_>,
+    grouped: bool,
+) -> UserDataRollout {
     if grouped {
         return if resource.field("instance_refresh").is_some() {
-            Rollout::Refreshed
+            UserDataRollout::Refreshed
         } else {
-            Rollout::NewOnly
+            UserDataRollout::NewOnly
         };
     }
     let ignored = |names: &[&str]| {
@@ -297,9 +314,9 @@ fn rollout(resource: &Resource, definition: &MachineDefinition<'_>, grouped: boo
         // If the version refers to the template, each change of the template replaces the instance.
         let follows_template = resource.is_unknown("launch_template[0].version");
         return if follows_template && !ignored(&["launch_template"]) {
-            Rollout::ReplacedAtOnce
+            UserDataRollout::ReplacedAtOnce
         } else {
-            Rollout::Ignored
+            UserDataRollout::Ignored
         };
     }
     let replaced = resource
@@ -307,9 +324,9 @@ fn rollout(resource: &Resource, definition: &MachineDefinition<'_>, grouped: boo
         .and_then(Value::as_bool)
         == Some(true);
     match (ignored(USER_DATA), replaced) {
-        (true, _) => Rollout::Ignored,
-        (false, true) => Rollout::ReplacedAtOnce,
-        (false, false) => Rollout::InPlace,
+        (true, _) => UserDataRollout::Ignored,
+        (false, true) => UserDataRollout::ReplacedAtOnce,
+        (false, false) => UserDataRollout::InPlace,
     }
 }
 

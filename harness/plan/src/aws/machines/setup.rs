@@ -6,9 +6,9 @@ use std::path::Path;
 
 use regex::regex;
 use rehearse_hcl::value::{Cause, Value};
-use rehearse_shell::{Words, file_name};
+use rehearse_shell::{ScriptWords, file_name};
 use rehearse_terraform::resource::CONNECTION_HOST;
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 
 use super::provisioner_files::created_file;
 use crate::aws::causes;
@@ -22,7 +22,7 @@ const DEPTH_MAX: usize = 8;
 
 /// A change to a machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Setup {
+pub enum ProvisioningStep {
     /// Copies a file.
     File {
         /// Its name in the source folder.
@@ -43,7 +43,7 @@ pub enum Setup {
     Script(String),
 }
 
-impl Setup {
+impl ProvisioningStep {
     /// Returns whether it mentions Nomad.
     pub(crate) fn mentions_nomad(&self) -> bool {
         contains_nomad(self.words().as_str())
@@ -59,14 +59,17 @@ impl Setup {
     }
 
     /// Returns its commands, or the paths and lines of its files.
-    pub(crate) fn words(&self) -> Words {
+    pub(crate) fn words(&self) -> ScriptWords {
         let mut texts = self.targets();
         match self {
             Self::File { text, .. } => texts.push(text.clone()),
             Self::Files { files, .. } => texts.extend(files.iter().map(|(_, text)| text.clone())),
-            Self::Script(text) => return Words::of_script(text),
+            Self::Script(text) => return ScriptWords::of_script(text),
         }
-        texts.iter().map(|text| Words::of_file(text)).collect()
+        texts
+            .iter()
+            .map(|text| ScriptWords::of_file(text))
+            .collect()
     }
 
     /// Returns the paths of the copied files on the machine.
@@ -82,7 +85,11 @@ impl Setup {
 }
 
 /// Returns the changes that a machine's provisioners make. `dir` is the configuration's folder.
-pub(crate) fn for_machine(configuration: &Configuration, dir: &Path, address: &str) -> Vec<Setup> {
+pub(crate) fn for_machine(
+    configuration: &TerraformConfiguration,
+    dir: &Path,
+    address: &str,
+) -> Vec<ProvisioningStep> {
     provisioners(configuration, address)
         .filter_map(|(kind, arguments)| {
             from_provisioner(kind, arguments, dir)
@@ -92,21 +99,21 @@ pub(crate) fn for_machine(configuration: &Configuration, dir: &Path, address: &s
 }
 
 /// Returns the reasons why parts of the files and scripts of a machine's provisioners are not known.
-pub(crate) fn unknown_parts(configuration: &Configuration, address: &str) -> Vec<Cause> {
+pub(crate) fn unknown_parts(configuration: &TerraformConfiguration, address: &str) -> Vec<Cause> {
     causes(provisioners(configuration, address).flat_map(|(_, arguments)| arguments.values()))
         .collect()
 }
 
 /// Returns all provisioners that change machines, with type and arguments.
 pub(crate) fn all_provisioners(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
 ) -> impl Iterator<Item = (&str, &BTreeMap<String, Value>)> {
     configuration.resources.iter().flat_map(of_resource)
 }
 
 /// Returns the provisioners for a machine.
 pub(crate) fn provisioners<'a>(
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
     address: &'a str,
 ) -> impl Iterator<Item = (&'a str, &'a BTreeMap<String, Value>)> {
     let own = configuration.resource(address);
@@ -154,23 +161,23 @@ pub(crate) fn from_provisioner(
     kind: &str,
     arguments: &BTreeMap<String, Value>,
     dir: &Path,
-) -> Option<Setup> {
+) -> Option<ProvisioningStep> {
     let text = |name: &str| arguments.get(name).and_then(Value::to_text);
     match kind {
         "file" => {
             let to = text("destination")?;
             if let Some(text) = text("content") {
                 let name = file_name(&to).to_owned();
-                return Some(Setup::File { name, text, to });
+                return Some(ProvisioningStep::File { name, text, to });
             }
             let source = text("source")?;
             let path = dir.join(&source);
             if path.is_file() {
                 let (name, text) = (file_name(&source).to_owned(), read_small_file(&path)?);
-                return Some(Setup::File { name, text, to });
+                return Some(ProvisioningStep::File { name, text, to });
             }
             let files = folder_files(&path, source.ends_with('/'));
-            (!files.is_empty()).then_some(Setup::Files { files, to })
+            (!files.is_empty()).then_some(ProvisioningStep::Files { files, to })
         }
         "remote-exec" | "shell" => {
             let scripts =
@@ -201,7 +208,7 @@ pub(crate) fn from_provisioner(
             } else {
                 text
             };
-            Some(Setup::Script(as_executed(&text, arguments)?))
+            Some(ProvisioningStep::Script(as_executed(&text, arguments)?))
         }
         _ => None,
     }
@@ -290,7 +297,7 @@ pub(crate) fn read_small_file(file: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
     use crate::aws::AwsCluster;
@@ -327,9 +334,9 @@ resource "null_resource" "more" {
         std::fs::create_dir_all(dir.path().join("conf/deep")).unwrap();
         std::fs::write(dir.path().join("conf/deep/a.hcl"), "a").unwrap();
         std::fs::write(dir.path().join("more.sh"), "#!/bin/sh\necho more\n").unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, dir.path());
-        let copied_files = |path: &str| Setup::Files {
+        let copied_files = |path: &str| ProvisioningStep::Files {
             files: vec![(path.to_owned(), "a".to_owned())],
             to: "/ops".to_owned(),
         };
@@ -338,9 +345,9 @@ resource "null_resource" "more" {
         let expected = [
             copied_files("conf/deep/a.hcl"),
             copied_files("deep/a.hcl"),
-            Setup::File { name, text, to },
-            Setup::Script(inline.to_owned()),
-            Setup::Script("#!/bin/sh\necho more\n".to_owned()),
+            ProvisioningStep::File { name, text, to },
+            ProvisioningStep::Script(inline.to_owned()),
+            ProvisioningStep::Script("#!/bin/sh\necho more\n".to_owned()),
         ];
         assert_eq!(cluster.machines[0].setup, expected);
     }

@@ -1,9 +1,9 @@
 //! Recognizes images that contain only an operating system: nothing in them installs or configures Nomad.
 
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
-use crate::aws::Fact;
+use crate::aws::TerraformFact;
 
 /// Owners of such images: their accounts, and the names that AWS has for some of them.
 const OWNERS: &[&str] = &[
@@ -21,8 +21,11 @@ const OWNERS: &[&str] = &[
 ];
 
 /// Returns whether an image certainly contains only an operating system. An ID does not show it.
-pub(crate) fn is_stock(configuration: &Configuration, image: &Fact<String>) -> bool {
-    let Fact::Unknown { expression, .. } = image else {
+pub(crate) fn is_stock(
+    configuration: &TerraformConfiguration,
+    image: &TerraformFact<String>,
+) -> bool {
+    let TerraformFact::Unknown { expression, .. } = image else {
         return false;
     };
     let sources = configuration.resources.iter();
@@ -42,10 +45,10 @@ pub(crate) fn is_stock(configuration: &Configuration, image: &Fact<String>) -> b
 
 /// Returns the patterns with which the configuration searches for an image's name; `None` if any is unknown.
 pub(crate) fn searched_names(
-    configuration: &Configuration,
-    image: &Fact<String>,
+    configuration: &TerraformConfiguration,
+    image: &TerraformFact<String>,
 ) -> Option<Vec<String>> {
-    let Fact::Unknown { expression, .. } = image else {
+    let TerraformFact::Unknown { expression, .. } = image else {
         return None;
     };
     let source = configuration.resource(expression.rsplit_once('.')?.0)?;
@@ -57,7 +60,7 @@ pub(crate) fn searched_names(
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use crate::aws::AwsCluster;
 
@@ -88,7 +91,7 @@ resource "aws_instance" "d" {
 }
 "#;
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, dir.path());
         let stock = cluster.machines.iter().map(|machine| machine.is_stock);
         assert_eq!(stock.collect::<Vec<_>>(), [true, false, true, false]);

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 
 use super::definition::MachineDefinition;
@@ -24,7 +24,7 @@ pub(crate) struct Tags {
 impl Tags {
     /// Returns the tags of a machine. Machines of a group do not get the provider's default tags.
     pub(crate) fn of(
-        configuration: &Configuration,
+        configuration: &TerraformConfiguration,
         resource: &Resource,
         definition: &MachineDefinition<'_>,
     ) -> Self {
@@ -74,7 +74,10 @@ impl Tags {
 }
 
 /// Returns the default tags of a provider.
-fn default_tags<'c>(configuration: &'c Configuration, provider: &str) -> Option<&'c Value> {
+fn default_tags<'c>(
+    configuration: &'c TerraformConfiguration,
+    provider: &str,
+) -> Option<&'c Value> {
     let mut providers = configuration.providers.iter();
     let provider = providers.find(|candidate| candidate.address == provider)?;
     match provider.attributes.get("default_tags")? {

@@ -1,6 +1,6 @@
 use rehearse_hcl::value::Why;
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_terraform::{Inputs, read};
+use rehearse_terraform::{VariableInputs, read};
 
 use super::*;
 use crate::aws::AwsCluster;
@@ -9,7 +9,7 @@ use crate::aws::roles::role_in;
 fn cluster(text: &str) -> AwsCluster {
     let scratch = tempfile::tempdir().unwrap();
     std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-    let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+    let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
     AwsCluster::of(&configuration, scratch.path())
 }
 
@@ -76,11 +76,11 @@ fn options_of_an_unknown_template_are_unknown_and_not_absent() {
     };
     let dynamic = "dynamic \"metadata_options\" {\n  for_each = data.aws_ami.x.tags\n  content {\n    http_tokens = \"required\"\n  }\n}\n}\ndata \"aws_ami\" \"x\" {";
     assert!(
-        matches!(tokens_with(dynamic), Fact::Unknown { .. }),
+        matches!(tokens_with(dynamic), TerraformFact::Unknown { .. }),
         "{:?}",
         tokens_with(dynamic)
     );
-    assert!(matches!(tokens_with(""), Fact::Absent));
+    assert!(matches!(tokens_with(""), TerraformFact::Absent));
 }
 
 #[test]
@@ -135,7 +135,7 @@ fn an_instance_takes_unset_attributes_from_its_launch_template() {
     let [server, client] = cluster.machines.as_slice() else {
         panic!("{:?}", cluster.machines);
     };
-    let known = |fact: &Fact<String>| fact.known().cloned().unwrap();
+    let known = |fact: &TerraformFact<String>| fact.known().cloned().unwrap();
     assert_eq!(known(&server.image), "ami-1");
     assert_eq!(known(&server.instance_type), "t3.small");
     assert_eq!(known(&server.metadata.tokens), "optional");
@@ -153,9 +153,9 @@ fn an_instance_takes_unset_attributes_from_its_launch_template() {
         (server.tags["join"].as_str(), server.tags["Name"].as_str()),
         ("yes", "server-1")
     );
-    assert_eq!(server.rollout, Rollout::ReplacedAtOnce);
+    assert_eq!(server.rollout, UserDataRollout::ReplacedAtOnce);
     assert_eq!(client.user_data.text.as_deref(), Some("#!/bin/bash\n"));
-    assert_eq!(client.rollout, Rollout::InPlace);
+    assert_eq!(client.rollout, UserDataRollout::InPlace);
     assert_eq!(known(&client.instance_type), "t4g.small");
 }
 
@@ -187,7 +187,7 @@ resource "aws_instance" "other" {
     let [server, client, other] = cluster.machines.as_slice() else {
         panic!("{:?}", cluster.machines);
     };
-    let text_of = |machine: &Machine| machine.user_data.text.clone();
+    let text_of = |machine: &PlannedMachine| machine.user_data.text.clone();
     assert_eq!(
         text_of(server).as_deref(),
         Some(
@@ -235,7 +235,7 @@ resource "aws_spot_fleet_request" "client" {
     let [server] = cluster.machines.as_slice() else {
         panic!("{:?}", cluster.machines);
     };
-    let unknown = |fact: &Fact<String>| matches!(fact, Fact::Unknown { .. });
+    let unknown = |fact: &TerraformFact<String>| matches!(fact, TerraformFact::Unknown { .. });
     let facts = [
         &server.image,
         &server.instance_type,
@@ -243,7 +243,10 @@ resource "aws_spot_fleet_request" "client" {
         &server.profile,
     ];
     assert!(facts.into_iter().all(unknown), "{server:?}");
-    assert!(matches!(server.disks[0].encrypted, Fact::Unknown { .. }));
+    assert!(matches!(
+        server.disks[0].encrypted,
+        TerraformFact::Unknown { .. }
+    ));
     assert!(!server.tags_whole);
     assert_eq!(
         server.user_data.unknown[0].what,
@@ -323,7 +326,7 @@ fn settings_from_a_file_outside_of_the_configuration_keep_their_place() {
     let text =
         "resource \"aws_instance\" \"a\" {\n  user_data = file(\"${path.module}/../boot.sh\")\n}\n";
     std::fs::write(dir.join("main.tf"), text).unwrap();
-    let configuration = read(&dir, &Inputs::default()).unwrap();
+    let configuration = read(&dir, &VariableInputs::default()).unwrap();
     let cluster = AwsCluster::of(&configuration, &dir);
     let enabled = cluster.machines[0].agent.get("client.enabled").unwrap();
     assert_eq!(
@@ -341,7 +344,9 @@ fn a_name_that_the_shell_inserts_is_unknown() {
         cluster(&text).machines.remove(0).name
     };
     assert_eq!(named("{ Name = \"a\" }").known().unwrap(), "a");
-    assert!(matches!(named("{}"), Fact::Unknown { expression, .. } if expression == "$(hostname)"));
+    assert!(
+        matches!(named("{}"), TerraformFact::Unknown { expression, .. } if expression == "$(hostname)")
+    );
 }
 
 #[test]
@@ -370,7 +375,7 @@ fn the_role_is_determined_from_module_resource_and_tags() {
         std::fs::create_dir(dir.path().join("m")).unwrap();
         std::fs::write(dir.path().join("main.tf"), main).unwrap();
         std::fs::write(dir.path().join("m/main.tf"), resource).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let mut machines = AwsCluster::of(&configuration, dir.path()).machines;
         machines.remove(0).role
     };
@@ -458,8 +463,8 @@ resource "aws_volume_attachment" "old" {
 }
 "#,
     );
-    let disks = |machine: &Machine| -> Vec<(String, Option<usize>, Option<bool>)> {
-        let fact = |disk: &Disk| {
+    let disks = |machine: &PlannedMachine| -> Vec<(String, Option<usize>, Option<bool>)> {
+        let fact = |disk: &MachineVolume| {
             let (size, encrypted) = (disk.size_gib.known(), disk.encrypted.known());
             (disk.device.clone(), size.copied(), encrypted.copied())
         };
@@ -494,7 +499,7 @@ resource "aws_spot_instance_request" "a" {
         "{:?}",
         machine.tags
     );
-    assert_eq!(machine.metadata.tokens, Fact::Absent);
+    assert_eq!(machine.metadata.tokens, TerraformFact::Absent);
     assert!(machine.metadata.without_effect);
     // Its name still shows its purpose.
     assert_eq!(machine.name.known().map(String::as_str), Some("server-1"));
@@ -529,7 +534,7 @@ resource "aws_instance" "server" {
     let [server, client] = cluster.machines.as_slice() else {
         panic!("{:?}", cluster.machines);
     };
-    let region = |machine: &Machine| machine.region.to_string();
+    let region = |machine: &PlannedMachine| machine.region.to_string();
     assert_eq!(
         (region(server), region(client)),
         ("eu-west-1".to_owned(), "eu-central-1".to_owned())
@@ -579,7 +584,7 @@ fn modules_use_the_providers_that_their_caller_passes() {
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, text).unwrap();
     }
-    let configuration = read(dir.path(), &Inputs::default()).unwrap();
+    let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
     let cluster = AwsCluster::of(&configuration, dir.path());
     let regions = cluster
         .machines
@@ -699,7 +704,7 @@ fn a_downloaded_configuration_is_reported_with_its_complete_address() {
     let dir = tempfile::tempdir().unwrap();
     let text = "resource \"aws_instance\" \"server\" {\n  user_data = \"#!/bin/sh\\ncurl -o /etc/nomad.d/a.hcl 'https://x.invalid/lab/a.hcl'\\n\"\n}\n";
     std::fs::write(dir.path().join("main.tf"), text).unwrap();
-    let configuration = read(dir.path(), &Inputs::default()).unwrap();
+    let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
     let mut cluster = AwsCluster::of(&configuration, dir.path());
     let file = (
         "/etc/nomad.d/a.hcl".to_owned(),
@@ -738,7 +743,7 @@ resource "aws_instance" "a" {
 /// Returns each machine's name with its role.
 fn roles_of(text: &str) -> Vec<String> {
     let machines = cluster(text).machines.into_iter();
-    let role = |machine: Machine| {
+    let role = |machine: PlannedMachine| {
         let name = machine.address.rsplit('.').next().unwrap().to_owned();
         let role = machine
             .role
@@ -858,7 +863,7 @@ fn a_resource_is_left_out_in_all_instances_of_its_module() {
     std::fs::create_dir(dir.path().join("m")).unwrap();
     std::fs::write(dir.path().join("main.tf"), main).unwrap();
     std::fs::write(dir.path().join("m/main.tf"), module).unwrap();
-    let configuration = read(dir.path(), &Inputs::default()).unwrap();
+    let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
     let mut cluster = AwsCluster::of(&configuration, dir.path());
     let message =
         "2 instances of `module.m.aws_instance.bastion` do not run Nomad, so they are left out";

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
 use rehearse_hcl::value::Value;
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 
 use crate::aws::addresses;
 
@@ -15,7 +15,10 @@ const WEB_PORTS: [u16; 2] = [80, 443];
 type Fields = BTreeMap<String, Value>;
 
 /// Returns why the network ACL of a subnet certainly stops all downloads from the internet.
-pub(crate) fn blocks_internet(configuration: &Configuration, subnet: &str) -> Option<String> {
+pub(crate) fn blocks_internet(
+    configuration: &TerraformConfiguration,
+    subnet: &str,
+) -> Option<String> {
     let acl = acl_of(configuration, subnet)?;
     let (address, place) = (&acl.address, &acl.site);
     if !lets_through(&rules(configuration, acl, "egress")?, &WEB_PORTS)? {
@@ -31,7 +34,7 @@ pub(crate) fn blocks_internet(configuration: &Configuration, subnet: &str) -> Op
     None
 }
 
-fn acl_of<'c>(configuration: &'c Configuration, subnet: &str) -> Option<&'c Resource> {
+fn acl_of<'c>(configuration: &'c TerraformConfiguration, subnet: &str) -> Option<&'c Resource> {
     for association in configuration.resources_of_type("aws_network_acl_association") {
         if addresses(association.field("subnet_id")) == [subnet] {
             return configuration.resource(addresses(association.field("network_acl_id")).first()?);
@@ -43,7 +46,7 @@ fn acl_of<'c>(configuration: &'c Configuration, subnet: &str) -> Option<&'c Reso
 
 /// Returns the rules of one direction; `None` if some are unknown.
 fn rules<'c>(
-    configuration: &'c Configuration,
+    configuration: &'c TerraformConfiguration,
     acl: &'c Resource,
     direction: &str,
 ) -> Option<Vec<&'c Fields>> {
@@ -114,7 +117,7 @@ fn is_private(network: &str) -> Option<bool> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::blocks_internet;
 
@@ -151,7 +154,7 @@ resource "aws_network_acl_rule" "replies" {
         ] {
             let dir = tempfile::tempdir().unwrap();
             std::fs::write(dir.path().join("main.tf"), ACL.replacen(old, new, 1)).unwrap();
-            let configuration = read(dir.path(), &Inputs::default()).unwrap();
+            let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
             let why = blocks_internet(&configuration, "aws_subnet.a");
             assert_eq!(why.is_some(), expected.is_some(), "{new}: {why:?}");
             assert!(

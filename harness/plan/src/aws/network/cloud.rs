@@ -5,21 +5,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::spec::{AgentName, Cloud, CloudJoin, CloudMachine};
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use super::joining::is_join;
 use super::permissions::{self, Permission, RolePermissions};
 use super::policy::one_or_more;
-use crate::aws::{AwsCluster, Fact, Machine, MadeUp};
+use crate::aws::{AwsCluster, PlaceholderMatcher, PlannedMachine, TerraformFact};
 
 /// Returns how the agents find their servers here; `None` if no agent asks a cloud.
-pub(crate) fn cloud_join(configuration: &Configuration, cluster: &AwsCluster) -> Option<CloudJoin> {
+pub(crate) fn cloud_join(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+) -> Option<CloudJoin> {
     answers_to(configuration, cluster, join_texts)
 }
 
 /// Like [`cloud_join`], also for the machines' Consul agents.
 pub fn cloud_join_with_consul(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
 ) -> Option<CloudJoin> {
     answers_to(configuration, cluster, |machine| {
@@ -28,9 +31,9 @@ pub fn cloud_join_with_consul(
 }
 
 fn answers_to(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
-    texts_of: fn(&Machine) -> Vec<String>,
+    texts_of: fn(&PlannedMachine) -> Vec<String>,
 ) -> Option<CloudJoin> {
     let texts = BTreeSet::from_iter(cluster.machines.iter().flat_map(texts_of));
     if texts.is_empty() {
@@ -44,7 +47,7 @@ fn answers_to(
 
 /// Returns the join texts of a machine's agent, if any of them asks a cloud. Unknown parts are in `<`
 /// and `>`.
-fn join_texts(machine: &Machine) -> Vec<String> {
+fn join_texts(machine: &PlannedMachine) -> Vec<String> {
     let mut join_texts = Vec::new();
     for setting in machine.agent.settings() {
         let texts = Vec::from_iter(one_or_more(&setting.value.to_json()).iter().map(unquoted));
@@ -62,7 +65,7 @@ fn unquoted(value: &serde_json::Value) -> String {
 }
 
 fn simulate_cloud(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
     texts: &BTreeSet<String>,
 ) -> Result<Cloud, String> {
@@ -78,7 +81,8 @@ fn simulate_cloud(
         let arguments = parse_join_text(text)?;
         if let Some(value) = arguments.get("tag_value")
             && cluster.machines.iter().all(|machine| {
-                MadeUp::of(machine).is_in(value) && !machine.tags.values().any(|own| own == value)
+                PlaceholderMatcher::of(machine).is_in(value)
+                    && !machine.tags.values().any(|own| own == value)
             })
         {
             return Err("only AWS knows the tag that they search for".to_owned());
@@ -97,7 +101,7 @@ fn simulate_cloud(
         );
     }
     let region = match (&cluster.region, searched_regions.first()) {
-        (Fact::Known { value, .. }, _) => value.clone(),
+        (TerraformFact::Known { value, .. }, _) => value.clone(),
         // The provider may get its region from the environment. Then the join texts usually contain it.
         (_, Some(named)) => named.clone(),
         _ => crate::aws::user_data::placeholders::DEFAULT_REGION.to_owned(),
@@ -173,7 +177,11 @@ fn parse_join_text(text: &str) -> Result<BTreeMap<String, String>, String> {
     Err(why.to_owned())
 }
 
-fn describe(machine: &Machine, region: &str, granted: Option<RolePermissions>) -> CloudMachine {
+fn describe(
+    machine: &PlannedMachine,
+    region: &str,
+    granted: Option<RolePermissions>,
+) -> CloudMachine {
     let permission = granted.as_ref().map(|granted| &granted.may_describe);
     let may_describe = matches!(
         permission,
@@ -195,7 +203,7 @@ fn describe(machine: &Machine, region: &str, granted: Option<RolePermissions>) -
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
     use crate::aws::GROUP_TAG;
@@ -207,7 +215,7 @@ mod tests {
             "data \"aws_default_tags\" \"all\" {{}}\nresource \"aws_autoscaling_group\" \"server\" {{\n{group}\n}}\n"
         );
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, dir.path());
         let search = format!("provider=aws tag_key={key} tag_value=shop");
         let mut cloud = simulate_cloud(&configuration, &cluster, &[search].into())?;

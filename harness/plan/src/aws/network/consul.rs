@@ -4,16 +4,19 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use super::permissions::{self, Permission};
-use crate::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, PlannedMachine};
 use crate::lists::quoted;
 
 /// Returns why Consul agents would find no servers: each reason once, with the machines. Empty if no
 /// problem was found.
 #[must_use]
-pub fn consul_join_problems(configuration: &Configuration, cluster: &AwsCluster) -> Vec<String> {
+pub fn consul_join_problems(
+    configuration: &TerraformConfiguration,
+    cluster: &AwsCluster,
+) -> Vec<String> {
     if cluster.machines.len() < 2 {
         return Vec::new();
     }
@@ -46,8 +49,8 @@ pub fn consul_join_problems(configuration: &Configuration, cluster: &AwsCluster)
 /// Checks whether EC2 would answer a join text of Consul.
 fn check_join_text(
     text: &str,
-    configuration: &Configuration,
-    machine: &Machine,
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
 ) -> Result<(), String> {
     if !text.contains("provider=") {
         return Ok(());
@@ -77,7 +80,7 @@ fn check_join_text(
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -87,7 +90,7 @@ mod tests {
             "resource \"aws_instance\" \"server\" {{\n  count = 2\n  tags  = {{ Name = \"server-${{count.index}}\" }}\n  {profile}\n}}\n"
         );
         std::fs::write(dir.path().join("main.tf"), machine).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         for machine in &mut cluster.machines {
             machine.agent.consul_joins = vec![text.to_owned()];

@@ -9,15 +9,15 @@ use rehearse_nomad::spec::{
     HTTP_PORT, Ports, RPC_PORT, Role, SERF_PORT, Subnet, Transport, closed_line,
 };
 use rehearse_terraform::resource::Resource;
-use rehearse_terraform::{Configuration, Unevaluated};
+use rehearse_terraform::{TerraformConfiguration, UnevaluatedPart};
 use serde::Serialize;
 
-use crate::aws::{AwsCluster, Machine, PublicAddress, addresses, flattened, reference};
+use crate::aws::{AwsCluster, PlannedMachine, PublicAddress, addresses, flattened, reference};
 
 /// The direction of the traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Direction {
+pub enum RuleDirection {
     /// To the group's members.
     Ingress,
     /// From the group's members.
@@ -27,7 +27,7 @@ pub enum Direction {
 /// The other side of a rule.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Peer {
+pub enum RulePeer {
     /// A network, e.g. `10.0.0.0/8`.
     Cidr(String),
     /// Members of a security group, by its address in the configuration.
@@ -37,10 +37,10 @@ pub enum Peer {
 
 /// A rule of a security group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Rule {
+pub struct SecurityGroupRule {
     /// Address of the security group.
     pub group: String,
-    pub direction: Direction,
+    pub direction: RuleDirection,
     /// `tcp`, `udp`, `icmp`, or `-1` for all.
     pub protocol: String,
     /// First port, `None` for all. For ICMP the type, -1 for all.
@@ -51,12 +51,12 @@ pub struct Rule {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unclear: bool,
     /// The other side.
-    pub peer: Peer,
+    pub peer: RulePeer,
     /// Where it is defined.
     pub site: Site,
 }
 
-impl Rule {
+impl SecurityGroupRule {
     fn matches_protocol(&self, protocol: &str) -> bool {
         matches!(
             (self.protocol.as_str(), protocol),
@@ -108,15 +108,15 @@ impl Rule {
     /// Returns whether the other side is the whole internet.
     #[must_use]
     pub fn is_world(&self) -> bool {
-        matches!(&self.peer, Peer::Cidr(cidr) if cidr.ends_with("/0"))
+        matches!(&self.peer, RulePeer::Cidr(cidr) if cidr.ends_with("/0"))
     }
 
     /// Returns whether the other side is a network that overlaps a machine's subnets, if they are
     /// known.
     #[must_use]
-    pub fn is_network_of(&self, machine: &Machine) -> bool {
+    pub fn is_network_of(&self, machine: &PlannedMachine) -> bool {
         let known = !machine.networks.is_empty();
-        matches!(&self.peer, Peer::Cidr(cidr) if known && may_contain_machine(cidr, machine))
+        matches!(&self.peer, RulePeer::Cidr(cidr) if known && may_contain_machine(cidr, machine))
     }
 }
 
@@ -124,7 +124,7 @@ impl AwsCluster {
     /// Returns whether all security groups of a machine and all their rules are known. Then each port
     /// without a rule is closed.
     #[must_use]
-    pub fn knows_rules_of(&self, machine: &Machine) -> bool {
+    pub fn knows_rules_of(&self, machine: &PlannedMachine) -> bool {
         self.rules_are_whole
             && !machine.groups.is_empty()
             && machine
@@ -134,9 +134,13 @@ impl AwsCluster {
     }
 
     /// Returns the rules that let TCP in at a port of a machine.
-    pub(crate) fn rules_to(&self, to: &Machine, port: i64) -> impl Iterator<Item = &Rule> {
+    pub(crate) fn rules_to(
+        &self,
+        to: &PlannedMachine,
+        port: i64,
+    ) -> impl Iterator<Item = &SecurityGroupRule> {
         self.rules.iter().filter(move |rule| {
-            rule.direction == Direction::Ingress
+            rule.direction == RuleDirection::Ingress
                 && to.groups.contains(&rule.group)
                 && rule.covers("tcp", port)
         })
@@ -145,16 +149,28 @@ impl AwsCluster {
     /// Returns whether a rule allows one machine to reach a port of another one. Every rule for a
     /// network counts, because AWS chooses the addresses.
     #[must_use]
-    pub fn opens(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
-        self.rules_between(Direction::Ingress, to, from, |_, _| true)
+    pub fn opens(
+        &self,
+        from: &PlannedMachine,
+        to: &PlannedMachine,
+        protocol: &str,
+        port: u16,
+    ) -> bool {
+        self.rules_between(RuleDirection::Ingress, to, from, |_, _| true)
             .any(|rule| rule.covers(protocol, port.into()))
     }
 
     /// Returns whether a rule allows one machine to send to a port of another one. A rule for a network
     /// counts if the network may contain the other machine.
     #[must_use]
-    pub fn lets_out(&self, from: &Machine, to: &Machine, protocol: &str, port: u16) -> bool {
-        self.rules_between(Direction::Egress, from, to, may_contain_machine)
+    pub fn lets_out(
+        &self,
+        from: &PlannedMachine,
+        to: &PlannedMachine,
+        protocol: &str,
+        port: u16,
+    ) -> bool {
+        self.rules_between(RuleDirection::Egress, from, to, may_contain_machine)
             .any(|rule| rule.covers(protocol, port.into()))
     }
 
@@ -162,10 +178,15 @@ impl AwsCluster {
     /// so it also comes from a public address.
     #[doc(hidden)]
     #[must_use]
-    pub fn may_reach_public_address(&self, from: &Machine, to: &Machine, port: u16) -> bool {
+    pub fn may_reach_public_address(
+        &self,
+        from: &PlannedMachine,
+        to: &PlannedMachine,
+        port: u16,
+    ) -> bool {
         for (direction, own, other) in [
-            (Direction::Egress, from, to),
-            (Direction::Ingress, to, from),
+            (RuleDirection::Egress, from, to),
+            (RuleDirection::Ingress, to, from),
         ] {
             let address = other.equipment().public_address;
             let mut rules = self.rules_between(direction, own, other, |_, _| true);
@@ -183,16 +204,16 @@ impl AwsCluster {
     /// network may contain the other machine.
     fn rules_between<'a>(
         &'a self,
-        direction: Direction,
-        own: &'a Machine,
-        other: &'a Machine,
-        may_contain: fn(&str, &Machine) -> bool,
-    ) -> impl Iterator<Item = &'a Rule> {
+        direction: RuleDirection,
+        own: &'a PlannedMachine,
+        other: &'a PlannedMachine,
+        may_contain: fn(&str, &PlannedMachine) -> bool,
+    ) -> impl Iterator<Item = &'a SecurityGroupRule> {
         self.rules.iter().filter(move |rule| {
             let for_other = match &rule.peer {
-                Peer::Group(group) => other.groups.contains(group),
-                Peer::Cidr(cidr) => may_contain(cidr, other),
-                Peer::Unknown(_) => true,
+                RulePeer::Group(group) => other.groups.contains(group),
+                RulePeer::Cidr(cidr) => may_contain(cidr, other),
+                RulePeer::Unknown(_) => true,
             };
             rule.direction == direction && own.groups.contains(&rule.group) && for_other
         })
@@ -201,7 +222,7 @@ impl AwsCluster {
     /// Returns the ports of `to` that `from` cannot reach, because a rule is missing at either side.
     /// Returns `None` if not all rules are known.
     #[must_use]
-    pub fn closed_ports(&self, from: &Machine, to: &Machine) -> Option<Vec<Ports>> {
+    pub fn closed_ports(&self, from: &PlannedMachine, to: &PlannedMachine) -> Option<Vec<Ports>> {
         if !self.knows_rules_of(from) || !self.knows_rules_of(to) {
             return None;
         }
@@ -209,8 +230,8 @@ impl AwsCluster {
         for transport in Transport::ALL {
             let mut closed = Vec::new();
             for (direction, own, other) in [
-                (Direction::Ingress, to, from),
-                (Direction::Egress, from, to),
+                (RuleDirection::Ingress, to, from),
+                (RuleDirection::Egress, from, to),
             ] {
                 let open = self
                     .rules_between(direction, own, other, may_contain_machine)
@@ -257,13 +278,13 @@ impl AwsCluster {
     }
 }
 
-fn may_match_public_address(peer: &Peer, address: PublicAddress) -> bool {
+fn may_match_public_address(peer: &RulePeer, address: PublicAddress) -> bool {
     match peer {
-        Peer::Group(_) => false,
-        Peer::Unknown(expression) => !expression.ends_with(".cidr_block"),
-        Peer::Cidr(cidr) if cidr.contains(':') => false,
-        Peer::Cidr(cidr) if cidr.ends_with("/32") && address == PublicAddress::New => false,
-        Peer::Cidr(cidr) => cidr.ends_with("/0") || !may_contain_private_addresses(cidr),
+        RulePeer::Group(_) => false,
+        RulePeer::Unknown(expression) => !expression.ends_with(".cidr_block"),
+        RulePeer::Cidr(cidr) if cidr.contains(':') => false,
+        RulePeer::Cidr(cidr) if cidr.ends_with("/32") && address == PublicAddress::New => false,
+        RulePeer::Cidr(cidr) => cidr.ends_with("/0") || !may_contain_private_addresses(cidr),
     }
 }
 
@@ -296,7 +317,7 @@ fn gaps(ranges: Vec<(u16, u16)>) -> Vec<(u16, u16)> {
 
 /// Returns whether a network may contain a machine's address. If the machine's subnets are unknown,
 /// each private address is possible.
-fn may_contain_machine(cidr: &str, machine: &Machine) -> bool {
+fn may_contain_machine(cidr: &str, machine: &PlannedMachine) -> bool {
     match cidr.parse::<Subnet>() {
         Ok(cidr) if !machine.networks.is_empty() => {
             machine.networks.iter().any(|own| own.overlaps(cidr))
@@ -320,37 +341,37 @@ fn may_contain_private_addresses(cidr: &str) -> bool {
 }
 
 /// Returns the security groups with their places.
-pub(crate) fn groups(configuration: &Configuration) -> BTreeMap<String, Site> {
+pub(crate) fn groups(configuration: &TerraformConfiguration) -> BTreeMap<String, Site> {
     all_groups(configuration)
         .map(|group| (group.address.clone(), group.site.clone()))
         .collect()
 }
 
 /// Returns whether all rules are known.
-pub(crate) fn are_all_rules_known(configuration: &Configuration) -> bool {
+pub(crate) fn are_all_rules_known(configuration: &TerraformConfiguration) -> bool {
     let mut groups = configuration.resources_of_type("aws_security_group");
     !groups.any(|group| group.is_unknown("ingress") || group.is_unknown("egress"))
         && !configuration.unevaluated.iter().any(may_hide_rules)
 }
 
-fn may_hide_rules(part: &Unevaluated) -> bool {
+fn may_hide_rules(part: &UnevaluatedPart) -> bool {
     let several = part.address.ends_with("[*]")
         && (part.address.contains("security_group") || part.address.contains("module."));
     several || part.cause.why == Why::RemoteModule
 }
 
-fn all_groups(configuration: &Configuration) -> impl Iterator<Item = &Resource> {
+fn all_groups(configuration: &TerraformConfiguration) -> impl Iterator<Item = &Resource> {
     let own = configuration.resources_of_type("aws_security_group");
     own.chain(configuration.resources_of_type("aws_default_security_group"))
 }
 
 /// Returns all rules of all security groups.
-pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
+pub(crate) fn rules(configuration: &TerraformConfiguration) -> Vec<SecurityGroupRule> {
     let mut rules = Vec::new();
     for group in all_groups(configuration) {
         for (name, direction) in [
-            ("ingress", Direction::Ingress),
-            ("egress", Direction::Egress),
+            ("ingress", RuleDirection::Ingress),
+            ("egress", RuleDirection::Egress),
         ] {
             for (index, block) in group.list(name).iter().enumerate() {
                 if let Some(attributes) = block.attributes() {
@@ -361,13 +382,16 @@ pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
         }
     }
     for (kind, direction) in [
-        ("aws_security_group_rule", Direction::Ingress),
-        ("aws_vpc_security_group_ingress_rule", Direction::Ingress),
-        ("aws_vpc_security_group_egress_rule", Direction::Egress),
+        ("aws_security_group_rule", RuleDirection::Ingress),
+        (
+            "aws_vpc_security_group_ingress_rule",
+            RuleDirection::Ingress,
+        ),
+        ("aws_vpc_security_group_egress_rule", RuleDirection::Egress),
     ] {
         for rule in configuration.resources_of_type(kind) {
             let direction = match rule.field("type").and_then(Value::as_str) {
-                Some("egress") => Direction::Egress,
+                Some("egress") => RuleDirection::Egress,
                 _ => direction,
             };
             let group = reference(rule, "security_group_id").unwrap_or_default();
@@ -382,9 +406,9 @@ pub(crate) fn rules(configuration: &Configuration) -> Vec<Rule> {
 fn add_rules(
     attributes: &BTreeMap<String, Value>,
     group: &str,
-    direction: Direction,
+    direction: RuleDirection,
     site: &Site,
-    rules: &mut Vec<Rule>,
+    rules: &mut Vec<SecurityGroupRule>,
 ) {
     let port = |name: &str| attributes.get(name)?.as_number()?.as_i64();
     let protocol = attributes
@@ -405,23 +429,27 @@ fn add_rules(
         "source_security_group_id",
         "referenced_security_group_id",
     ] {
-        peers.extend(addresses(attributes.get(name)).into_iter().map(Peer::Group));
+        peers.extend(
+            addresses(attributes.get(name))
+                .into_iter()
+                .map(RulePeer::Group),
+        );
     }
     if attributes.get("self").and_then(Value::as_bool) == Some(true) {
-        peers.push(Peer::Group(group.to_owned()));
+        peers.push(RulePeer::Group(group.to_owned()));
     }
     for list in ["prefix_list_ids", "prefix_list_id"] {
         peers.extend(
             addresses(attributes.get(list))
                 .into_iter()
-                .map(Peer::Unknown),
+                .map(RulePeer::Unknown),
         );
     }
     let protocol = match protocol {
         Some(protocol) if protocol != "all" => protocol,
         _ => "-1".to_owned(),
     };
-    rules.extend(peers.into_iter().map(|peer| Rule {
+    rules.extend(peers.into_iter().map(|peer| SecurityGroupRule {
         group: group.to_owned(),
         direction,
         protocol: protocol.clone(),
@@ -433,12 +461,12 @@ fn add_rules(
     }));
 }
 
-fn network(value: &Value) -> Option<Peer> {
+fn network(value: &Value) -> Option<RulePeer> {
     match value {
-        Value::String(cidr) => Some(Peer::Cidr(cidr.clone())),
+        Value::String(cidr) => Some(RulePeer::Cidr(cidr.clone())),
         Value::Unknown(unknown) => {
             let text = unknown.partial.as_ref().unwrap_or(&unknown.expression);
-            Some(Peer::Unknown(text.clone()))
+            Some(RulePeer::Unknown(text.clone()))
         }
         _ => None,
     }

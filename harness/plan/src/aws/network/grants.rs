@@ -4,14 +4,14 @@ use std::sync::LazyLock;
 
 use regex::{Regex, regex};
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use serde_json::Value as Json;
 
 use super::permissions::{Policies, Policy, distrusts_ec2, managed_actions};
 use super::policy::{
     self, ACTION, CONDITION, EFFECT, NOT_ACTION, NOT_RESOURCE, RESOURCE, one_or_more,
 };
-use crate::aws::Machine;
+use crate::aws::PlannedMachine;
 use crate::aws::user_data::made_up;
 
 /// A value that only AWS knows, or a variable of IAM.
@@ -20,14 +20,17 @@ static UNKNOWN: LazyLock<Regex> =
 
 /// The lines for `policy_effects` of the shims.
 struct Grants<'a> {
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
     knows_region: bool,
     lines: String,
 }
 
 /// Returns a line `EFFECT|ACTIONS|RESOURCES` for each statement. The effect is `allow` or `deny`, after `may-` if it is not
 /// certain. A list of patterns that begins with `!` is negated. The error says why the machine gets no keys.
-pub(crate) fn grants(configuration: &Configuration, machine: &Machine) -> Result<String, String> {
+pub(crate) fn grants(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+) -> Result<String, String> {
     let policies = Policies::of(configuration);
     let Some(role) = policies.role_of(machine) else {
         return Err(format!(
@@ -190,7 +193,7 @@ struct Patterns {
 }
 
 /// Returns the statements of a policy in JSON or in a data source; `None` if they are unknown.
-fn statements(configuration: &Configuration, document: &Value) -> Option<Json> {
+fn statements(configuration: &TerraformConfiguration, document: &Value) -> Option<Json> {
     if let Some(source) = policy::source(configuration, document) {
         let own = source.field("statement")?.to_json();
         return policy::inclusion(source).is_none().then_some(own);

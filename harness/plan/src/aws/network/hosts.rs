@@ -6,10 +6,10 @@ use std::net::Ipv4Addr;
 
 use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::{PLACEHOLDER_ADDRESS, Role, member_address, public_address};
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 
 use crate::aws::machines::definition::MachineDefinition;
-use crate::aws::{AwsCluster, Fact, Machine, addresses, causes, reference};
+use crate::aws::{AwsCluster, PlannedMachine, TerraformFact, addresses, causes, reference};
 use crate::lists::joined;
 
 /// Whether a machine has a public address.
@@ -23,7 +23,7 @@ pub enum PublicAddress {
 }
 
 impl PublicAddress {
-    pub(crate) fn of(configuration: &Configuration, machine: &Machine) -> Self {
+    pub(crate) fn of(configuration: &TerraformConfiguration, machine: &PlannedMachine) -> Self {
         if may_get_elastic_address(configuration, machine) {
             return Self::Possible;
         }
@@ -37,7 +37,7 @@ impl PublicAddress {
         ];
         let mut flags = Vec::new();
         match definition.fact(&paths, Value::as_bool) {
-            Fact::Absent => {
+            TerraformFact::Absent => {
                 for spot in &machine.spots {
                     let subnet = configuration
                         .resource(&spot.subnet)
@@ -57,7 +57,10 @@ impl PublicAddress {
     }
 }
 
-fn may_get_elastic_address(configuration: &Configuration, machine: &Machine) -> bool {
+fn may_get_elastic_address(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+) -> bool {
     for (kind, field) in [
         ("aws_eip", "instance"),
         ("aws_eip", "network_interface"),
@@ -81,8 +84,8 @@ fn may_get_elastic_address(configuration: &Configuration, machine: &Machine) -> 
 
 /// Returns the address of each machine. The keys are addresses in the configuration.
 pub(crate) fn hosts(
-    configuration: &Configuration,
-    machines: &[Machine],
+    configuration: &TerraformConfiguration,
+    machines: &[PlannedMachine],
 ) -> BTreeMap<String, String> {
     let mut hosts = BTreeMap::new();
     for (number, machine) in (0..).zip(machines) {
@@ -105,7 +108,10 @@ fn placeholder_address(number: u32) -> Ipv4Addr {
 }
 
 /// Returns the address that the configuration sets for a machine or its network interface.
-fn configured_address(configuration: &Configuration, machine: &Resource) -> Option<String> {
+fn configured_address(
+    configuration: &TerraformConfiguration,
+    machine: &Resource,
+) -> Option<String> {
     machine
         .text("private_ip")
         .or_else(|| interface_address(configuration, machine))
@@ -113,7 +119,7 @@ fn configured_address(configuration: &Configuration, machine: &Resource) -> Opti
 }
 
 /// Returns the private address of the network interface that is attached to a machine.
-fn interface_address(configuration: &Configuration, machine: &Resource) -> Option<String> {
+fn interface_address(configuration: &TerraformConfiguration, machine: &Resource) -> Option<String> {
     let address = reference(machine, "network_interface[0].network_interface_id").or(reference(
         machine,
         "primary_network_interface[0].network_interface_id",
@@ -128,7 +134,7 @@ impl AwsCluster {
     /// Returns the machine that has this made-up public address, or a member of its group.
     #[doc(hidden)]
     #[must_use]
-    pub fn machine_with_public_address(&self, address: Ipv4Addr) -> Option<&Machine> {
+    pub fn machine_with_public_address(&self, address: Ipv4Addr) -> Option<&PlannedMachine> {
         let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for machine in &self.machines {
             let host = self.hosts.get(&machine.address)?.parse().ok()?;
@@ -144,7 +150,7 @@ impl AwsCluster {
     /// Gives the servers the addresses that are named in the agents' configurations and that no machine has. This is
     /// only done if the configuration sets the servers' addresses in a network that only AWS knows, or if commands
     /// write the addresses into files of the configuration. Returns a note about it.
-    pub fn match_addresses(&mut self, configuration: &Configuration) -> Option<String> {
+    pub fn match_addresses(&mut self, configuration: &TerraformConfiguration) -> Option<String> {
         let mut open = Vec::new();
         for server in self.of_role(Role::Server) {
             if let Some(resource) = configuration.resource(&server.address)
@@ -206,7 +212,7 @@ fn stores_address(machine: &Resource) -> bool {
 /// Returns values for the attributes that AWS fills in, so that user data contains the machine's
 /// address. This includes elastic addresses.
 pub(crate) fn assumptions(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     cluster: &AwsCluster,
 ) -> Vec<(String, String)> {
     let mut all = Vec::new();
@@ -242,7 +248,10 @@ pub(crate) fn assumptions(
 }
 
 /// Returns the machine that an elastic address belongs to.
-fn machine_of_elastic_address(configuration: &Configuration, eip: &Resource) -> Option<String> {
+fn machine_of_elastic_address(
+    configuration: &TerraformConfiguration,
+    eip: &Resource,
+) -> Option<String> {
     let mut all = configuration.resources_of_type("aws_eip_association");
     let own = all.find(|other| reference(other, "allocation_id").as_ref() == Some(&eip.address));
     reference(eip, "instance").or_else(|| reference(own?, "instance_id"))
@@ -250,7 +259,7 @@ fn machine_of_elastic_address(configuration: &Configuration, eip: &Resource) -> 
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use crate::aws::AwsCluster;
 
@@ -275,7 +284,7 @@ resource "aws_instance" "server" {
         let dir = tempfile::tempdir().unwrap();
         let note_for = |text: &str| {
             std::fs::write(dir.path().join("main.tf"), text).unwrap();
-            let configuration = read(dir.path(), &Inputs::default()).unwrap();
+            let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
             let mut cluster = AwsCluster::of(&configuration, dir.path());
             let note = cluster.match_addresses(&configuration);
             (
@@ -326,7 +335,7 @@ resource "aws_instance" "reader" {
 "##;
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let inputs = Inputs::default();
+        let inputs = VariableInputs::default();
         let configuration = read(dir.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         cluster.fill_in_placeholders(dir.path(), &inputs);

@@ -7,7 +7,7 @@ use std::net::Ipv4Addr;
 use rehearse_nomad::spec::{Adopted, Adoption, Role};
 use serde_json::Value as Json;
 
-use crate::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, PlannedMachine};
 use crate::lists::quoted;
 
 /// Keys with which servers look for other servers. The list below has those of clients.
@@ -125,7 +125,7 @@ pub fn joined_by_script(cluster: &AwsCluster) -> Option<String> {
     })
 }
 
-fn has_join_script(machine: &Machine) -> bool {
+fn has_join_script(machine: &PlannedMachine) -> bool {
     let agent = &machine.agent;
     let has_join_setting = agent.iter().any(|setting| setting.key.ends_with("_join"));
     if has_join_setting || !agent.joins().is_empty() || agent.has_consul {
@@ -402,8 +402,10 @@ mod tests {
                 "resource \"aws_instance\" \"server\" {{\n  count = 2\n  user_data = <<-X\n    #!/bin/sh\n    cat > /etc/nomad.d/a.hcl <<'Y'\n    server {{\n      enabled = true\n    }}\n    Y\n    {more}\n  X\n}}\n"
             );
             std::fs::write(dir.path().join("main.tf"), text).unwrap();
-            let configuration =
-                rehearse_terraform::read(dir.path(), &rehearse_terraform::Inputs::default());
+            let configuration = rehearse_terraform::read(
+                dir.path(),
+                &rehearse_terraform::VariableInputs::default(),
+            );
             AwsCluster::of(&configuration.unwrap(), dir.path())
         };
         assert!(joined_by_script(&cluster("nomad server join $FIRST")).is_some());

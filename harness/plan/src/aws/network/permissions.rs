@@ -6,7 +6,7 @@
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_jobspec::wildcard::Wildcards;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 use serde_json::Value as Json;
 
@@ -14,7 +14,7 @@ use super::policy::{
     self, ACTION, CONDITION, EFFECT, NOT_ACTION, NOT_RESOURCE, RESOURCE, one_or_more,
 };
 use crate::aws::machines::tags::text_or_expression;
-use crate::aws::{Fact, Machine, addresses};
+use crate::aws::{PlannedMachine, TerraformFact, addresses};
 
 const DESCRIBE: &str = "ec2:DescribeInstances";
 const GET_PARAMETER: &str = "ssm:GetParameter";
@@ -79,8 +79,8 @@ pub(crate) struct RolePermissions {
 
 /// Returns the permissions of a machine's instance profile; `None` if it has no profile.
 pub(crate) fn role_permissions(
-    configuration: &Configuration,
-    machine: &Machine,
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
 ) -> Option<RolePermissions> {
     let all = Policies::of(configuration);
     Some(match all.role_of(machine)? {
@@ -102,8 +102,8 @@ pub(crate) fn role_permissions(
 
 /// Returns the role of a machine if a policy lets it read all parameters, and no other can deny that.
 pub(crate) fn reads_all_parameters<'c>(
-    configuration: &'c Configuration,
-    machine: &Machine,
+    configuration: &'c TerraformConfiguration,
+    machine: &PlannedMachine,
 ) -> Option<&'c Resource> {
     let all = Policies::of(configuration);
     let role = all.role_of(machine)?.ok()?;
@@ -117,7 +117,10 @@ pub(crate) fn reads_all_parameters<'c>(
 /// Returns the role of a machine's instance profile if it certainly may not call
 /// `ec2:DescribeInstances`: all of its policies are known, and none of them allows it.
 #[must_use]
-pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Option<String> {
+pub fn may_not_describe(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+) -> Option<String> {
     let permissions = role_permissions(configuration, machine)?;
     let all = Policies::of(configuration);
     // It may be unknown to which role a policy belongs. `aws_iam_policy_attachment` has a list of roles.
@@ -139,8 +142,8 @@ pub fn may_not_describe(configuration: &Configuration, machine: &Machine) -> Opt
 
 /// Returns the place of the policy of a machine's role that names a service, or else of its first policy, or of the role.
 pub(crate) fn place_of_policy(
-    configuration: &Configuration,
-    machine: &Machine,
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
     service: &str,
 ) -> Option<Site> {
     let policies = Policies::of(configuration);
@@ -164,7 +167,7 @@ pub(crate) fn place_of_policy(
 
 /// Returns the resource and the field in which the statements of a policy are written.
 fn source_of<'c>(
-    configuration: &'c Configuration,
+    configuration: &'c TerraformConfiguration,
     document: &Value,
 ) -> Option<(&'c Resource, &'static str)> {
     if let Some(source) = policy::source(configuration, document)
@@ -183,7 +186,10 @@ fn source_of<'c>(
 /// Returns the place of the trust policy of a machine's role, if that names services, but not EC2. The machine then
 /// gets no keys.
 #[must_use]
-pub fn distrusts_ec2(configuration: &Configuration, machine: &Machine) -> Option<Site> {
+pub fn distrusts_ec2(
+    configuration: &TerraformConfiguration,
+    machine: &PlannedMachine,
+) -> Option<Site> {
     let role = Policies::of(configuration).role_of(machine)?.ok()?;
     let policy = match role.field("assume_role_policy")? {
         unknown @ Value::Unknown(_) => {
@@ -214,11 +220,11 @@ const ATTACHMENTS: [(&str, &str); 3] = [
 ];
 
 pub(super) struct Policies<'a> {
-    configuration: &'a Configuration,
+    configuration: &'a TerraformConfiguration,
 }
 
 impl<'a> Policies<'a> {
-    pub(super) fn of(configuration: &'a Configuration) -> Self {
+    pub(super) fn of(configuration: &'a TerraformConfiguration) -> Self {
         Self { configuration }
     }
 
@@ -250,12 +256,12 @@ impl<'a> Policies<'a> {
     /// Returns the role of a machine, or the kind and the name of what is defined elsewhere; `None` without a profile.
     pub(super) fn role_of(
         &self,
-        machine: &Machine,
+        machine: &PlannedMachine,
     ) -> Option<Result<&'a Resource, (&'static str, String)>> {
         let profile = match &machine.profile {
-            Fact::Absent => return None,
-            Fact::Known { value, .. } => value.clone(),
-            Fact::Unknown { expression, .. } => without_attribute(expression),
+            TerraformFact::Absent => return None,
+            TerraformFact::Known { value, .. } => value.clone(),
+            TerraformFact::Unknown { expression, .. } => without_attribute(expression),
         };
         // An ARN ends with the name.
         let name = profile
@@ -443,13 +449,13 @@ fn evaluate_data_source(data: &Resource, action: &str) -> Permission {
 mod tests {
     use std::path::Path;
 
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
     use crate::aws::AwsCluster;
 
     /// Returns a configuration with one machine, whose role has these policies.
-    fn configured(policies: &str) -> (Configuration, AwsCluster) {
+    fn configured(policies: &str) -> (TerraformConfiguration, AwsCluster) {
         let scratch = tempfile::tempdir().unwrap();
         let text = format!(
             r#"
@@ -471,7 +477,7 @@ resource "aws_iam_role" "nomad" {{
 "#
         );
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let cluster = AwsCluster::of(&configuration, Path::new("."));
         (configuration, cluster)
     }

@@ -1,7 +1,7 @@
 //! The statements of a policy of IAM, which is written in JSON or as a data source.
 
 use rehearse_hcl::value::Value;
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 use serde_json::Value as Json;
 
 /// The names of a statement's field in JSON and in a data source.
@@ -27,7 +27,7 @@ pub(super) fn one_or_more(value: &Json) -> &[Json] {
 
 /// Returns the resource or data source of which a document is an attribute.
 pub(super) fn source<'c>(
-    configuration: &'c Configuration,
+    configuration: &'c TerraformConfiguration,
     document: &Value,
 ) -> Option<&'c Resource> {
     let Value::Unknown(unknown) = document else {

@@ -3,12 +3,12 @@
 use rehearse_hcl::source::Site;
 use rehearse_hcl::value::Value;
 use rehearse_nomad::spec::Subnet;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 use rehearse_terraform::resource::Resource;
 use serde::Serialize;
 
 use crate::aws::machines::definition::MachineDefinition;
-use crate::aws::{Fact, addresses};
+use crate::aws::{TerraformFact, addresses};
 use crate::lists::joined;
 
 /// A subnet of the configuration that may contain a machine.
@@ -30,17 +30,17 @@ impl std::fmt::Display for PossibleSubnet {
 }
 
 /// The location of a machine.
-pub(crate) struct Location {
-    pub place: Fact<String>,
+pub(crate) struct MachineLocation {
+    pub place: TerraformFact<String>,
     /// Its possible subnets; empty if any of them is not in the configuration.
     pub possible_subnets: Vec<PossibleSubnet>,
     /// The networks of these subnets; empty if any of them is unknown.
     pub networks: Vec<Subnet>,
 }
 
-impl Location {
+impl MachineLocation {
     pub(crate) fn of(
-        configuration: &Configuration,
+        configuration: &TerraformConfiguration,
         resource: &Resource,
         definition: &MachineDefinition<'_>,
     ) -> Self {
@@ -86,26 +86,30 @@ impl Location {
     }
 }
 
-fn subnet<'c>(configuration: &'c Configuration, address: &str) -> Option<&'c Resource> {
+fn subnet<'c>(configuration: &'c TerraformConfiguration, address: &str) -> Option<&'c Resource> {
     let named = configuration.resource(address);
     named.filter(|resource| resource.id.kind == "aws_subnet")
 }
 
 /// Converts a value, or all elements of a list.
-fn place_fact(value: &Value, site: &Site) -> Fact<String> {
+fn place_fact(value: &Value, site: &Site) -> TerraformFact<String> {
     let Some(elements) = value.elements() else {
-        return Fact::text(Some(value), site);
+        return TerraformFact::text(Some(value), site);
     };
-    let facts = Vec::from_iter(elements.iter().map(|part| Fact::text(Some(part), site)));
+    let facts = Vec::from_iter(
+        elements
+            .iter()
+            .map(|part| TerraformFact::text(Some(part), site)),
+    );
     let texts = facts.iter().map(|fact| match fact {
-        Fact::Unknown { expression, .. } => expression.clone(),
+        TerraformFact::Unknown { expression, .. } => expression.clone(),
         other => other.to_string(),
     });
     match &facts[..] {
-        [] => Fact::Absent,
+        [] => TerraformFact::Absent,
         all if all.iter().all(|fact| fact.known().is_some()) => {
-            Fact::new(joined(texts, ", "), site)
+            TerraformFact::new(joined(texts, ", "), site)
         }
-        _ => Fact::unknown(&joined(texts, ", "), site),
+        _ => TerraformFact::unknown(&joined(texts, ", "), site),
     }
 }

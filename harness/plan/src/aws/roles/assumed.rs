@@ -4,7 +4,7 @@ use rehearse_nomad::spec::Role;
 
 use super::other_programs::names_another_program;
 use super::source::RoleSource;
-use crate::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, PlannedMachine};
 use crate::lists::counted;
 
 /// How many servers a cluster of equal machines usually has.
@@ -13,7 +13,7 @@ const SERVERS: usize = 3;
 impl AwsCluster {
     /// Divides the machines without a role that `is_agent` accepts into servers and clients. If there is a server, only
     /// those whose user data configures an agent get a role: they are clients. Returns a note about it.
-    pub fn assume_roles(&mut self, is_agent: impl Fn(&Machine) -> bool) -> Option<String> {
+    pub fn assume_roles(&mut self, is_agent: impl Fn(&PlannedMachine) -> bool) -> Option<String> {
         let has_server = self.of_role(Role::Server).next().is_some();
         let (mut servers, mut clients) = (0, 0);
         for machine in &mut self.machines {
@@ -45,7 +45,7 @@ impl AwsCluster {
 }
 
 /// Whether nothing decides the role of a machine that may run an agent.
-fn needs_role(machine: &Machine, has_server: bool) -> bool {
+fn needs_role(machine: &PlannedMachine, has_server: bool) -> bool {
     let agent = &machine.agent;
     machine.role.is_none()
         && agent.role().is_none()
@@ -55,7 +55,7 @@ fn needs_role(machine: &Machine, has_server: bool) -> bool {
         && !names_another_program(&machine.name.to_string())
 }
 
-impl Machine {
+impl PlannedMachine {
     /// Returns whether its role was assumed.
     #[must_use]
     pub fn has_assumed_role(&self) -> bool {
@@ -65,17 +65,17 @@ impl Machine {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
     fn roles(text: &str) -> (String, Option<String>) {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         let note = cluster.assume_roles(|_| true);
-        let letter = |machine: &Machine| match machine.role {
+        let letter = |machine: &PlannedMachine| match machine.role {
             Some(Role::Server) => 's',
             Some(Role::Client) => 'c',
             None => '-',

@@ -11,9 +11,9 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 use rehearse_nomad::spec::Role;
-use rehearse_shell::Words;
-use rehearse_terraform::resource::{Key, Resource};
-use rehearse_terraform::{Basis, Configuration, without_keys};
+use rehearse_shell::ScriptWords;
+use rehearse_terraform::resource::{InstanceKey, Resource};
+use rehearse_terraform::{ConfigurationInput, TerraformConfiguration, without_keys};
 
 use self::known_programs::{Program, in_name, in_words};
 use self::other_programs::{
@@ -21,13 +21,13 @@ use self::other_programs::{
     names_something_else, sets_up_nomad,
 };
 use self::source::RoleSource;
-use super::user_data::agent_files::AgentFiles;
+use super::user_data::agent_files::MergedAgentConfig;
 use super::user_data::script::written_files;
-use super::{Fact, Machine, Setup, UserData, playbook_near};
+use super::{PlannedMachine, ProvisioningStep, TerraformFact, UserData, playbook_near};
 
 /// Returns the role of a machine, and how it was determined.
 pub(super) fn determine_role(
-    agent: &AgentFiles,
+    agent: &MergedAgentConfig,
     (tags, shown): (&BTreeMap<String, String>, &BTreeMap<String, String>),
     group: &Resource,
     user_data: &UserData,
@@ -63,7 +63,7 @@ pub(super) fn determine_role(
     let named =
         role_in(resource_name).map(|role| (role, RoleSource::Resource(resource_name.clone())));
     let named = named.or_else(|| match &group.key {
-        Some(Key::Name(key)) => Some((role_in(key)?, RoleSource::Key(key.clone()))),
+        Some(InstanceKey::Name(key)) => Some((role_in(key)?, RoleSource::Key(key.clone()))),
         _ => None,
     });
     // These names may also contain the names of other things.
@@ -88,7 +88,7 @@ pub(super) fn determine_role(
 
 /// Returns the role if the name of a machine's image has one and mentions Nomad, e.g. `data.aws_ami.nomad_client.id`.
 pub(super) fn role_of_image(
-    image: &Fact<String>,
+    image: &TerraformFact<String>,
     resource_name: &str,
 ) -> Option<(Option<Role>, RoleSource)> {
     let image = image.to_string();
@@ -110,7 +110,7 @@ fn modules(address: &str) -> Vec<String> {
 }
 
 /// Returns the role that the agent's own configuration enables.
-pub(super) fn enabled_role(agent: &AgentFiles) -> Option<(Role, RoleSource)> {
+pub(super) fn enabled_role(agent: &MergedAgentConfig) -> Option<(Role, RoleSource)> {
     let role = agent.role()?;
     let file = agent.file_of(&format!("{role}.enabled"))?.to_owned();
     Some((role, RoleSource::Enabled { role, file }))
@@ -132,7 +132,7 @@ static ROLE_COMMAND: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// Returns the role if the commands of a boot script are only for one of the two.
-fn role_of_commands(words: &Words) -> Option<(Role, RoleSource)> {
+fn role_of_commands(words: &ScriptWords) -> Option<(Role, RoleSource)> {
     let mut commands = words
         .lines()
         .flat_map(|line| ROLE_COMMAND.captures_iter(line));
@@ -169,21 +169,21 @@ fn role_among(text: &str, of_servers: &[&str], of_clients: &[&str]) -> Option<Ro
 }
 
 /// If the user data contains no configuration of an agent, takes the role from the files that provisioners write.
-pub(super) fn use_provisioners(machine: &mut Machine) {
+pub(super) fn use_provisioners(machine: &mut PlannedMachine) {
     if !machine.agent.is_empty() || !machine.agent.edited.is_empty() {
         return;
     }
     let files = machine.setup.iter().flat_map(|change| match change {
-        Setup::File { text, to, .. } => vec![(to.clone(), text.clone())],
-        Setup::Script(script) => {
+        ProvisioningStep::File { text, to, .. } => vec![(to.clone(), text.clone())],
+        ProvisioningStep::Script(script) => {
             let written = written_files(script).into_iter();
             written.map(|file| (file.path, file.content)).collect()
         }
         // A folder may contain files for several roles.
-        Setup::Files { .. } => Vec::new(),
+        ProvisioningStep::Files { .. } => Vec::new(),
     });
     let files = files.filter(|(path, _)| path.ends_with(".hcl") || path.ends_with(".json"));
-    let roles = files.filter_map(|file| AgentFiles::of(&[file]).role());
+    let roles = files.filter_map(|file| MergedAgentConfig::of(&[file]).role());
     let roles: Vec<Role> = roles.collect::<BTreeSet<_>>().into_iter().collect();
     match roles.as_slice() {
         [] => {}
@@ -205,15 +205,15 @@ const CLIENT_NAMES: &[&str] = &["agent", "minion", "slave", "worker"];
 
 /// Returns whether the configuration mentions Nomad, or an Ansible playbook beside it does, which may set up its
 /// machines.
-pub(super) fn is_about_nomad(configuration: &Configuration, dir: &Path) -> bool {
+pub(super) fn is_about_nomad(configuration: &TerraformConfiguration, dir: &Path) -> bool {
     let mut sources = configuration.sources.iter();
     sources.any(|source| contains_nomad(&source.text) || source.text.contains("hashistack"))
-        || (configuration.basis == Basis::Files && playbook_near(dir).is_some())
+        || (configuration.basis == ConfigurationInput::Files && playbook_near(dir).is_some())
 }
 
 /// Finds roles by names such as `manager` and `worker`. They only count if the configuration is about Nomad, and
 /// nothing about the machine shows that it runs another program.
-pub(super) fn add_roles_by_context(machines: &mut [Machine], is_about_nomad: bool) {
+pub(super) fn add_roles_by_context(machines: &mut [PlannedMachine], is_about_nomad: bool) {
     if !is_about_nomad {
         return;
     }
@@ -246,7 +246,7 @@ fn role_of_common_name(name: &str) -> Option<(Role, RoleSource)> {
 /// Removes roles that are only based on a name, if nothing about the machine mentions Nomad. An example
 /// is `mail-server`. This applies if nothing in the whole configuration mentions Nomad, or if other
 /// machines have that role and mention Nomad, or have it in their agent's configuration.
-pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
+pub(super) fn remove_doubtful_roles(machines: &mut [PlannedMachine], is_silent: bool) {
     let has_nomad_server = machines
         .iter()
         .any(|machine| machine.is_server() && mentions_nomad(machine));
@@ -273,7 +273,7 @@ pub(super) fn remove_doubtful_roles(machines: &mut [Machine], is_silent: bool) {
         .iter()
         .filter_map(|machine| machine.agent.role())
         .collect();
-    let is_set_up = |machine: &Machine| {
+    let is_set_up = |machine: &PlannedMachine| {
         machine.agent.role().is_some() || sets_up_nomad(&machine.user_data.words())
     };
     let has_server = machines

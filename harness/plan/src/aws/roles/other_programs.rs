@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 
 use super::known_programs::{Program, in_name};
 use super::source::RoleSource;
-use crate::aws::Machine;
-use crate::aws::machines::setup::Setup;
+use crate::aws::PlannedMachine;
+use crate::aws::machines::setup::ProvisioningStep;
 use crate::aws::roles::role_in;
 
 pub(crate) fn contains_nomad(text: &str) -> bool {
@@ -16,7 +16,7 @@ pub(crate) fn contains_nomad(text: &str) -> bool {
 
 /// Returns whether user data seems to install, configure or start Nomad. A proxy in front of Nomad only names it.
 #[must_use]
-pub fn sets_up_nomad(words: &Words) -> bool {
+pub fn sets_up_nomad(words: &ScriptWords) -> bool {
     let ways = [
         "nomad agent",
         "/etc/nomad",
@@ -63,7 +63,7 @@ pub(crate) fn names_something_else(name: &str) -> bool {
 }
 
 /// Returns whether anything about a machine mentions Nomad, or may do so.
-pub(crate) fn mentions_nomad(machine: &Machine) -> bool {
+pub(crate) fn mentions_nomad(machine: &PlannedMachine) -> bool {
     let data = &machine.user_data;
     // If the user data is not completely known, `server` counts as a server of Nomad, but
     // `worker-server` does not.
@@ -84,7 +84,7 @@ pub(crate) fn mentions_nomad(machine: &Machine) -> bool {
     !known || texts.any(|text| contains_nomad(&text))
 }
 
-impl Machine {
+impl PlannedMachine {
     /// Returns whether it may be meant for another program than Nomad: it has no role, or its address names one.
     #[doc(hidden)]
     #[must_use]
@@ -100,8 +100,8 @@ impl Machine {
         let (agent, data) = (&self.agent, &self.user_data);
         let known = data.unknown.is_empty() && (data.text.is_some() || data.sha1.is_none());
         let resource_name = self.address.rsplit('.').next().unwrap_or_default();
-        let mentions_nomad =
-            contains_nomad(data.words().as_str()) || self.setup.iter().any(Setup::mentions_nomad);
+        let mentions_nomad = contains_nomad(data.words().as_str())
+            || self.setup.iter().any(ProvisioningStep::mentions_nomad);
         let is_both = self
             .tags
             .get("Name")

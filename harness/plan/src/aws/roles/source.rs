@@ -4,7 +4,7 @@ use std::fmt;
 
 use rehearse_nomad::spec::Role;
 
-use crate::aws::Machine;
+use crate::aws::PlannedMachine;
 
 /// What showed the role of a machine, or why it has none. Secrets are already hidden in its texts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -100,7 +100,7 @@ impl fmt::Display for RoleSource {
     }
 }
 
-impl Machine {
+impl PlannedMachine {
     pub(crate) fn role_source(&self) -> &RoleSource {
         &self.agent.of_machine.role_source
     }

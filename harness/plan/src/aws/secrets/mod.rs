@@ -8,7 +8,7 @@ pub(super) mod packed;
 use std::collections::BTreeMap;
 
 use rehearse_hcl::value::Value;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use self::packed::decoded_base64;
 
@@ -61,22 +61,22 @@ pub fn names_a_secret(name: &str) -> bool {
 
 /// The secrets of a configuration. The `Debug` output of this type does not contain them.
 #[derive(Clone, Default)]
-pub struct Secrets {
+pub struct TerraformSecrets {
     /// The longest first.
     values: Vec<String>,
 }
 
-impl std::fmt::Debug for Secrets {
+impl std::fmt::Debug for TerraformSecrets {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} secrets", self.values.len())
     }
 }
 
-impl Secrets {
+impl TerraformSecrets {
     /// Returns the secrets of a configuration: values of its sensitive variables and of variables with
     /// suggestive names, and secrets that its resources create.
     #[must_use]
-    pub fn of(configuration: &Configuration) -> Self {
+    pub fn of(configuration: &TerraformConfiguration) -> Self {
         let mut secrets = Vec::new();
         for (name, variable) in &configuration.variables {
             // `secret_id` is a credential of Nomad, Consul or Vault, but only a reference on AWS. So `lint` allows it.
@@ -188,19 +188,19 @@ fn collect_texts<'v>(value: &'v Value, texts: &mut Vec<&'v str>) {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
-    fn secrets(text: &str, assumptions: &[(&str, &str)]) -> Secrets {
+    fn secrets(text: &str, assumptions: &[(&str, &str)]) -> TerraformSecrets {
         let scratch = tempfile::tempdir().unwrap();
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
         let owned = |(address, value): &(&str, &str)| ((*address).to_owned(), (*value).to_owned());
-        let inputs = Inputs {
+        let inputs = VariableInputs {
             assumptions: assumptions.iter().map(owned).collect(),
-            ..Inputs::default()
+            ..VariableInputs::default()
         };
-        Secrets::of(&read(scratch.path(), &inputs).unwrap())
+        TerraformSecrets::of(&read(scratch.path(), &inputs).unwrap())
     }
 
     #[test]

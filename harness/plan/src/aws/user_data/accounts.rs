@@ -1,7 +1,7 @@
 //! Turns `groups` and `users` of a `#cloud-config` into commands. Passwords, keys and `sudo` are left out.
 
 use super::cloud_config::shell_quote;
-use super::yaml::Node;
+use super::yaml::YamlNode;
 
 /// Keys of a user, with their options of `useradd`.
 const OPTIONS: [(&str, &str); 4] = [
@@ -12,7 +12,7 @@ const OPTIONS: [(&str, &str); 4] = [
 ];
 
 /// Returns the commands, each with its line.
-pub(super) fn commands(config: &Node) -> Vec<(String, usize)> {
+pub(super) fn commands(config: &YamlNode) -> Vec<(String, usize)> {
     let mut commands = Vec::new();
     if let Some(groups) = config.get("groups") {
         for group in names(groups) {
@@ -47,7 +47,7 @@ pub(super) fn commands(config: &Node) -> Vec<(String, usize)> {
 }
 
 /// Reads names with commas between them, a list, or the keys of a map.
-fn names(node: &Node) -> Vec<String> {
+fn names(node: &YamlNode) -> Vec<String> {
     if let Some(list) = node.list() {
         return list.iter().flat_map(names).collect();
     }
@@ -66,11 +66,11 @@ fn add_group(name: &str) -> String {
     format!("groupadd --force {}", shell_quote(name))
 }
 
-fn add_user(name: &str, user: &Node, groups: &[String]) -> String {
-    let is_on = |key: &str| user.get(key).is_some_and(Node::is_on);
+fn add_user(name: &str, user: &YamlNode, groups: &[String]) -> String {
+    let is_on = |key: &str| user.get(key).is_some_and(YamlNode::is_on);
     let mut words = vec!["useradd".to_owned(), shell_quote(name)];
     for (key, option) in OPTIONS {
-        if let Some(value) = user.get(key).and_then(Node::scalar_text) {
+        if let Some(value) = user.get(key).and_then(YamlNode::scalar_text) {
             words.push(format!("{option} {}", shell_quote(&value)));
         }
     }

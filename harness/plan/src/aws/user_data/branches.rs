@@ -2,9 +2,9 @@
 //! A template often contains e.g. `if ${TLS_ENABLED}`, which is constant after rendering. Variables
 //! with constant values, e.g. `ROLE=server`, are also followed.
 
-use rehearse_shell::{Script, is_shell_script};
+use rehearse_shell::{ShellScript, is_shell_script};
 
-use super::parts::{Part, ignored, join_commands, parts};
+use super::parts::{UserDataPart, ignored, join_commands, parts};
 
 /// Returns user data without the comments and dead branches of its scripts. Line numbers do not change.
 #[must_use]
@@ -12,11 +12,15 @@ pub(crate) fn without_dead_branches(text: &str) -> String {
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
     for (part, first) in parts(text) {
         let (script, numbers) = match part {
-            Part::Script(script) | Part::Hook(script) if is_shell_script(&script) => {
+            UserDataPart::Script(script) | UserDataPart::Hook(script)
+                if is_shell_script(&script) =>
+            {
                 let numbers: Vec<usize> = (1..=script.lines().count()).collect();
                 (script, numbers)
             }
-            Part::CloudConfig(config) => join_commands(&config.commands, &config.command_lines),
+            UserDataPart::CloudConfig(config) => {
+                join_commands(&config.commands, &config.command_lines)
+            }
             _ => continue,
         };
         for ((old, new), number) in script.lines().zip(used_text(&script).lines()).zip(numbers) {
@@ -45,7 +49,7 @@ pub(crate) fn without_dead_branches(text: &str) -> String {
 /// Replaces what does not run with spaces.
 fn used_text(script: &str) -> String {
     let mut is_used = vec![true; script.len()];
-    for span in Script::read(script).unused {
+    for span in ShellScript::read(script).unused {
         if span.start > 0 || !script.starts_with("#!") {
             is_used[span].fill(false);
         }

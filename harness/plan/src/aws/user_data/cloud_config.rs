@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::accounts;
 use super::script::WrittenFile;
-use super::yaml::{self, Node, Value};
+use super::yaml::{self, Value, YamlNode};
 use crate::lists::joined;
 
 /// The content of a `#cloud-config`.
@@ -85,7 +85,7 @@ impl Merge {
     }
 
     /// Parses `merge_how`: a text, or a list of names with settings.
-    fn from_node(node: &Node) -> Option<Self> {
+    fn from_node(node: &YamlNode) -> Option<Self> {
         if let Some(text) = node.text() {
             return Self::of(text);
         }
@@ -177,18 +177,18 @@ pub fn read(text: &str) -> Result<CloudConfig, String> {
 }
 
 /// Parses an entry of `write_files`. The error names an entry that is not supported here.
-fn parse_file(entry: &Node) -> Result<CloudFile, String> {
-    let text = |name: &str| entry.get(name).and_then(Node::text);
+fn parse_file(entry: &YamlNode) -> Result<CloudFile, String> {
+    let text = |name: &str| entry.get(name).and_then(YamlNode::text);
     let path = text("path").ok_or("an entry without `path`")?.to_owned();
     if let Some(uri) = entry.get("source").and_then(|source| source.get("uri")) {
         let uri = uri.scalar_text().unwrap_or_default();
         return Err(format!("`{path}`, which is downloaded from {uri}"));
     }
     let written = entry.get("content");
-    let text_content = written.and_then(Node::scalar_text).unwrap_or_default();
+    let text_content = written.and_then(YamlNode::scalar_text).unwrap_or_default();
     let content = decode(&text_content, text("encoding").unwrap_or_default());
     let content = content.ok_or_else(|| format!("`{path}`, whose content cannot be decoded"))?;
-    let is_on = |name: &str| entry.get(name).is_some_and(Node::is_on);
+    let is_on = |name: &str| entry.get(name).is_some_and(YamlNode::is_on);
     Ok(CloudFile {
         path,
         content,
@@ -202,7 +202,7 @@ fn parse_file(entry: &Node) -> Result<CloudFile, String> {
 
 /// Returns a file's mode as cloud-init reads it. A text is octal. A number is decimal after YAML parsed
 /// it, so 640 without quotes becomes 01200.
-fn mode(permissions: Option<&Node>) -> String {
+fn mode(permissions: Option<&YamlNode>) -> String {
     let mode = match permissions.map(|permissions| &permissions.value) {
         Some(Value::Whole(number)) => Some(*number),
         Some(Value::Text(text)) => {
@@ -239,9 +239,9 @@ fn merger_options<'a>(text: &'a str, name: &str) -> Option<Vec<&'a str>> {
 }
 
 /// Writes a map with `name` and `settings` in the form `list(append)`.
-fn merger_as_text(merger: &Node) -> Option<String> {
+fn merger_as_text(merger: &YamlNode) -> Option<String> {
     let settings = merger.get("settings")?.list()?;
-    let settings: Vec<String> = settings.iter().filter_map(Node::scalar_text).collect();
+    let settings: Vec<String> = settings.iter().filter_map(YamlNode::scalar_text).collect();
     let name = merger.get("name")?.text()?;
     Some(format!("{name}({})", settings.join(",")))
 }
@@ -249,7 +249,7 @@ fn merger_as_text(merger: &Node) -> Option<String> {
 /// Returns the commands as lines of a script, with their line numbers. A text is used as it is, the
 /// words of a list are quoted, and empty entries are skipped. For any other entry, cloud-init creates
 /// no script. The error has its line.
-fn commands(value: &Node) -> Result<(Vec<String>, Vec<usize>), (usize, String)> {
+fn commands(value: &YamlNode) -> Result<(Vec<String>, Vec<usize>), (usize, String)> {
     if value.value == Value::Null {
         return Ok((Vec::new(), Vec::new()));
     }
@@ -288,12 +288,12 @@ fn commands(value: &Node) -> Result<(Vec<String>, Vec<usize>), (usize, String)> 
 }
 
 /// Returns the names of packages, including those in the list of a package manager (`- apt: [nomad]`).
-fn packages(value: &Node) -> Vec<String> {
+fn packages(value: &YamlNode) -> Vec<String> {
     let mut found = Vec::new();
     for entry in value.list().unwrap_or_default() {
         match &entry.value {
             Value::List(pair) => {
-                let words: Vec<String> = pair.iter().filter_map(Node::scalar_text).collect();
+                let words: Vec<String> = pair.iter().filter_map(YamlNode::scalar_text).collect();
                 found.push(words.join("="));
             }
             Value::Map(managers) => {

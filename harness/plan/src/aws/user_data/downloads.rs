@@ -8,15 +8,15 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use regex::regex;
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_terraform::{Resource, TerraformConfiguration};
 
 use super::made_up::attribute;
 use crate::aws::machines::setup::read_small_file;
-use crate::aws::{Image, Secrets, Setup};
+use crate::aws::{PackerImage, ProvisioningStep, TerraformSecrets};
 
 /// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).
 pub(crate) fn configured_content(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     dir: &Path,
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
@@ -50,9 +50,9 @@ pub(crate) fn configured_content(
 /// Returns how parameters and secrets are encrypted (`SERVICE-key:NAME`), and their values (`secret:NAME`) if only `completed`
 /// knows them. So these are made up, and the user's real secrets stay placeholders.
 pub(super) fn secrets(
-    original: &Configuration,
-    completed: &Configuration,
-    real: &Secrets,
+    original: &TerraformConfiguration,
+    completed: &TerraformConfiguration,
+    real: &TerraformSecrets,
 ) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for (kind, service) in [
@@ -80,7 +80,7 @@ pub(super) fn secrets(
     found
 }
 
-fn made_up_secret(original: &Configuration, holder: &Resource) -> Option<String> {
+fn made_up_secret(original: &TerraformConfiguration, holder: &Resource) -> Option<String> {
     let before = original.resource(&holder.address)?;
     let mut names = ["value", "value_wo", "secret_string", "secret_string_wo"].into_iter();
     let name = names.find(|name| before.is_unknown(name))?;
@@ -88,7 +88,7 @@ fn made_up_secret(original: &Configuration, holder: &Resource) -> Option<String>
 }
 
 /// Returns `none`, `default` for AWS's own key, the ARN of a key of the configuration, or a placeholder for another one.
-fn encryption(configuration: &Configuration, secret: &Resource) -> String {
+fn encryption(configuration: &TerraformConfiguration, secret: &Resource) -> String {
     if secret
         .field("type")
         .is_some_and(|kind| kind.as_str() != Some("SecureString"))
@@ -111,9 +111,9 @@ const PARENT_FOLDERS_MAX: usize = 4;
 
 /// Returns the files that the scripts of images download from their own repository.
 #[must_use]
-pub fn image_downloads(images: &[Arc<Image>], dir: &Path) -> Vec<(String, String)> {
+pub fn image_downloads(images: &[Arc<PackerImage>], dir: &Path) -> Vec<(String, String)> {
     let steps = images.iter().flat_map(|image| &image.setup);
-    let texts = steps.filter_map(Setup::text).cloned();
+    let texts = steps.filter_map(ProvisioningStep::text).cloned();
     let mut given = Vec::new();
     add_downloads(&mut given, texts.collect(), dir);
     given
@@ -156,10 +156,10 @@ fn object_content(object: &Resource, dir: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::image_downloads;
-    use crate::aws::{AwsCluster, Image};
+    use crate::aws::{AwsCluster, PackerImage};
 
     #[test]
     fn files_that_images_download_are_found_in_the_repository() {
@@ -175,7 +175,7 @@ build {
 "#;
         std::fs::write(dir.join("aws.pkr.hcl"), text).unwrap();
         std::fs::write(root.path().join("nomad.hcl"), "server {}").unwrap();
-        let images = Image::find_near(&dir);
+        let images = PackerImage::find_near(&dir);
         let given = image_downloads(&images, &dir);
         assert_eq!(given.len(), 1, "{images:?}");
         assert_eq!(given[0].1, "server {}");
@@ -213,7 +213,7 @@ resource "aws_instance" "server" {
         )
         .unwrap();
         std::fs::write(root.path().join("env/more.sh"), "more").unwrap();
-        let configuration = read(&dir, &Inputs::default()).unwrap();
+        let configuration = read(&dir, &VariableInputs::default()).unwrap();
         let given = AwsCluster::of(&configuration, &dir).available_downloads;
         let content_of = |address: &str| {
             let found = given.iter().find(|(known, _)| known == address);

@@ -5,11 +5,11 @@ use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_nomad::spec::PLACEHOLDER;
-use rehearse_shell::Words;
-use rehearse_terraform::{Configuration, Resource};
+use rehearse_shell::ScriptWords;
+use rehearse_terraform::{Resource, TerraformConfiguration};
 use sha1::{Digest as _, Sha1};
 
-use crate::aws::Machine;
+use crate::aws::PlannedMachine;
 use crate::aws::machines::region;
 use crate::aws::machines::setup::causes_in;
 
@@ -24,13 +24,13 @@ const SECRET_SUFFIX: &str = "-AbCdEf";
 
 /// Tells the made-up values of a machine from its user's own words, which may contain [`PLACEHOLDER`], too.
 #[derive(Clone)]
-pub struct MadeUp {
+pub struct PlaceholderMatcher {
     own_words: Vec<String>,
 }
 
-impl MadeUp {
+impl PlaceholderMatcher {
     #[must_use]
-    pub fn of(machine: &Machine) -> Self {
+    pub fn of(machine: &PlannedMachine) -> Self {
         let data = &machine.user_data;
         let own = data.text.as_deref().unwrap_or_default();
         let mut filled_in =
@@ -49,7 +49,7 @@ impl MadeUp {
     /// Returns whether a text has a value that was filled in, or that a shim has printed. Comments do not count.
     #[must_use]
     pub fn is_in(&self, text: &str) -> bool {
-        let words = Words::of_file(text);
+        let words = ScriptWords::of_file(text);
         marked_words(words.as_str()).any(|word| self.own_words.iter().all(|own| own != word))
     }
 }
@@ -68,13 +68,13 @@ fn the_users_own_sentence_is_no_value_of_a_shim() {
     let own_words = marked_words("echo \"no stand-in for a server is planned\"")
         .map(str::to_owned)
         .collect();
-    let made_up = MadeUp { own_words };
+    let made_up = PlaceholderMatcher { own_words };
     assert!(!made_up.is_in("no stand-in for a server is planned"));
     assert!(made_up.is_in("invalid: stand-in for a token"));
 }
 
 /// Returns the attributes that other resources use and that can be made up, each with its value.
-pub(super) fn made_up_values(configuration: &Configuration) -> Vec<(Cause, String)> {
+pub(super) fn made_up_values(configuration: &TerraformConfiguration) -> Vec<(Cause, String)> {
     let mut causes = Vec::from_iter(configuration.resources.iter().flat_map(causes_in));
     causes.retain(|cause| cause.why == Why::AfterApply);
     causes.sort();
@@ -93,7 +93,7 @@ pub(super) fn made_up_values(configuration: &Configuration) -> Vec<(Cause, Strin
 
 /// Returns the value of an attribute; `None` if the configuration does not decide its form.
 pub(crate) fn attribute(
-    configuration: &Configuration,
+    configuration: &TerraformConfiguration,
     resource: &Resource,
     name: &str,
 ) -> Option<String> {
@@ -243,7 +243,7 @@ fn pem(resource: &Resource, label: &str) -> String {
 
 /// Returns the attribute from which a gossip key was made, if Nomad refuses the key.
 #[must_use]
-pub fn source_of_invalid_key(configuration: &Configuration, key: &str) -> Option<Cause> {
+pub fn source_of_invalid_key(configuration: &TerraformConfiguration, key: &str) -> Option<Cause> {
     if STANDARD
         .decode(key)
         .is_ok_and(|bytes| [16, 24, 32].contains(&bytes.len()))

@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use rehearse_shell::{Command, Script};
+use rehearse_shell::{ShellCommand, ShellScript};
 
-use super::steps::Step;
+use super::steps::CloudInitScript;
 
 /// Programs that change nothing, unless their output goes to a file. `log` and `info` are usual names of functions.
 #[rustfmt::skip]
@@ -22,12 +22,12 @@ const QUESTIONS: &[&str] = &[
 /// How the long options of `curl` begin that make it send something.
 const SENDS: [&str; 5] = ["--data", "--form", "--json", "--request", "--upload"];
 
-impl Step {
+impl CloudInitScript {
     /// Returns whether the commands in these lines of the script, from 1, are known to change nothing.
     #[doc(hidden)]
     #[must_use]
     pub fn only_prints(&self, lines: RangeInclusive<usize>) -> bool {
-        let script = Script::read(&self.text);
+        let script = ShellScript::read(&self.text);
         // The first line may be in the middle of a command.
         let starts = script.pipelines.iter().map(|pipeline| pipeline.line);
         let first = starts.filter(|line| line <= lines.start()).max();
@@ -41,7 +41,7 @@ impl Step {
     }
 }
 
-fn only_prints(command: &Command) -> bool {
+fn only_prints(command: &ShellCommand) -> bool {
     if command.writes_file() {
         return false;
     }
@@ -58,7 +58,7 @@ fn only_prints(command: &Command) -> bool {
     }
 }
 
-fn sends_or_saves(curl: &Command) -> bool {
+fn sends_or_saves(curl: &ShellCommand) -> bool {
     let mut words = curl.words.iter();
     words.any(|word| SENDS.iter().any(|option| word.starts_with(option)))
         || "dFOTX".chars().any(|letter| curl.has_flag(letter))

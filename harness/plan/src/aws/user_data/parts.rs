@@ -12,6 +12,8 @@ use super::script::{WrittenFile, edits, files_and_commands};
 use super::words::words_of;
 use super::{jinja, yaml};
 
+pub use crate::compat::in_aws_user_data_parts::*;
+
 /// One part of user data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -19,7 +21,7 @@ use super::{jinja, yaml};
     clippy::large_enum_variant,
     reason = "users match its released variants"
 )]
-pub enum Part {
+pub enum UserDataPart {
     /// Runs at the first boot.
     Script(String),
     /// Runs at every boot, before everything else (`#cloud-boothook`).
@@ -35,7 +37,7 @@ pub enum Part {
 /// A part, with other properties that cloud-init uses.
 #[derive(Clone, Debug)]
 pub(crate) struct ParsedPart {
-    pub(crate) part: Part,
+    pub(crate) part: UserDataPart,
     /// Line of the user data at which it begins, from 0. For an ignored part, the line of its mistake.
     pub(crate) first_line: usize,
     /// Its file name. Scripts run in the order of their names.
@@ -62,7 +64,7 @@ const HEAD_BYTES: usize = 4096;
 
 /// Splits user data into its parts. Returns each with the line at which it begins, from 0.
 #[must_use]
-pub fn parts(text: &str) -> Vec<(Part, usize)> {
+pub fn parts(text: &str) -> Vec<(UserDataPart, usize)> {
     let parsed = parse_parts(text).into_iter();
     parsed
         .map(|parsed| (parsed.part, parsed.first_line))
@@ -73,7 +75,7 @@ pub fn parts(text: &str) -> Vec<(Part, usize)> {
 #[doc(hidden)]
 pub fn cloud_configs(text: &str) -> impl Iterator<Item = (CloudConfig, usize)> + use<> {
     parts(text).into_iter().filter_map(|part| match part {
-        (Part::CloudConfig(config), first) => Some((config, first)),
+        (UserDataPart::CloudConfig(config), first) => Some((config, first)),
         _ => None,
     })
 }
@@ -99,7 +101,7 @@ pub(crate) fn parse_parts(text: &str) -> Vec<ParsedPart> {
     all
 }
 
-pub(super) fn add_part(all: &mut Vec<ParsedPart>, part: Part, first_line: usize) {
+pub(super) fn add_part(all: &mut Vec<ParsedPart>, part: UserDataPart, first_line: usize) {
     all.push(ParsedPart {
         part,
         first_line,
@@ -117,10 +119,18 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         }
         Body::NoBoundary => {
             let what = "a MIME message without a boundary (cloud-init ignores all of it)";
-            return add_part(all, Part::Ignored(what.to_owned()), message.first_line);
+            return add_part(
+                all,
+                UserDataPart::Ignored(what.to_owned()),
+                message.first_line,
+            );
         }
         Body::Undecoded(why) => {
-            return add_part(all, Part::Unread((*why).to_owned()), message.first_line);
+            return add_part(
+                all,
+                UserDataPart::Unread((*why).to_owned()),
+                message.first_line,
+            );
         }
         Body::Text(text) if text.trim().is_empty() => return,
         Body::Text(text) => text,
@@ -143,8 +153,8 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
         | "text/x-include-once-url"
         | "text/part-handler"
         | "text/cloud-config-archive"
-        | "text/cloud-config-jsonp" => Part::Unread(format!("a part of the type `{kind}`")),
-        _ => Part::Ignored(format!(
+        | "text/cloud-config-jsonp" => UserDataPart::Unread(format!("a part of the type `{kind}`")),
+        _ => UserDataPart::Ignored(format!(
             "a part of the type `{kind}` (cloud-init ignores unknown types)"
         )),
     };
@@ -163,10 +173,10 @@ fn add_message(message: &Message, all: &mut Vec<ParsedPart>) {
 }
 
 /// Returns the number of lines before the part that runs, e.g. `#cloud-boothook`, `## template: jinja`.
-fn lines_before_content(part: &Part, text: &str) -> usize {
+fn lines_before_content(part: &UserDataPart, text: &str) -> usize {
     let content = match part {
-        Part::Hook(content) => Some(content.as_str()),
-        Part::Ignored(_) => return lines_before_mistake(text),
+        UserDataPart::Hook(content) => Some(content.as_str()),
+        UserDataPart::Ignored(_) => return lines_before_mistake(text),
         _ => template_content(text),
     };
     content.map_or(0, |content| {
@@ -198,17 +208,17 @@ pub(super) fn template_content(text: &str) -> Option<&str> {
 }
 
 /// Determines the kind of a part by its beginning. `kind` is the type in its header.
-fn detect_part(text: &str, kind: Option<&str>) -> Part {
+fn detect_part(text: &str, kind: Option<&str>) -> UserDataPart {
     if let Some(content) = template_content(text) {
         return if jinja::is_too_long(content) {
-            Part::Unread(jinja::too_long())
+            UserDataPart::Unread(jinja::too_long())
         } else if let Err(error) = jinja::check(content) {
-            Part::Ignored(format!(
+            UserDataPart::Ignored(format!(
                 "an invalid Jinja template: {} (put other uses of `{{{{` and `{{#` into `{{% raw %}}`)",
                 error.problem
             ))
         } else if content.contains("{%") {
-            Part::Unread("a Jinja template with `{% ... %}`".to_owned())
+            UserDataPart::Unread("a Jinja template with `{% ... %}`".to_owned())
         } else {
             detect_part(content, None)
         };
@@ -231,39 +241,39 @@ fn detect_part(text: &str, kind: Option<&str>) -> Part {
         "<",
     ];
     if others.iter().any(|other| lower.starts_with(other)) {
-        return Part::Unread(description);
+        return UserDataPart::Unread(description);
     }
     if lower.starts_with("#cloud-config") {
         parse_cloud_config(text)
     } else if lower.starts_with("#cloud-boothook") {
         parse_hook(text)
     } else {
-        Part::Ignored(format!(
+        UserDataPart::Ignored(format!(
             "{description} (cloud-init ignores it with a warning, because it begins with neither `#!` nor `#cloud-config`)"
         ))
     }
 }
 
 /// Returns a script. It is started as a program, so the kernel requires `#!` at the very beginning.
-fn parse_script(text: &str) -> Part {
+fn parse_script(text: &str) -> UserDataPart {
     if text.starts_with("#!") {
-        return Part::Script(without_carriage_returns(text));
+        return UserDataPart::Script(without_carriage_returns(text));
     }
     let first = text.lines().next().unwrap_or_default();
-    Part::Ignored(format!(
+    UserDataPart::Ignored(format!(
         "a script that begins with `{first:.40}` (the machine cannot run it, because it must begin with `#!`: `Exec format error`)"
     ))
 }
 
-fn parse_hook(text: &str) -> Part {
+fn parse_hook(text: &str) -> UserDataPart {
     let text = without_carriage_returns(text);
     let rest = text.trim_start();
     let head = "#cloud-boothook";
     match rest.split_at_checked(head.len()) {
         Some((word, rest)) if word.eq_ignore_ascii_case(head) => {
-            Part::Hook(rest.trim_start().to_owned())
+            UserDataPart::Hook(rest.trim_start().to_owned())
         }
-        _ => Part::Hook(text),
+        _ => UserDataPart::Hook(text),
     }
 }
 
@@ -275,10 +285,10 @@ fn without_carriage_returns(text: &str) -> String {
     }
 }
 
-fn parse_cloud_config(text: &str) -> Part {
+fn parse_cloud_config(text: &str) -> UserDataPart {
     match cloud_config::read(text) {
-        Ok(config) => Part::CloudConfig(config),
-        Err(reason) => Part::Ignored(format!("an invalid `#cloud-config`: {reason}")),
+        Ok(config) => UserDataPart::CloudConfig(config),
+        Err(reason) => UserDataPart::Ignored(format!("an invalid `#cloud-config`: {reason}")),
     }
 }
 
@@ -295,7 +305,7 @@ pub fn ignored(user_data: &str) -> Vec<String> {
 pub fn ignored_with_lines(user_data: &str) -> Vec<(String, usize)> {
     let mut ignored = Vec::new();
     for (part, line) in parts(user_data) {
-        if let Part::Ignored(what) = part {
+        if let UserDataPart::Ignored(what) = part {
             ignored.push((what, line));
         }
     }
@@ -320,10 +330,10 @@ pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
     let (mut files, mut unread, mut run) = (Vec::new(), Vec::new(), Vec::new());
     for (part, first) in parts(text) {
         let (written, commands) = match part {
-            Part::Script(script) | Part::Hook(script) => {
+            UserDataPart::Script(script) | UserDataPart::Hook(script) => {
                 files_and_commands(&script, |line| line + first)
             }
-            Part::CloudConfig(config) => {
+            UserDataPart::CloudConfig(config) => {
                 let (script, lines) = join_commands(&config.commands, &config.command_lines);
                 let place = |line: usize| lines.get(line - 1).unwrap_or(&1) + first;
                 let (written, commands) = files_and_commands(&script, place);
@@ -336,7 +346,7 @@ pub fn read(text: &str) -> (Vec<WrittenFile>, Vec<String>) {
                 unread.extend(config.unread.iter().map(|key| unread_key(key)));
                 (written, commands)
             }
-            Part::Unread(what) | Part::Ignored(what) => {
+            UserDataPart::Unread(what) | UserDataPart::Ignored(what) => {
                 unread.push(what);
                 continue;
             }
@@ -398,7 +408,10 @@ mod tests {
     fn the_parts_of_a_message_are_found_with_their_lines() {
         let parts = parts(MIME);
         assert_eq!(parts.len(), 2, "{parts:?}");
-        assert_eq!(parts[1].0, Part::Script("#!/bin/sh\necho\n".to_owned()));
+        assert_eq!(
+            parts[1].0,
+            UserDataPart::Script("#!/bin/sh\necho\n".to_owned())
+        );
         let (files, unread) = read(MIME);
         assert_eq!(files[0].path, "/etc/nomad.d/a.hcl");
         let line = MIME.lines().nth(files[0].first_line - 1).unwrap();
@@ -415,15 +428,15 @@ mod tests {
     /// Returns the kind of each part.
     fn kinds(text: &str) -> Vec<String> {
         let kind = |parsed: ParsedPart| match parsed.part {
-            Part::Script(_) => format!("script {}", parsed.name),
-            Part::Hook(_) => "hook".to_owned(),
-            Part::CloudConfig(config) => {
+            UserDataPart::Script(_) => format!("script {}", parsed.name),
+            UserDataPart::Hook(_) => "hook".to_owned(),
+            UserDataPart::CloudConfig(config) => {
                 let all = config.commands.iter().chain(&config.packages);
                 let files = config.files.iter().map(|file| &file.path);
                 format!("config {}", all.chain(files).cloned().collect::<String>())
             }
-            Part::Unread(_) => "unread".to_owned(),
-            Part::Ignored(_) => "ignored".to_owned(),
+            UserDataPart::Unread(_) => "unread".to_owned(),
+            UserDataPart::Ignored(_) => "ignored".to_owned(),
         };
         parse_parts(text).into_iter().map(kind).collect()
     }
@@ -548,7 +561,7 @@ mod tests {
 
     #[test]
     fn windows_line_ends_are_removed_from_scripts() {
-        let script = Part::Script("#!/bin/sh\necho\n".to_owned());
+        let script = UserDataPart::Script("#!/bin/sh\necho\n".to_owned());
         assert_eq!(parts("#!/bin/sh\r\necho\r\n"), [(script, 0)]);
     }
 

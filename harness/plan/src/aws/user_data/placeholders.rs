@@ -6,14 +6,14 @@ use std::path::Path;
 
 use rehearse_hcl::value::Why;
 use rehearse_nomad::spec::{PLACEHOLDER, Role, public_address};
-use rehearse_terraform::{Configuration, Inputs, read};
+use rehearse_terraform::{TerraformConfiguration, VariableInputs, read};
 
 use super::downloads;
 use super::made_up::made_up_values;
-use crate::aws::machines::equipment::Equipment;
+use crate::aws::machines::equipment::MachineProfile;
 use crate::aws::machines::{is_module_or_machine, setup};
 use crate::aws::network::hosts;
-use crate::aws::{AwsCluster, Machine};
+use crate::aws::{AwsCluster, PlannedMachine};
 
 /// The AWS region if the configuration takes it from the environment.
 pub(crate) const DEFAULT_REGION: &str = "us-east-1";
@@ -23,7 +23,7 @@ impl AwsCluster {
     /// completely known, and completes the files and scripts of provisioners. Values from providers are
     /// made up in the form that the configuration gives them, or replaced with [`PLACEHOLDER`]. Downloads get the same
     /// values. `dir` and `inputs` are those from which the cluster was read.
-    pub fn fill_in_placeholders(&mut self, dir: &Path, inputs: &Inputs) {
+    pub fn fill_in_placeholders(&mut self, dir: &Path, inputs: &VariableInputs) {
         let mut inputs = inputs.clone();
         inputs.assumptions.splice(0..0, self.assumed.clone());
         inputs.random_placeholders = true;
@@ -43,7 +43,7 @@ impl AwsCluster {
             if let Some(mut completed) = filled.machine(&machine.address).cloned() {
                 completed.use_named_images(&machine.agent.of_machine.named_images);
                 machine.agent.of_machine.equipment =
-                    Some(Equipment::of(&configuration, &completed));
+                    Some(MachineProfile::of(&configuration, &completed));
             }
         }
         let secrets = downloads::secrets(&original, &configuration, &self.secrets);
@@ -95,10 +95,10 @@ impl AwsCluster {
 
 /// Adds the values that can be made up to `inputs`, and reads the configuration with them.
 fn read_with_made_up_values(
-    original: &Configuration,
+    original: &TerraformConfiguration,
     dir: &Path,
-    inputs: &mut Inputs,
-) -> Option<Configuration> {
+    inputs: &mut VariableInputs,
+) -> Option<TerraformConfiguration> {
     let mut values = made_up_values(original);
     let mut configuration = None;
     for _ in 0..ROUNDS_MAX {
@@ -124,9 +124,9 @@ impl AwsCluster {
     /// for each list. `dir` and `inputs` are those from which the cluster was read.
     pub fn assume_unknown_lists(
         &mut self,
-        configuration: &mut Configuration,
+        configuration: &mut TerraformConfiguration,
         dir: &Path,
-        inputs: &Inputs,
+        inputs: &VariableInputs,
     ) -> Vec<String> {
         let mut assumed: Vec<(String, String)> = Vec::new();
         for _ in 0..ROUNDS_MAX {
@@ -155,7 +155,10 @@ impl AwsCluster {
     }
 
     /// Returns the lists from AWS that determine the number of machines, or of modules with machines.
-    fn lists_that_determine_counts(&self, configuration: &Configuration) -> Vec<(String, String)> {
+    fn lists_that_determine_counts(
+        &self,
+        configuration: &TerraformConfiguration,
+    ) -> Vec<(String, String)> {
         let mut lists = BTreeSet::new();
         for part in &configuration.unevaluated {
             let has_unknown_count = part
@@ -211,7 +214,10 @@ impl AwsCluster {
 }
 
 /// Returns the addresses of the values that are missing in user data and provisioners because a provider sets them.
-fn values_from_providers(machines: &[Machine], configuration: &Configuration) -> BTreeSet<String> {
+fn values_from_providers(
+    machines: &[PlannedMachine],
+    configuration: &TerraformConfiguration,
+) -> BTreeSet<String> {
     let causes = machines.iter().flat_map(|machine| {
         let provisioned = setup::unknown_parts(configuration, &machine.address);
         machine.user_data.unknown.iter().cloned().chain(provisioned)
@@ -226,12 +232,12 @@ fn values_from_providers(machines: &[Machine], configuration: &Configuration) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aws::Setup;
+    use crate::aws::ProvisioningStep;
 
     fn text_to_execute(text: &str) -> Option<String> {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let inputs = Inputs::default();
+        let inputs = VariableInputs::default();
         let configuration = read(dir.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         let before = cluster.machines[0].user_data.text.clone();
@@ -274,16 +280,16 @@ resource "aws_instance" "server" {
 "##;
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         assert!(cluster.machines[1].setup.is_empty());
-        cluster.fill_in_placeholders(dir.path(), &Inputs::default());
+        cluster.fill_in_placeholders(dir.path(), &VariableInputs::default());
         let host = &cluster.hosts[&cluster.machines[1].address];
         let expected = [
-            Setup::Script(format!(
+            ProvisioningStep::Script(format!(
                 "#!/bin/sh\nsed -i s/IP/{host}/ /etc/nomad.d/a.hcl\n"
             )),
-            Setup::File {
+            ProvisioningStep::File {
                 name: "b.hcl".to_owned(),
                 text: "encrypt = \"stand-in\"".to_owned(),
                 to: "/etc/nomad.d/b.hcl".to_owned(),
@@ -310,14 +316,14 @@ resource "null_resource" "setup" {
 "##;
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         for _ in 0..2 {
             for (number, machine) in cluster.machines.iter().enumerate() {
                 let script = format!("#!/bin/sh\necho {number}\n");
-                assert_eq!(machine.setup, [Setup::Script(script)]);
+                assert_eq!(machine.setup, [ProvisioningStep::Script(script)]);
             }
-            cluster.fill_in_placeholders(dir.path(), &Inputs::default());
+            cluster.fill_in_placeholders(dir.path(), &VariableInputs::default());
         }
     }
 
@@ -330,10 +336,10 @@ resource "aws_eip" "a" {}
 resource "aws_instance" "a" { user_data = "#!/bin/sh\na stand-in stand-in.example ${VALUE}" }
 "##;
             std::fs::write(dir.path().join("main.tf"), text.replace("VALUE", value)).unwrap();
-            let configuration = read(dir.path(), &Inputs::default()).unwrap();
+            let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
             let mut cluster = AwsCluster::of(&configuration, dir.path());
-            cluster.fill_in_placeholders(dir.path(), &Inputs::default());
-            let made_up = crate::aws::MadeUp::of(&cluster.machines[0]);
+            cluster.fill_in_placeholders(dir.path(), &VariableInputs::default());
+            let made_up = crate::aws::PlaceholderMatcher::of(&cluster.machines[0]);
             assert_eq!(made_up.is_in("stand-in:4647"), expected);
             assert!(made_up.is_in("stand-in for a token"));
             assert!(!made_up.is_in("stand-in.example:4647 # a stand-in for b"));
@@ -378,7 +384,7 @@ module "clients" {
         std::fs::write(dir.path().join("main.tf"), text).unwrap();
         let client = "resource \"aws_instance\" \"client\" {}\n";
         std::fs::write(dir.path().join("m/main.tf"), client).unwrap();
-        let inputs = Inputs::default();
+        let inputs = VariableInputs::default();
         let mut configuration = read(dir.path(), &inputs).unwrap();
         let mut cluster = AwsCluster::of(&configuration, dir.path());
         assert_eq!(cluster.machines.len(), 0);

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::cloud_config::Merge;
-use super::parts::{ParsedPart, Part, add_part};
+use super::parts::{ParsedPart, UserDataPart, add_part};
 
 /// Removes the lists of each `#cloud-config` that another one replaces. By default, the later list wins.
 pub(super) fn merge_lists(all: &mut Vec<ParsedPart>) {
     let mut ignored_parts = Vec::new();
     for later in 1..all.len() {
         let (before, rest) = all.split_at_mut(later);
-        let Part::CloudConfig(config) = &mut rest[0].part else {
+        let UserDataPart::CloudConfig(config) = &mut rest[0].part else {
             continue;
         };
         let how = config.merge.or(rest[0].merge).unwrap_or(Merge::Replaces);
@@ -23,11 +23,11 @@ pub(super) fn merge_lists(all: &mut Vec<ParsedPart>) {
             for key in lists.keys() {
                 config.drop_list(key);
             }
-            ignored_parts.push((Part::Ignored(what), rest[0].first_line));
+            ignored_parts.push((UserDataPart::Ignored(what), rest[0].first_line));
             continue;
         }
         for earlier in before {
-            let Part::CloudConfig(other) = &mut earlier.part else {
+            let UserDataPart::CloudConfig(other) = &mut earlier.part else {
                 continue;
             };
             for (key, line) in &lists {
@@ -41,7 +41,8 @@ pub(super) fn merge_lists(all: &mut Vec<ParsedPart>) {
                     let what = format!(
                         "`{key}` of `{name}`: another part has this list, too, and cloud-init only uses one of them (`merge_how: dict(recurse_array)+list(append)` joins them)"
                     );
-                    ignored_parts.push((Part::Ignored(what), rest[0].first_line + line - 1));
+                    ignored_parts
+                        .push((UserDataPart::Ignored(what), rest[0].first_line + line - 1));
                 }
             }
         }
@@ -55,14 +56,14 @@ pub(super) fn merge_lists(all: &mut Vec<ParsedPart>) {
 pub(super) fn drop_replaced_scripts(all: &mut [ParsedPart]) {
     let mut later = BTreeMap::new();
     for parsed in all.iter_mut().rev() {
-        let Part::Script(text) = &parsed.part else {
+        let UserDataPart::Script(text) = &parsed.part else {
             continue;
         };
         let last = later
             .entry((parsed.folder, parsed.name.clone()))
             .or_insert_with(|| text.clone());
         if last != text {
-            parsed.part = Part::Ignored(format!(
+            parsed.part = UserDataPart::Ignored(format!(
                 "the first script `{}`: a later part has the same file name, and replaces it",
                 parsed.name
             ));

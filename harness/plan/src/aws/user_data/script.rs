@@ -2,7 +2,7 @@
 //!
 //! Variables in their content are not replaced. This is sufficient to find the agent's configuration.
 
-use rehearse_shell::{Command, Pipeline, SHELLS, Script};
+use rehearse_shell::{Pipeline, SHELLS, ShellCommand, ShellScript};
 use serde::Serialize;
 
 /// A file that a script writes.
@@ -53,7 +53,7 @@ fn written_file(pipeline: &Pipeline) -> Option<WrittenFile> {
         .position(|command| command.document.is_some())?;
     let commands = &pipeline.commands[start..];
     let document = commands[0].document.as_ref()?;
-    let output = commands.iter().flat_map(Command::outputs).next();
+    let output = commands.iter().flat_map(ShellCommand::outputs).next();
     let (path, mode) = match &output {
         Some(output) => (output.path.as_str(), None),
         None => commands.iter().find_map(path_and_mode)?,
@@ -72,7 +72,7 @@ fn written_file(pipeline: &Pipeline) -> Option<WrittenFile> {
 }
 
 /// Reads `install -m MODE /dev/stdin FILE`, and the call of a function such as `place FILE MODE`.
-fn path_and_mode(command: &Command) -> Option<(&str, Option<&str>)> {
+fn path_and_mode(command: &ShellCommand) -> Option<(&str, Option<&str>)> {
     if command.runs(SHELLS) || command.runs(EDITORS) {
         return None;
     }
@@ -89,7 +89,7 @@ pub(super) fn files_and_commands(
     place: impl Fn(usize) -> usize,
 ) -> (Vec<WrittenFile>, Vec<Pipeline>) {
     let (mut files, mut commands) = (Vec::new(), Vec::new());
-    for mut pipeline in Script::read(script).pipelines {
+    for mut pipeline in ShellScript::read(script).pipelines {
         if let Some(mut file) = written_file(&pipeline) {
             file.first_line = place(file.first_line);
             files.push(file);
@@ -127,7 +127,7 @@ pub(crate) fn edits(pipeline: &Pipeline, path: &str) -> bool {
     false
 }
 
-fn works_in_place(command: &Command) -> bool {
+fn works_in_place(command: &ShellCommand) -> bool {
     let has_option = command.has_flag('i')
         || command
             .words

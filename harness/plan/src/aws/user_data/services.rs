@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 
 use super::script::WrittenFile;
-use super::unit::Unit;
+use super::unit::SystemdUnit;
 
 /// A unit with its drop-in files.
-pub(crate) struct Service {
-    pub unit: Unit,
+pub(crate) struct SystemdService {
+    pub unit: SystemdUnit,
     /// Whether a later command changes one of its files.
     pub is_edited: bool,
     is_named_nomad: bool,
 }
 
-pub(crate) fn written(files: &[WrittenFile]) -> Vec<Service> {
+pub(crate) fn written(files: &[WrittenFile]) -> Vec<SystemdService> {
     // A unit's own file has an empty name, so that it comes first.
     let mut units: BTreeMap<&str, (BTreeMap<&str, String>, bool)> = BTreeMap::new();
     for file in files {
@@ -39,19 +39,21 @@ pub(crate) fn written(files: &[WrittenFile]) -> Vec<Service> {
             text.push_str(&file.content);
         }
     }
-    let services = units.into_iter().map(|(name, (texts, is_edited))| Service {
-        unit: Unit::parse(texts.values().map(String::as_str)),
-        is_edited,
-        is_named_nomad: name == "nomad",
-    });
+    let services = units
+        .into_iter()
+        .map(|(name, (texts, is_edited))| SystemdService {
+            unit: SystemdUnit::parse(texts.values().map(String::as_str)),
+            is_edited,
+            is_named_nomad: name == "nomad",
+        });
     services.collect()
 }
 
-impl Service {
+impl SystemdService {
     /// Returns the words of its command. Variables stay, because the script may replace them.
     pub fn command(&self) -> Vec<String> {
         let command = self.unit.last("ExecStart").unwrap_or_default();
-        let words = Unit::words(&command.replace('$', "\u{1}"), &BTreeMap::new());
+        let words = SystemdUnit::words(&command.replace('$', "\u{1}"), &BTreeMap::new());
         // It may be the argument of `sh -c`.
         let words = words.iter().flat_map(|word| word.split_whitespace());
         words.map(|word| word.replace('\u{1}', "$")).collect()

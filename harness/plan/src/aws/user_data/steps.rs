@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use super::cloud_config::refusing_command;
-use super::parts::{Folder, ParsedPart, Part, join_commands, parse_parts};
+use super::parts::{Folder, ParsedPart, UserDataPart, join_commands, parse_parts};
 
 /// A script that cloud-init runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Step {
+pub struct CloudInitScript {
     /// Its name: `part-001`, `runcmd`, `write_files`.
     pub name: String,
     pub text: String,
@@ -19,22 +19,22 @@ pub struct Step {
 
 /// Returns what cloud-init runs, in its order.
 #[must_use]
-pub fn steps(user_data: &str) -> Vec<Step> {
+pub fn steps(user_data: &str) -> Vec<CloudInitScript> {
     let all = parse_parts(user_data);
     let mut steps = Vec::new();
     for parsed in &all {
-        if let Part::Hook(text) = &parsed.part {
+        if let UserDataPart::Hook(text) = &parsed.part {
             steps.push(unchanged_step(parsed, text));
         }
     }
     let [configured @ .., runcmd] = configured_steps(user_data);
-    steps.extend(configured.into_iter().filter(Step::has_commands));
+    steps.extend(configured.into_iter().filter(CloudInitScript::has_commands));
     let mut scripts = BTreeMap::new();
     if runcmd.has_commands() {
         scripts.insert((Folder::User, "runcmd"), runcmd);
     }
     for parsed in &all {
-        if let Part::Script(text) = &parsed.part {
+        if let UserDataPart::Script(text) = &parsed.part {
             scripts.insert((parsed.folder, &parsed.name), unchanged_step(parsed, text));
         }
     }
@@ -43,10 +43,10 @@ pub fn steps(user_data: &str) -> Vec<Step> {
 }
 
 /// Returns a step for each key of `#cloud-config`, with the commands of all parts.
-fn configured_steps(user_data: &str) -> [Step; 6] {
+fn configured_steps(user_data: &str) -> [CloudInitScript; 6] {
     let [mut early, mut files, mut users, mut install, mut late] =
-        ["bootcmd", "write_files", "users", "packages", "runcmd"].map(Step::shell);
-    let mut deferred = Step::shell("write_files (deferred)");
+        ["bootcmd", "write_files", "users", "packages", "runcmd"].map(CloudInitScript::shell);
+    let mut deferred = CloudInitScript::shell("write_files (deferred)");
     let mut packages = Vec::new();
     for (config, first) in super::parts::cloud_configs(user_data) {
         for (step, commands, lines) in [
@@ -84,16 +84,16 @@ fn configured_steps(user_data: &str) -> [Step; 6] {
 }
 
 /// Returns a part that runs unchanged.
-fn unchanged_step(part: &ParsedPart, text: &str) -> Step {
+fn unchanged_step(part: &ParsedPart, text: &str) -> CloudInitScript {
     let lines = 1..=text.lines().count();
-    Step {
+    CloudInitScript {
         name: part.name.clone(),
         text: text.to_owned(),
         lines: lines.map(|line| line + part.first_line).collect(),
     }
 }
 
-impl Step {
+impl CloudInitScript {
     /// Returns an empty script for `sh`.
     fn shell(name: &str) -> Self {
         Self {

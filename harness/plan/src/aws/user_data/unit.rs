@@ -16,13 +16,13 @@ const DEPENDENCIES: [&str; 6] = [
 
 /// A unit with its drop-in files.
 #[derive(Clone, Debug, Default)]
-pub struct Unit {
+pub struct SystemdUnit {
     values: BTreeMap<String, Vec<String>>,
     /// The keys that systemd ignores, because they are not in their sections.
     misplaced: Vec<String>,
 }
 
-impl Unit {
+impl SystemdUnit {
     /// Reads the unit's file, and then its drop-in files.
     pub fn parse<'a>(files: impl IntoIterator<Item = &'a str>) -> Self {
         let mut unit = Self::default();

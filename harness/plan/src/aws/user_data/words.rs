@@ -3,15 +3,15 @@
 use std::cell::RefCell;
 use std::collections::HashMap;
 
-use rehearse_shell::Words;
+use rehearse_shell::ScriptWords;
 
-use super::parts::{Part, parts};
+use super::parts::{UserDataPart, parts};
 use crate::aws::UserData;
 
 impl UserData {
     #[doc(hidden)]
     #[must_use]
-    pub fn words(&self) -> Words {
+    pub fn words(&self) -> ScriptWords {
         let text = self.run.as_ref().or(self.stood_in.as_ref());
         words_of(text.map_or("", String::as_str))
     }
@@ -19,11 +19,11 @@ impl UserData {
 
 /// Returns the words of the commands and files of all parts. Of a part that is not understood, all lines count.
 #[must_use]
-pub fn words_of(user_data: &str) -> Words {
+pub fn words_of(user_data: &str) -> ScriptWords {
     const KEPT_MAX: usize = 64;
     thread_local! {
         /// Many rules ask for the same words.
-        static KEPT: RefCell<HashMap<String, Words>> = RefCell::default();
+        static KEPT: RefCell<HashMap<String, ScriptWords>> = RefCell::default();
     }
     KEPT.with_borrow_mut(|kept| {
         if kept.len() > KEPT_MAX {
@@ -34,25 +34,30 @@ pub fn words_of(user_data: &str) -> Words {
     })
 }
 
-fn read(user_data: &str) -> Words {
+fn read(user_data: &str) -> ScriptWords {
     let mut all = Vec::new();
     for (part, first) in parts(user_data) {
         match part {
-            Part::Script(text) | Part::Hook(text) => all.push(Words::of_file(&text)),
-            Part::Unread(_) | Part::Ignored(_) => all.push(Words::of_file(user_data)),
-            Part::CloudConfig(config) => {
+            UserDataPart::Script(text) | UserDataPart::Hook(text) => {
+                all.push(ScriptWords::of_file(&text))
+            }
+            UserDataPart::Unread(_) | UserDataPart::Ignored(_) => {
+                all.push(ScriptWords::of_file(user_data))
+            }
+            UserDataPart::CloudConfig(config) => {
                 for key in &config.unread {
                     all.push(section(user_data.lines().skip(first), key));
                 }
                 for file in &config.files {
-                    all.push(Words::of_file(&format!("path: {}", file.path)));
-                    all.push(Words::of_file(&file.content));
+                    all.push(ScriptWords::of_file(&format!("path: {}", file.path)));
+                    all.push(ScriptWords::of_file(&file.content));
                 }
                 for package in &config.packages {
-                    all.push(Words::of_file(&format!("apt-get install {package}")));
+                    all.push(ScriptWords::of_file(&format!("apt-get install {package}")));
                 }
                 all.extend(
-                    [config.early, config.commands].map(|list| Words::of_script(&list.join("\n"))),
+                    [config.early, config.commands]
+                        .map(|list| ScriptWords::of_script(&list.join("\n"))),
                 );
             }
         }
@@ -61,7 +66,7 @@ fn read(user_data: &str) -> Words {
 }
 
 /// Returns a key of a `#cloud-config` with its value. A remark may follow the key's name.
-fn section<'a>(lines: impl Iterator<Item = &'a str>, key: &str) -> Words {
+fn section<'a>(lines: impl Iterator<Item = &'a str>, key: &str) -> ScriptWords {
     let name = key.split(' ').next().unwrap_or(key);
     let is_start = |line: &str| line.trim_start_matches([' ', '"']).starts_with(name);
     let lines = lines
@@ -69,7 +74,7 @@ fn section<'a>(lines: impl Iterator<Item = &'a str>, key: &str) -> Words {
         .take_while(|line| {
             is_start(line) || !line.starts_with(|c: char| c.is_alphabetic() || c == '"')
         });
-    Words::of_file(&Vec::from_iter(lines).join("\n"))
+    ScriptWords::of_file(&Vec::from_iter(lines).join("\n"))
 }
 
 #[cfg(test)]

@@ -22,7 +22,7 @@ pub(crate) struct SyntaxError {
 
 /// A value with its line.
 #[derive(Clone, Debug)]
-pub(crate) struct Node {
+pub(crate) struct YamlNode {
     pub(crate) value: Value,
     /// From 1. For a block of text (`|`), the first line of the text.
     pub(crate) line: usize,
@@ -36,17 +36,17 @@ pub(crate) enum Value {
     /// A number with a point, or a date, as it is written.
     Other(String),
     Text(String),
-    List(Vec<Node>),
-    Map(Vec<(String, Node)>),
+    List(Vec<YamlNode>),
+    Map(Vec<(String, YamlNode)>),
 }
 
-impl PartialEq for Node {
+impl PartialEq for YamlNode {
     fn eq(&self, other: &Self) -> bool {
         self.value == other.value
     }
 }
 
-impl Node {
+impl YamlNode {
     pub(crate) fn text(&self) -> Option<&str> {
         match &self.value {
             Value::Text(text) => Some(text),
@@ -102,7 +102,7 @@ impl Node {
 }
 
 /// Parses the first document; `None` if there is none.
-pub(crate) fn read(text: &str) -> Result<Option<Node>, SyntaxError> {
+pub(crate) fn read(text: &str) -> Result<Option<YamlNode>, SyntaxError> {
     let mut builder = Builder::default();
     let mut parser = Parser::new_from_str(text);
     // Process single events, because the parser's own loop is recursive.
@@ -124,7 +124,7 @@ pub(crate) fn read(text: &str) -> Result<Option<Node>, SyntaxError> {
 /// A list or map that is not finished yet.
 struct OpenCollection {
     anchor: usize,
-    node: Node,
+    node: YamlNode,
     /// The key of the next value.
     key: Option<String>,
 }
@@ -132,9 +132,9 @@ struct OpenCollection {
 #[derive(Default)]
 struct Builder {
     open_collections: Vec<OpenCollection>,
-    anchors: HashMap<usize, Node>,
+    anchors: HashMap<usize, YamlNode>,
     aliased_values: usize,
-    document: Option<Node>,
+    document: Option<YamlNode>,
 }
 
 impl Builder {
@@ -145,7 +145,7 @@ impl Builder {
         let mut open = |anchor, value| {
             self.open_collections.push(OpenCollection {
                 anchor,
-                node: Node { value, line },
+                node: YamlNode { value, line },
                 key: None,
             })
         };
@@ -162,11 +162,11 @@ impl Builder {
                     TScalarStyle::Plain if tag.is_none() => parse_plain_scalar(text),
                     _ => Value::Text(text),
                 };
-                self.add(anchor, Node { value, line });
+                self.add(anchor, YamlNode { value, line });
             }
             Event::Alias(anchor) => {
                 let node = self.anchors.get(&anchor).cloned();
-                let node = node.unwrap_or(Node {
+                let node = node.unwrap_or(YamlNode {
                     value: Value::Null,
                     line,
                 });
@@ -181,7 +181,7 @@ impl Builder {
         Ok(())
     }
 
-    fn add(&mut self, anchor: usize, node: Node) {
+    fn add(&mut self, anchor: usize, node: YamlNode) {
         if anchor > 0 {
             self.anchors.insert(anchor, node.clone());
         }
@@ -296,7 +296,7 @@ mod tests {
         assert_eq!(read.get("a").unwrap().line, 3);
         assert_eq!(read.get("c"), read.get("b"));
         let merged = parse_value("base: &b {x: 1, y: 2}\nown:\n  x: 3\n  <<: *b\n");
-        let merged = Node {
+        let merged = YamlNode {
             value: merged,
             line: 1,
         };

@@ -17,22 +17,22 @@ use rehearse_jobspec::types::Job;
 use semver::Version;
 
 use self::names::{Meaning, Name};
-use self::node::{Node, quoted};
+use self::node::{JsonNode, quoted};
 use super::versions::version;
-use super::{About, CheckOptions, FindingLog, Severity, check_body, parse};
+use super::{CheckOptions, FindingLog, JobFindingSeverity, JobFindingSubject, check_body, parse};
 
 /// Returns whether a text is a job in the API's format, not any other JSON.
 pub(crate) fn is_job(text: &str) -> bool {
-    let whole = Node::first(rehearse_hcl::without_mark(text));
+    let whole = JsonNode::first(rehearse_hcl::without_mark(text));
     whole.is_some_and(|whole| unwrapped(whole).member("TaskGroups").is_some())
 }
 
-fn unwrapped(whole: Node<'_>) -> Node<'_> {
+fn unwrapped(whole: JsonNode<'_>) -> JsonNode<'_> {
     whole.member("Job").unwrap_or(whole)
 }
 
 /// Returns whether a file is in HCL's own syntax for JSON: `{ "job": { "NAME": { "group": ... } } }`.
-fn is_hcl(whole: Node<'_>) -> bool {
+fn is_hcl(whole: JsonNode<'_>) -> bool {
     let mut members = whole.members().into_iter().flatten();
     // Only the format of the API has `ID` and `TaskGroups`.
     members.any(|(name, job)| {
@@ -42,20 +42,24 @@ fn is_hcl(whole: Node<'_>) -> bool {
 
 /// Checks the log's text. Returns the job, as far as it was understood.
 pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
-    let Some(whole) = Node::first(log.text) else {
+    let Some(whole) = JsonNode::first(log.text) else {
         // This reports the error in the JSON.
         parse(log);
         return None;
     };
     if is_hcl(whole) {
         let message = "this is HCL in the syntax of JSON, which rehearse does not read: convert it with `nomad job run -output`";
-        log.error(0, About::Rehearsal, message);
+        log.error(0, JobFindingSubject::Rehearsal, message);
         return None;
     }
     let rest = log.text[whole.span(log.text).end..].trim_start();
     if !rest.is_empty() {
         let message = "Nomad ignores everything after the end of the job";
-        log.warn(log.text.len() - rest.len(), About::Names, message);
+        log.warn(
+            log.text.len() - rest.len(),
+            JobFindingSubject::Names,
+            message,
+        );
     }
     let Translation { text, sources, .. } = Translation::of(whole, log)?;
     let mut inner = FindingLog::new(log.file, &text, log.options);
@@ -65,7 +69,8 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
     for finding in inner.findings {
         match finding.place.and_then(|place| sources.get(place.line - 1)) {
             // Nomad itself writes `"IOPS": 0`, so this is no use of a field.
-            Some((source, _)) if source.is_zero() && finding.severity != Severity::Error => {}
+            Some((source, _))
+                if source.is_zero() && finding.severity != JobFindingSeverity::Error => {}
             Some((source, path)) => {
                 let at = source.span(log.text).start;
                 let message = names::with_api_names(finding.message, path);
@@ -82,7 +87,7 @@ pub(super) fn check(values: &Values, log: &mut FindingLog<'_>) -> Option<Job> {
 pub fn api_job_as_hcl(json: &str) -> Option<(String, Vec<usize>)> {
     let options = CheckOptions::default();
     let mut log = FindingLog::new("", json, &options);
-    let Translation { text, sources, .. } = Translation::of(Node::first(json)?, &mut log)?;
+    let Translation { text, sources, .. } = Translation::of(JsonNode::first(json)?, &mut log)?;
     let starts = sources.iter().map(|(source, _)| source.span(json).start);
     let lines = starts.map(|start| log.lines.position(start).0).collect();
     Some((text, lines))
@@ -107,14 +112,14 @@ struct Translation<'l, 'a> {
     path: Vec<&'static str>,
     text: String,
     /// The value that each line comes from, and the blocks that it is in or opens.
-    sources: Vec<(Node<'a>, Vec<&'static str>)>,
+    sources: Vec<(JsonNode<'a>, Vec<&'static str>)>,
     /// Whether all values have the right type.
     is_complete: bool,
 }
 
 impl<'l, 'a> Translation<'l, 'a> {
     /// Returns `None` if a value has the wrong type.
-    fn of(whole: Node<'a>, log: &'l mut FindingLog<'a>) -> Option<Self> {
+    fn of(whole: JsonNode<'a>, log: &'l mut FindingLog<'a>) -> Option<Self> {
         let mut translation = Self {
             log,
             path: vec!["file"],
@@ -126,32 +131,43 @@ impl<'l, 'a> Translation<'l, 'a> {
         translation.is_complete.then_some(translation)
     }
 
-    fn line(&mut self, source: Node<'a>, line: &str) {
+    fn line(&mut self, source: JsonNode<'a>, line: &str) {
         self.text.push_str(line);
         self.text.push('\n');
         self.sources.push((source, self.path.clone()));
     }
 
-    fn report(&mut self, node: Node<'a>, severity: Severity, about: About, message: String) {
+    fn report(
+        &mut self,
+        node: JsonNode<'a>,
+        severity: JobFindingSeverity,
+        about: JobFindingSubject,
+        message: String,
+    ) {
         self.log
             .report(node.span(self.log.text).start, severity, about, message);
     }
 
-    fn wrong_type(&mut self, name: &str, node: Node<'a>, why: &str) {
+    fn wrong_type(&mut self, name: &str, node: JsonNode<'a>, why: &str) {
         self.is_complete = false;
         let message = format!("`{name}`: {why}");
-        self.report(node, Severity::Error, About::Values, message);
+        self.report(
+            node,
+            JobFindingSeverity::Error,
+            JobFindingSubject::Values,
+            message,
+        );
     }
 
     /// Returns the members of an object. Reports a value of another type.
-    fn members(&mut self, name: &str, node: Node<'a>) -> Vec<(String, Node<'a>)> {
+    fn members(&mut self, name: &str, node: JsonNode<'a>) -> Vec<(String, JsonNode<'a>)> {
         node.members().unwrap_or_else(|| {
             self.wrong_type(name, node, &node.mismatch("an object"));
             Vec::new()
         })
     }
 
-    fn block(&mut self, (json, hcl): Names<'_>, label: Label, node: Node<'a>) {
+    fn block(&mut self, (json, hcl): Names<'_>, label: Label, node: JsonNode<'a>) {
         let mut members = self.members(json, node);
         let label_field = (!matches!(label, Label::None)).then(|| names::label(hcl));
         let label = match (label, node.member(names::label(hcl))) {
@@ -187,16 +203,21 @@ impl<'l, 'a> Translation<'l, 'a> {
         }
         // Only HCL has a default for it.
         if matches!(hcl, "constraint" | "affinity")
-            && node.member("Operand").is_none_or(Node::is_zero)
+            && node.member("Operand").is_none_or(JsonNode::is_zero)
         {
             let message = format!("each of `{json}` needs an `Operand`, e.g. `=`");
-            self.report(node, Severity::Error, About::Values, message);
+            self.report(
+                node,
+                JobFindingSeverity::Error,
+                JobFindingSubject::Values,
+                message,
+            );
         }
         self.path.pop();
         self.line(node, "}");
     }
 
-    fn unknown(&mut self, key: &str, value: Node<'a>, known: &[Name]) {
+    fn unknown(&mut self, key: &str, value: JsonNode<'a>, known: &[Name]) {
         if value.is_zero() {
             return;
         }
@@ -209,11 +230,16 @@ impl<'l, 'a> Translation<'l, 'a> {
             .or_else(|| nearest(key, all));
         let hint = near.map_or(String::new(), |near| format!(" (did you mean `{near}`?)"));
         let message = format!("Nomad ignores the unknown field `{key}`{hint}");
-        self.report(value, Severity::Warning, About::Version, message);
+        self.report(
+            value,
+            JobFindingSeverity::Warning,
+            JobFindingSubject::Version,
+            message,
+        );
     }
 
     /// Returns whether the version of Nomad reads a field, and records which versions do.
-    fn is_read(&mut self, name: &str, field: &Field, value: Node<'a>) -> bool {
+    fn is_read(&mut self, name: &str, field: &Field, value: JsonNode<'a>) -> bool {
         let (first, last) = (field.first.map(version), field.last.map(version));
         let used = self.log.version.cloned().unwrap_or(NEWEST);
         let used = Version::new(used.major, used.minor, used.patch);
@@ -230,18 +256,23 @@ impl<'l, 'a> Translation<'l, 'a> {
         }
         if let Some(when) = &ignored {
             let message = format!("Nomad ignores `{name}` {when}");
-            self.report(value, Severity::Warning, About::Version, message);
+            self.report(
+                value,
+                JobFindingSeverity::Warning,
+                JobFindingSubject::Version,
+                message,
+            );
         }
         ignored.is_none()
     }
 
-    fn value(&mut self, name: &str, node: Node<'a>, kind: Type) -> Option<String> {
+    fn value(&mut self, name: &str, node: JsonNode<'a>, kind: Type) -> Option<String> {
         node.to_hcl(kind)
             .map_err(|why| self.wrong_type(name, node, &why))
             .ok()
     }
 
-    fn field(&mut self, names @ (json, hcl): Names<'_>, field: &Field, node: Node<'a>) {
+    fn field(&mut self, names @ (json, hcl): Names<'_>, field: &Field, node: JsonNode<'a>) {
         if !self.is_read(json, field, node) {
             return;
         }
@@ -282,7 +313,7 @@ impl<'l, 'a> Translation<'l, 'a> {
     }
 
     /// Translates an object with any keys.
-    fn keys(&mut self, (json, hcl): Names<'_>, kind: Type, node: Node<'a>) {
+    fn keys(&mut self, (json, hcl): Names<'_>, kind: Type, node: JsonNode<'a>) {
         self.line(node, &format!("{hcl} {{"));
         for (key, member) in self.members(json, node) {
             // No check reads the keys that a block cannot have, e.g. those with a dot.
@@ -296,7 +327,7 @@ impl<'l, 'a> Translation<'l, 'a> {
 }
 
 /// Returns whether this is what servers return as `Update` of a job that has none. Groups do not inherit it.
-fn is_empty_update(update: Node<'_>) -> bool {
+fn is_empty_update(update: JsonNode<'_>) -> bool {
     let mut members = update.members().into_iter().flatten();
     update.member("HealthyDeadline").is_some() && members.all(|(_, member)| member.is_zero())
 }

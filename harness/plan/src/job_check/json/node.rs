@@ -9,9 +9,9 @@ use serde_json::value::RawValue;
 
 /// A value: the part of the file that contains it.
 #[derive(Clone, Copy)]
-pub(super) struct Node<'a>(&'a str);
+pub(super) struct JsonNode<'a>(&'a str);
 
-impl<'a> Node<'a> {
+impl<'a> JsonNode<'a> {
     /// Returns the first value of a text; `None` if it is not valid JSON.
     pub(super) fn first(text: &'a str) -> Option<Self> {
         let mut values = serde_json::Deserializer::from_str(text).into_iter::<&RawValue>();

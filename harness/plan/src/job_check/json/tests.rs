@@ -1,6 +1,6 @@
 //! Tests jobs in JSON. Nomad 1.11.3 accepts and refuses the same ones.
 
-use super::super::{Checked, check};
+use super::super::{CheckedJobFile, check};
 use super::*;
 use crate::job_check::CheckOptions;
 
@@ -13,7 +13,7 @@ const JOB: &str = r#"{
   }]
 }"#;
 
-fn checked(text: &str, version: Option<&str>) -> Checked {
+fn checked(text: &str, version: Option<&str>) -> CheckedJobFile {
     let options = CheckOptions {
         version: version.map(|text| text.parse().unwrap()),
         ..CheckOptions::default()
@@ -23,7 +23,7 @@ fn checked(text: &str, version: Option<&str>) -> Checked {
 
 fn messages(text: &str, version: Option<&str>) -> Vec<String> {
     let findings = checked(text, version).findings.into_iter();
-    let findings = findings.filter(|finding| finding.severity != Severity::Note);
+    let findings = findings.filter(|finding| finding.severity != JobFindingSeverity::Note);
     findings.map(|finding| finding.to_string()).collect()
 }
 
@@ -189,5 +189,8 @@ fn hcl_in_the_syntax_of_json_is_neither_accepted_nor_called_invalid() {
         .iter()
         .map(|finding| (finding.severity, finding.about))
         .collect();
-    assert_eq!(kinds, [(Severity::Error, About::Rehearsal)]);
+    assert_eq!(
+        kinds,
+        [(JobFindingSeverity::Error, JobFindingSubject::Rehearsal)]
+    );
 }

@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::types::Job;
 
 use super::group::Group;
-use super::{Verdict, below};
+use super::{ValidationResult, below};
 
 /// The type of user IDs for a transparent proxy.
 type Uid = u16;
@@ -34,7 +34,7 @@ pub(super) fn add_ports(written: &JobFileBlock, job: &mut Job) {
     }
 }
 
-pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
+pub(super) fn validate(group: &Group<'_>, verdict: &mut ValidationResult) {
     let mut upstreams = BTreeSet::new();
     for service in group.block.blocks("service") {
         validate_exposed_checks(service, group, verdict);
@@ -84,7 +84,7 @@ fn validate_network_mode(
     what: &str,
     takes_host: bool,
     group: &Group<'_>,
-    verdict: &mut Verdict,
+    verdict: &mut ValidationResult,
 ) {
     let networks = group.networks();
     let [network] = networks.as_slice() else {
@@ -117,7 +117,7 @@ fn validate_native_service(
     service: &JobFileBlock,
     connect: &JobFileBlock,
     group: &Group<'_>,
-    verdict: &mut Verdict,
+    verdict: &mut ValidationResult,
 ) {
     if service.str("port") == Some("") {
         let message = "a Connect native service needs a `port`";
@@ -141,7 +141,11 @@ fn validate_native_service(
     }
 }
 
-fn validate_sidecar_names(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_sidecar_names(
+    service: &JobFileBlock,
+    group: &Group<'_>,
+    verdict: &mut ValidationResult,
+) {
     let name = service.text("name").unwrap_or_default();
     for (what, name, at) in [
         ("service", name.as_str(), service.place("name")),
@@ -160,7 +164,7 @@ fn validate_sidecar_names(service: &JobFileBlock, group: &Group<'_>, verdict: &m
 }
 
 /// Checks `sidecar_task`, which changes the task that servers add. A value of 0 changes nothing.
-fn validate_sidecar_task(task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_sidecar_task(task: &JobFileBlock, verdict: &mut ValidationResult) {
     for resources in task.blocks("resources") {
         for (name, least, what) in [("cpu", 1, "CPU"), ("memory", 10, "MemoryMB")] {
             let value = resources.int(name, 0).unwrap_or(0);
@@ -172,7 +176,11 @@ fn validate_sidecar_task(task: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Checks that each upstream has its own address.
-fn validate_upstreams(sidecar: &JobFileBlock, seen: &mut BTreeSet<String>, verdict: &mut Verdict) {
+fn validate_upstreams(
+    sidecar: &JobFileBlock,
+    seen: &mut BTreeSet<String>,
+    verdict: &mut ValidationResult,
+) {
     for upstream in below(sidecar, &["proxy", "upstreams"]) {
         let (Some(socket), Some(address), Some(port)) = (
             upstream.text("local_bind_socket_path"),
@@ -192,7 +200,11 @@ fn validate_upstreams(sidecar: &JobFileBlock, seen: &mut BTreeSet<String>, verdi
     }
 }
 
-fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_transparent_proxy(
+    sidecar: &JobFileBlock,
+    group: &Group<'_>,
+    verdict: &mut ValidationResult,
+) {
     let proxy = sidecar.block("proxy");
     let Some(block) = proxy.and_then(|proxy| proxy.block("transparent_proxy")) else {
         return;
@@ -224,7 +236,7 @@ fn validate_transparent_proxy(sidecar: &JobFileBlock, group: &Group<'_>, verdict
     }
 }
 
-fn validate_gateway(gateway: &JobFileBlock, lacks_port: bool, verdict: &mut Verdict) {
+fn validate_gateway(gateway: &JobFileBlock, lacks_port: bool, verdict: &mut ValidationResult) {
     let kinds = ["ingress", "terminating", "mesh"];
     let count = kinds.iter().filter(|kind| gateway.block(kind).is_some());
     if count.count() != 1 {
@@ -252,7 +264,7 @@ fn validate_gateway(gateway: &JobFileBlock, lacks_port: bool, verdict: &mut Verd
     }
 }
 
-fn validate_gateway_proxy(proxy: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_gateway_proxy(proxy: &JobFileBlock, verdict: &mut ValidationResult) {
     let kinds = ["", "STRICT_DNS", "LOGICAL_DNS"];
     verdict.one_of(proxy, "envoy_dns_discovery_type", &kinds, |kind| {
         format!("invalid DNS discovery `{kind}`: use STRICT_DNS or LOGICAL_DNS")
@@ -267,7 +279,7 @@ fn validate_gateway_proxy(proxy: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_listener(listener: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_listener(listener: &JobFileBlock, verdict: &mut ValidationResult) {
     if listener.int("port", 0).is_some_and(|port| port <= 0) {
         let message = "`listener` needs a `port` above 0";
         verdict.refuse(listener.place("port"), message);
@@ -309,7 +321,7 @@ fn validate_listener(listener: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_linked_service(linked: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_linked_service(linked: &JobFileBlock, verdict: &mut ValidationResult) {
     let has = |name| linked.text(name).map(|text| !text.is_empty());
     verdict.require(linked, "name", "`service` of a gateway needs a `name`");
     let [Some(authority), Some(certificate), Some(key), Some(sni)] =
@@ -325,7 +337,11 @@ fn validate_linked_service(linked: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Checks the health checks with which Consul uses the sidecar.
-fn validate_exposed_checks(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_exposed_checks(
+    service: &JobFileBlock,
+    group: &Group<'_>,
+    verdict: &mut ValidationResult,
+) {
     let connect = service.block("connect");
     let sidecar = connect.and_then(|connect| connect.block("sidecar_service"));
     for check in service.blocks("check") {

@@ -3,7 +3,7 @@
 use rehearse_jobspec::jobspec::ports::{self, Port};
 use rehearse_jobspec::jobspec::{DISK_MB, JobFileBlock};
 
-use super::{Verdict, below, connect, filled, services, task, volumes, warned};
+use super::{ValidationResult, below, connect, filled, services, task, volumes, warned};
 
 /// The maximum length of a host name, and of each part of it.
 const HOST_NAME_MAX: usize = 254;
@@ -50,7 +50,7 @@ impl<'w> Group<'w> {
         self.block.blocks("network").collect()
     }
 
-    pub(super) fn validate(&self, verdict: &mut Verdict) {
+    pub(super) fn validate(&self, verdict: &mut ValidationResult) {
         let block = self.block;
         // A misspelled `task` is already reported as an unknown name.
         if verdict.is_understood && self.tasks.is_empty() && !connect::adds_task(self) {
@@ -82,7 +82,7 @@ impl<'w> Group<'w> {
         warned::check_group(self, verdict);
     }
 
-    fn validate_main_task(&self, verdict: &mut Verdict) {
+    fn validate_main_task(&self, verdict: &mut ValidationResult) {
         let all_have_hooks = self.tasks.iter().all(|task| {
             task.block("lifecycle")
                 .is_some_and(|block| filled(block, "hook").is_some())
@@ -97,7 +97,7 @@ impl<'w> Group<'w> {
         }
     }
 
-    fn validate_max_run_duration(&self, verdict: &mut Verdict) {
+    fn validate_max_run_duration(&self, verdict: &mut ValidationResult) {
         if !self.block.has("max_run_duration") {
             return;
         }
@@ -114,7 +114,7 @@ impl<'w> Group<'w> {
         }
     }
 
-    fn validate_ports(&self, verdict: &mut Verdict) {
+    fn validate_ports(&self, verdict: &mut ValidationResult) {
         let of_group = known_ports(self.block.blocks("network"));
         let mut of_tasks = Vec::new();
         for task in &self.tasks {
@@ -140,7 +140,7 @@ fn known_ports<'w>(networks: impl Iterator<Item = &'w JobFileBlock>) -> Vec<Port
     known.collect()
 }
 
-fn validate_network(network: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_network(network: &JobFileBlock, verdict: &mut ValidationResult) {
     let mode = network.text("mode");
     for port in network.blocks("port") {
         let ignores = port.bool("ignore_collision") == Some(true);

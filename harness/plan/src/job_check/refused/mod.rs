@@ -18,19 +18,19 @@ use rehearse_jobspec::jobspec::{self, JobFileBlock};
 use rehearse_jobspec::types::Job;
 use semver::Version;
 
-use super::{About, FindingLog, Severity};
+use super::{FindingLog, JobFindingSeverity, JobFindingSubject};
 use group::Group;
 
 /// The errors and warnings of one version of Nomad, with their places.
-struct Verdict {
+struct ValidationResult {
     version: Version,
     /// Whether the whole job was parsed and contains nothing unknown.
     is_understood: bool,
     refused: Vec<(usize, String)>,
-    warned: Vec<(usize, Severity, String)>,
+    warned: Vec<(usize, JobFindingSeverity, String)>,
 }
 
-impl Verdict {
+impl ValidationResult {
     /// Returns whether a rule that these releases introduced applies.
     fn since(&self, releases: &[Release]) -> bool {
         releases::has_change(&self.version, releases)
@@ -65,7 +65,8 @@ impl Verdict {
     }
 
     fn warn(&mut self, at: usize, message: impl Into<String>) {
-        self.warned.push((at, Severity::Warning, message.into()));
+        self.warned
+            .push((at, JobFindingSeverity::Warning, message.into()));
     }
 
     /// Reports something that requires Nomad Enterprise. Versions of that end with `+ent`.
@@ -101,10 +102,10 @@ pub(super) fn validate(file: &JobFileBlock, job: Option<&Job>, log: &mut Finding
             Some(first) => format!("{message} (rejected from Nomad {first} on)"),
             None => message,
         };
-        log.error(at, About::Values, message);
+        log.error(at, JobFindingSubject::Values, message);
     }
     for (at, severity, message) in verdict.warned {
-        log.report(at, severity, About::Values, message);
+        log.report(at, severity, JobFindingSubject::Values, message);
     }
     if let Some(first) = history.accepted_since() {
         log.from = first.clone();
@@ -126,7 +127,7 @@ impl History {
         first: &Version,
         last: &Version,
         is_accepted: bool,
-        check_version: impl Fn(&Version) -> Verdict,
+        check_version: impl Fn(&Version) -> ValidationResult,
     ) -> Self {
         let refused = |version: Version| {
             let refused = check_version(&version).refused.into_iter();
@@ -171,8 +172,12 @@ impl History {
     }
 }
 
-fn check_with_version(file: &JobFileBlock, job: Option<&Job>, version: &Version) -> Verdict {
-    let mut verdict = Verdict {
+fn check_with_version(
+    file: &JobFileBlock,
+    job: Option<&Job>,
+    version: &Version,
+) -> ValidationResult {
+    let mut verdict = ValidationResult {
         version: version.clone(),
         is_understood: job.is_some(),
         refused: Vec::new(),
@@ -202,7 +207,7 @@ pub(super) fn below<'b>(block: &'b JobFileBlock, path: &[&'static str]) -> Vec<&
     })
 }
 
-fn validate_job(job: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_job(job: &JobFileBlock, verdict: &mut ValidationResult) {
     // Without `name`, the label is the job's name. An empty `name` stays empty.
     let is_empty = job.has("name") && job.str("name") == Some("");
     verdict.refuse_if(is_empty, job.place("name"), "`name` must not be empty");

@@ -3,7 +3,7 @@
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::types::{Job, Resources};
 
-use super::Verdict;
+use super::ValidationResult;
 
 /// The default memory of a task, in MB.
 const MEMORY_MB: i64 = 300;
@@ -28,7 +28,7 @@ pub(super) fn replace_cores(written: &JobFileBlock, job: &mut Job) {
     }
 }
 
-pub(super) fn validate(resources: &JobFileBlock, verdict: &mut Verdict) {
+pub(super) fn validate(resources: &JobFileBlock, verdict: &mut ValidationResult) {
     let cores = resources.int("cores", 0).unwrap_or(0);
     let cpu = resources.int("cpu", 0).unwrap_or(0);
     let at = resources.place("cores");
@@ -66,7 +66,7 @@ pub(super) fn validate(resources: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_numa(numa: &JobFileBlock, devices: &[&JobFileBlock], verdict: &mut Verdict) {
+fn validate_numa(numa: &JobFileBlock, devices: &[&JobFileBlock], verdict: &mut ValidationResult) {
     let Some(affinity) = numa.str("affinity") else {
         return;
     };

@@ -6,7 +6,7 @@ use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_jobspec::jobspec::ports::{self, PortUser};
 
 use super::group::Group;
-use super::{Verdict, filled, task};
+use super::{ValidationResult, filled, task};
 
 /// The maximum length of `notes` in Consul.
 const NOTES_MAX: usize = 255;
@@ -19,7 +19,7 @@ const CONSUL_COUNTERS: &[&str] = &[
 ];
 
 /// Returns the values of `address_mode`. The first one is only for services, not for checks.
-fn address_modes(verdict: &Verdict) -> &'static [&'static str] {
+fn address_modes(verdict: &ValidationResult) -> &'static [&'static str] {
     let modes = &["auto", "", "host", "driver", "alloc", "alloc_ipv6"];
     if verdict.since(&[(1, 10, 4)]) {
         modes
@@ -28,7 +28,7 @@ fn address_modes(verdict: &Verdict) -> &'static [&'static str] {
     }
 }
 
-pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
+pub(super) fn validate(group: &Group<'_>, verdict: &mut ValidationResult) {
     for service in group.block.blocks("service") {
         validate_service(service, verdict);
         validate_group_service(service, group, verdict);
@@ -43,7 +43,7 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
 }
 
 /// Checks the rules that are the same for services of groups and of tasks.
-fn validate_service(service: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_service(service: &JobFileBlock, verdict: &mut ValidationResult) {
     verdict.one_of(service, "address_mode", address_modes(verdict), |mode| {
         format!("invalid `address_mode` `{mode}`: use auto, host, driver, alloc or alloc_ipv6")
     });
@@ -85,7 +85,7 @@ fn validate_service(service: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Reports another cluster of Consul or Vault than `default`, which requires Nomad Enterprise.
-pub(super) fn validate_cluster(block: &JobFileBlock, what: &str, verdict: &mut Verdict) {
+pub(super) fn validate_cluster(block: &JobFileBlock, what: &str, verdict: &mut ValidationResult) {
     let cluster = block.text("cluster").unwrap_or_default();
     if !matches!(cluster.as_str(), "" | "default") {
         let what = format!("a {what} cluster other than `default`");
@@ -93,7 +93,7 @@ pub(super) fn validate_cluster(block: &JobFileBlock, what: &str, verdict: &mut V
     }
 }
 
-fn validate_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut ValidationResult) {
     let kind = check.text("type").unwrap_or_default().to_lowercase();
     if kind == "script" && check.str("command") == Some("") {
         verdict.refuse(check.at, "a check of type script needs a `command`");
@@ -141,7 +141,12 @@ impl CheckRestart {
         })
     }
 
-    fn validate(&self, check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Verdict) {
+    fn validate(
+        &self,
+        check: &JobFileBlock,
+        service: &JobFileBlock,
+        verdict: &mut ValidationResult,
+    ) {
         let on_update = match check.text("on_update") {
             Some(own) if own.is_empty() => service.text("on_update"),
             own => own,
@@ -165,7 +170,11 @@ impl CheckRestart {
     }
 }
 
-fn validate_consul_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_consul_check(
+    check: &JobFileBlock,
+    service: &JobFileBlock,
+    verdict: &mut ValidationResult,
+) {
     let Some(kind) = check.text("type") else {
         return;
     };
@@ -191,7 +200,11 @@ fn validate_consul_check(check: &JobFileBlock, service: &JobFileBlock, verdict: 
 }
 
 /// Reports options that health checks of Nomad's own services do not support.
-fn validate_nomad_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_nomad_check(
+    check: &JobFileBlock,
+    service: &JobFileBlock,
+    verdict: &mut ValidationResult,
+) {
     let only = |name: &str| format!("`{name}` is for checks of Consul services only");
     let mut wrong = Vec::new();
     if check.bool("expose") == Some(true) {
@@ -220,7 +233,11 @@ fn validate_nomad_check(check: &JobFileBlock, service: &JobFileBlock, verdict: &
     }
 }
 
-fn validate_group_service(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_group_service(
+    service: &JobFileBlock,
+    group: &Group<'_>,
+    verdict: &mut ValidationResult,
+) {
     if service.str("address_mode") == Some("driver") {
         let message = "`address_mode = \"driver\"` is for services of a task, not of a group";
         verdict.refuse(service.place("address_mode"), message);
@@ -252,7 +269,7 @@ fn validate_group_service(service: &JobFileBlock, group: &Group<'_>, verdict: &m
 }
 
 /// Warns of an unknown port in a service of a group. Nomad only looks it up when the group runs.
-fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut ValidationResult) {
     let Some(port) = service.text("port").filter(|port| !port.is_empty()) else {
         return;
     };
@@ -274,7 +291,11 @@ fn warn_of_unknown_port(service: &JobFileBlock, group: &Group<'_>, verdict: &mut
     }
 }
 
-fn validate_task_service(service: &JobFileBlock, task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_task_service(
+    service: &JobFileBlock,
+    task: &JobFileBlock,
+    verdict: &mut ValidationResult,
+) {
     for block in std::iter::once(service).chain(service.blocks("check")) {
         if let Some(mode @ ("alloc" | "alloc_ipv6")) = block.str("address_mode") {
             let message =
@@ -303,7 +324,7 @@ fn validate_task_service(service: &JobFileBlock, task: &JobFileBlock, verdict: &
 }
 
 /// Checks the ports in a task's services. They must be in the group's first network, or in the task's own.
-fn validate_task_ports(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_task_ports(group: &Group<'_>, task: &JobFileBlock, verdict: &mut ValidationResult) {
     let networks = group.networks().into_iter().take(1);
     let networks: Vec<_> = networks.chain(task::networks(task)).collect();
     let ports = networks.iter().flat_map(|network| network.blocks("port"));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::jobspec::{JobFileBlock, escapes};
 
 use super::group::Group;
-use super::{Verdict, filled, resources, services};
+use super::{ValidationResult, filled, resources, services};
 
 /// The default number of log files of a task, and the size of each in MB.
 const LOG_FILES: i64 = 10;
@@ -14,7 +14,7 @@ const LOG_FILE_MB: i64 = 10;
 /// The maximum length of the name of an identity, a secret or an action.
 const NAME_MAX: usize = 128;
 
-pub(super) fn validate(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) {
+pub(super) fn validate(group: &Group<'_>, task: &JobFileBlock, verdict: &mut ValidationResult) {
     validate_logs(group, task, verdict);
     for artifact in task.blocks("artifact") {
         validate_artifact(artifact, verdict);
@@ -54,7 +54,7 @@ pub(super) fn networks(task: &JobFileBlock) -> impl Iterator<Item = &JobFileBloc
 }
 
 /// Checks that a task's logs fit on its disk.
-fn validate_logs(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_logs(group: &Group<'_>, task: &JobFileBlock, verdict: &mut ValidationResult) {
     let block = task.block("logs");
     let number = |name, default| block.map_or(Some(default), |block| block.int(name, default));
     let (Some(disk), Some(files), Some(size)) = (
@@ -74,7 +74,7 @@ fn validate_logs(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) 
     verdict.refuse_if(disk <= logs, at, message);
 }
 
-fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_artifact(artifact: &JobFileBlock, verdict: &mut ValidationResult) {
     if artifact.str("source") == Some("") {
         let message = "source must be specified in `artifact`";
         verdict.refuse(artifact.place("source"), message);
@@ -97,7 +97,7 @@ fn validate_artifact(artifact: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Returns what is wrong with a checksum. Checksums with variables are not checked.
-fn checksum_error(text: &str, verdict: &Verdict) -> Option<String> {
+fn checksum_error(text: &str, verdict: &ValidationResult) -> Option<String> {
     if text.contains("${") {
         return None;
     }
@@ -126,7 +126,7 @@ fn checksum_error(text: &str, verdict: &Verdict) -> Option<String> {
         .then(|| format!("invalid {kind} checksum `{value}`: expected {digits} hexadecimal digits"))
 }
 
-fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_template(template: &JobFileBlock, verdict: &mut ValidationResult) {
     if template.str("change_mode") == Some("script") {
         let script = template.block("change_script");
         let has_command = script.is_some_and(|script| script.str("command") != Some(""));
@@ -147,7 +147,7 @@ fn validate_template(template: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Checks `vault` of a task, or of a group or job, from which tasks inherit it.
-pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
+pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut ValidationResult) {
     let no_signal = vault.has("change_signal") && vault.str("change_signal") == Some("");
     validate_change_mode(vault, "vault", no_signal, verdict);
     if !verdict.since(&[(1, 7, 0)]) {
@@ -168,7 +168,7 @@ pub(super) fn validate_vault(vault: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_consul(group: &Group<'_>, consul: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_consul(group: &Group<'_>, consul: &JobFileBlock, verdict: &mut ValidationResult) {
     services::validate_cluster(consul, "Consul", verdict);
     let partition = |block| filled(block, "partition");
     let of_group = group.block.block("consul").and_then(partition);
@@ -182,7 +182,7 @@ fn validate_consul(group: &Group<'_>, consul: &JobFileBlock, verdict: &mut Verdi
     }
 }
 
-fn validate_csi_plugin(plugin: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_csi_plugin(plugin: &JobFileBlock, verdict: &mut ValidationResult) {
     if plugin.str("id") == Some("") {
         verdict.refuse(plugin.place("id"), "`csi_plugin` needs an `id`");
     }
@@ -212,7 +212,7 @@ fn is_name(name: &str, others: &str) -> bool {
             .all(|c| c.is_ascii_alphanumeric() || others.contains(c))
 }
 
-fn validate_identities(task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_identities(task: &JobFileBlock, verdict: &mut ValidationResult) {
     // In earlier versions, nothing in an identity can be wrong.
     if !verdict.since(&[(1, 7, 0)]) {
         return;
@@ -254,7 +254,12 @@ fn validate_identities(task: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_change_mode(block: &JobFileBlock, kind: &str, no_signal: bool, verdict: &mut Verdict) {
+fn validate_change_mode(
+    block: &JobFileBlock,
+    kind: &str,
+    no_signal: bool,
+    verdict: &mut ValidationResult,
+) {
     let known = ["", "noop", "restart", "signal"];
     verdict.one_of(block, "change_mode", &known, |mode| {
         format!("invalid `change_mode` `{mode}` of `{kind}`: use noop, restart or signal")
@@ -265,7 +270,7 @@ fn validate_change_mode(block: &JobFileBlock, kind: &str, no_signal: bool, verdi
     }
 }
 
-fn validate_actions(task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_actions(task: &JobFileBlock, verdict: &mut ValidationResult) {
     let mut seen = BTreeSet::new();
     for action in task.blocks("action") {
         let name = action.label();
@@ -281,7 +286,7 @@ fn validate_actions(task: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_secrets(group: &Group<'_>, task: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_secrets(group: &Group<'_>, task: &JobFileBlock, verdict: &mut ValidationResult) {
     let own: Vec<_> = task.blocks("secret").collect();
     let of_group: Vec<_> = group.block.blocks("secret").collect();
     // Nomad then adds the task's secrets twice, and rejects the duplicates.

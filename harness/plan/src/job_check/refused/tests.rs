@@ -1,6 +1,6 @@
 //! Tests each rule with a file that violates it, and with a similar one that does not.
 
-use super::super::{CheckOptions, Checked, check};
+use super::super::{CheckOptions, CheckedJobFile, check};
 use super::*;
 
 const JOB: &str = r#"job "a" {
@@ -18,7 +18,7 @@ const JOB: &str = r#"job "a" {
 }
 "#;
 
-fn checked(text: &str, version: Option<Version>) -> Checked {
+fn checked(text: &str, version: Option<Version>) -> CheckedJobFile {
     let options = CheckOptions {
         version,
         ..CheckOptions::default()
@@ -29,7 +29,7 @@ fn checked(text: &str, version: Option<Version>) -> Checked {
 fn errors(text: &str, version: Option<Version>) -> Vec<String> {
     let findings = checked(text, version).findings.into_iter();
     findings
-        .filter(|finding| finding.severity == Severity::Error)
+        .filter(|finding| finding.severity == JobFindingSeverity::Error)
         .map(|finding| finding.message)
         .collect()
 }
@@ -826,7 +826,7 @@ fn an_error_is_reported_at_the_line_of_its_cause() {
             .filter(|(_, line)| line.ends_with("# here"));
         let expected: BTreeSet<usize> = marked.map(|(number, _)| number).collect();
         let mut findings = checked(&text, None).findings;
-        findings.retain(|finding| finding.severity == Severity::Error);
+        findings.retain(|finding| finding.severity == JobFindingSeverity::Error);
         let lines = findings.iter().map(|finding| finding.place.unwrap().line);
         assert_eq!(BTreeSet::from_iter(lines), expected, "{findings:#?}");
     }

@@ -3,7 +3,7 @@
 use rehearse_jobspec::jobspec::JobFileBlock;
 use rehearse_nomad::spelling::suggest;
 
-use super::Verdict;
+use super::ValidationResult;
 use super::group::Group;
 
 /// Access modes that do not allow writing.
@@ -17,7 +17,7 @@ const HOST_VOLUME_MODES: &[&str] = &[
     "single-node-multi-writer",
 ];
 
-pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
+pub(super) fn validate(group: &Group<'_>, verdict: &mut ValidationResult) {
     let mut known = Vec::new();
     for volume in group.block.blocks("volume") {
         if let Some(kind) = volume.str("type")
@@ -38,7 +38,7 @@ pub(super) fn validate(group: &Group<'_>, verdict: &mut Verdict) {
     }
 }
 
-fn validate_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut ValidationResult) {
     if volume.str("source") == Some("") {
         verdict.refuse(volume.place("source"), "volume has an empty source");
     }
@@ -53,7 +53,7 @@ fn validate_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdi
 }
 
 /// Checks `per_alloc`, which creates a volume for each allocation.
-fn validate_per_alloc(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_per_alloc(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut ValidationResult) {
     let (at, kind) = (volume.place("per_alloc"), volume.str("type"));
     // At first, host volumes did not support it. Later, the rules became the same for both types.
     let same = verdict.since(&[(1, 3, 10), (1, 4, 5)]);
@@ -76,7 +76,7 @@ fn validate_per_alloc(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Ve
     verdict.refuse_if(volume.bool("sticky") == Some(true), at, message);
 }
 
-fn validate_host_volume(volume: &JobFileBlock, verdict: &mut Verdict) {
+fn validate_host_volume(volume: &JobFileBlock, verdict: &mut ValidationResult) {
     if let Some(options) = volume.block("mount_options") {
         let message = "host volumes cannot have `mount_options`";
         verdict.refuse_if(verdict.since(&[(1, 1, 1)]), options.at, message);
@@ -100,7 +100,7 @@ fn validate_host_volume(volume: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn validate_csi_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut Verdict) {
+fn validate_csi_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut ValidationResult) {
     match (volume.str("attachment_mode"), volume.block("mount_options")) {
         (Some(""), _) => {
             let message = "CSI volumes must have an attachment mode";
@@ -129,14 +129,14 @@ fn validate_csi_volume(volume: &JobFileBlock, group: &Group<'_>, verdict: &mut V
     }
 }
 
-fn validate_read_only(volume: &JobFileBlock, mode: &str, verdict: &mut Verdict) {
+fn validate_read_only(volume: &JobFileBlock, mode: &str, verdict: &mut ValidationResult) {
     let writes = volume.bool("read_only") == Some(false);
     let message = format!("a volume with access mode `{mode}` needs `read_only = true`");
     let wrong = writes && READ_ONLY_MODES.contains(&mode);
     verdict.refuse_if(wrong, volume.place("access_mode"), message);
 }
 
-fn validate_mount(mount: &JobFileBlock, known: &[&str], verdict: &mut Verdict) {
+fn validate_mount(mount: &JobFileBlock, known: &[&str], verdict: &mut ValidationResult) {
     // Nomad ignores a mount without `volume`.
     if !mount.has("volume") {
         verdict.warn(mount.at, "Nomad ignores a `volume_mount` without `volume`");

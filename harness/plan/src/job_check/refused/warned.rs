@@ -4,13 +4,13 @@ use rehearse_jobspec::jobspec::{JobFileBlock, stored_weight, warnings};
 use rehearse_jobspec::types::{Job, SECOND};
 
 use super::group::Group;
-use super::{Severity, Verdict};
+use super::{JobFindingSeverity, ValidationResult};
 
 /// The default of the servers' `job_max_count`.
 const JOB_MAX_COUNT: i64 = 50_000;
 
 /// Warns of more allocations than servers accept by default. It is no error, because they can raise the limit.
-fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
+fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut ValidationResult) {
     let counts = job.task_groups.iter().map(|group| group.count);
     let total = counts.clone().fold(0, i64::saturating_add);
     if total > JOB_MAX_COUNT && verdict.since(&[(1, 11, 0)]) {
@@ -27,7 +27,7 @@ fn check_total_count(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
 }
 
 /// Reports warnings that depend on the whole job, with Nomad's default values.
-pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) {
+pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut ValidationResult) {
     check_total_count(job, block, verdict);
     let groups = block.groups().map(|group| group.at);
     for (group, at) in job.task_groups.iter().zip(groups) {
@@ -53,7 +53,7 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
             let message = "Nomad warns about services whose tasks have no `shutdown_delay`: requests may still reach them when they end";
             verdict
                 .warned
-                .push((at, Severity::Note, message.to_owned()));
+                .push((at, JobFindingSeverity::Note, message.to_owned()));
         }
     }
     if warnings::promotes_only_some(job) {
@@ -70,7 +70,7 @@ pub(super) fn check_job(job: &Job, block: &JobFileBlock, verdict: &mut Verdict) 
 }
 
 /// Warns of weights outside of the valid range, which Nomad converts to other values.
-pub(super) fn check_affinities(block: &JobFileBlock, verdict: &mut Verdict) {
+pub(super) fn check_affinities(block: &JobFileBlock, verdict: &mut ValidationResult) {
     for affinity in block.blocks("affinity") {
         let weight = affinity.int("weight", 50).unwrap_or(50);
         let kept = stored_weight(weight);
@@ -82,7 +82,7 @@ pub(super) fn check_affinities(block: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-pub(super) fn check_group(group: &Group<'_>, verdict: &mut Verdict) {
+pub(super) fn check_group(group: &Group<'_>, verdict: &mut ValidationResult) {
     check_affinities(group.block, verdict);
     for network in group.networks() {
         if network.int("mbits", 0).is_some_and(|mbits| mbits > 0) {
@@ -95,7 +95,7 @@ pub(super) fn check_group(group: &Group<'_>, verdict: &mut Verdict) {
     }
 }
 
-fn check_task(task: &JobFileBlock, verdict: &mut Verdict) {
+fn check_task(task: &JobFileBlock, verdict: &mut ValidationResult) {
     check_affinities(task, verdict);
     for resources in task.blocks("resources") {
         if let Some(network) = resources.block("network") {
@@ -125,7 +125,7 @@ fn check_task(task: &JobFileBlock, verdict: &mut Verdict) {
     }
 }
 
-fn check_identity(identity: &JobFileBlock, verdict: &mut Verdict) {
+fn check_identity(identity: &JobFileBlock, verdict: &mut ValidationResult) {
     match identity.texts("aud").map(|all| all.len()) {
         Some(0) => {
             let message = "an identity without `aud` is accepted by every service";

@@ -5,15 +5,15 @@ use std::rc::Rc;
 
 use rehearse_hcl::duration;
 use rehearse_nomad::agent_config::{format_duration, is_reported};
-use rehearse_nomad::finding::{Kind, Subject};
+use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
 use rehearse_nomad::secrets::MASK;
-use rehearse_nomad::setting::{Path, REDACTED, UNKNOWN};
+use rehearse_nomad::setting::{REDACTED, SettingPath, UNKNOWN};
 use rehearse_nomad::spec::Role;
 use serde_json::Value;
 
 use crate::compare::side::{Run, is_live};
 use crate::inventory::flatten::PRESENT;
-use crate::report::inventory::{Details, Format};
+use crate::report::inventory::{InventoryDetails, InventoryFormat};
 use crate::report::{Configuration, Report};
 
 /// The API has these in nanoseconds.
@@ -45,7 +45,7 @@ pub(super) enum Reading {
 }
 
 impl Reading {
-    pub fn of(path: &Path, value: &Value) -> Self {
+    pub fn of(path: &SettingPath, value: &Value) -> Self {
         let text = match value {
             Value::String(text) if text.is_empty() => return Self::Unset,
             Value::String(text) if text == UNKNOWN => return Self::Unknown,
@@ -89,7 +89,7 @@ impl Reading {
 
 /// The response that a setting comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Source {
+pub(super) enum SettingSource {
     /// The part of an agent's configuration that simulated agents and all older reports have, too.
     MainConfig,
     OtherConfig,
@@ -98,8 +98,8 @@ pub(super) enum Source {
 }
 
 pub(super) struct Setting {
-    pub path: Path,
-    pub source: Source,
+    pub path: SettingPath,
+    pub source: SettingSource,
     /// Whether it stands for a named object, such as a namespace or a driver.
     pub is_object: bool,
     /// By the index of the agent.
@@ -111,18 +111,18 @@ pub(super) type Placement = (String, Option<String>);
 
 /// What Nomad and AWS call an agent.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Machine<'a> {
+pub(super) struct MachineNames<'a> {
     pub node: &'a str,
     pub instance: Option<&'a str>,
 }
 
 #[derive(Default)]
-pub(super) struct Agent<'a> {
+pub(super) struct ComparedAgent<'a> {
     pub index: usize,
     pub name: &'a str,
     /// `None` for the entry that holds what is stored in Raft.
     pub role: Option<Role>,
-    pub machine: Machine<'a>,
+    pub machine: MachineNames<'a>,
     pub version: String,
     /// `None` if it was not read.
     pub placement: Option<Placement>,
@@ -132,12 +132,12 @@ pub(super) struct Agent<'a> {
     pub is_client: bool,
 }
 
-pub(super) struct Cluster<'a> {
+pub(super) struct ComparedCluster<'a> {
     pub report: &'a Report,
     pub configuration: &'a Configuration,
-    pub details: Option<&'a Details>,
+    pub details: Option<&'a InventoryDetails>,
     pub is_live: bool,
-    pub agents: Vec<Agent<'a>>,
+    pub agents: Vec<ComparedAgent<'a>>,
     /// By their names.
     pub settings: BTreeMap<String, Setting>,
     /// The settings that have the values from before `--from` changed them.
@@ -145,7 +145,7 @@ pub(super) struct Cluster<'a> {
     indexes: HashMap<&'a str, usize>,
 }
 
-impl<'a> Cluster<'a> {
+impl<'a> ComparedCluster<'a> {
     /// Returns `None` if the report has no configuration.
     pub fn read(run: &'a Run, with_originals: bool) -> Option<Self> {
         let mut cluster = Self {
@@ -153,7 +153,7 @@ impl<'a> Cluster<'a> {
             configuration: run.report.configuration.as_ref()?,
             details: run.inventory.as_ref(),
             is_live: is_live(&run.report),
-            agents: vec![Agent::default()],
+            agents: vec![ComparedAgent::default()],
             settings: BTreeMap::new(),
             restored: BTreeSet::new(),
             indexes: HashMap::new(),
@@ -177,8 +177,8 @@ impl<'a> Cluster<'a> {
         }
         for finding in &run.findings {
             match finding.kind {
-                Kind::Original if with_originals => cluster.restore(&finding.subjects),
-                Kind::Machine => cluster.name_machine(&finding.subjects),
+                RunFindingKind::Original if with_originals => cluster.restore(&finding.subjects),
+                RunFindingKind::Machine => cluster.name_machine(&finding.subjects),
                 _ => {}
             }
         }
@@ -188,24 +188,24 @@ impl<'a> Cluster<'a> {
         Some(cluster)
     }
 
-    fn agent(&mut self, name: &'a str, role: Role) -> &mut Agent<'a> {
+    fn agent(&mut self, name: &'a str, role: Role) -> &mut ComparedAgent<'a> {
         let index = *self.indexes.entry(name).or_insert(self.agents.len());
         if index == self.agents.len() {
-            self.agents.push(Agent {
+            self.agents.push(ComparedAgent {
                 index,
                 name,
                 role: Some(role),
-                machine: Machine {
+                machine: MachineNames {
                     node: name,
                     instance: None,
                 },
-                ..Agent::default()
+                ..ComparedAgent::default()
             });
         }
         &mut self.agents[index]
     }
 
-    fn add_agents(&mut self, stored: &'a Configuration, mark_as_read: fn(&mut Agent<'_>)) {
+    fn add_agents(&mut self, stored: &'a Configuration, mark_as_read: fn(&mut ComparedAgent<'_>)) {
         let mut by_key: HashMap<&str, Vec<(usize, &Value)>> = HashMap::new();
         for group in &stored.agents {
             let mut indexes = Vec::new();
@@ -228,7 +228,7 @@ impl<'a> Cluster<'a> {
 
     /// Adds the values of a stored key, each with the index of its agent. Null removes a value.
     fn add(&mut self, key: &str, values: &[(usize, &Value)]) {
-        let path = Path::parse(key);
+        let path = SettingPath::parse(key);
         let is_in_raft = matches!(values, [(0, _)]);
         let is_object =
             values.iter().all(|(_, value)| *value == PRESENT) && !is_reported(path.name());
@@ -250,7 +250,7 @@ impl<'a> Cluster<'a> {
             .entry(path.name().to_owned())
             .or_insert_with(|| Setting {
                 source: if is_in_raft {
-                    Source::Raft
+                    SettingSource::Raft
                 } else {
                     source_of(&path)
                 },
@@ -270,12 +270,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    fn restore(&mut self, subjects: &[Subject]) {
-        let [Subject::Setting { key, value }, agents @ ..] = subjects else {
+    fn restore(&mut self, subjects: &[RunFindingSubject]) {
+        let [RunFindingSubject::Setting { key, value }, agents @ ..] = subjects else {
             return;
         };
         for agent in agents {
-            if let Subject::Machine(name) = agent
+            if let RunFindingSubject::Machine(name) = agent
                 && let Some(index) = self.indexes.get(name.as_str())
             {
                 self.add(key, &[(*index, value.as_ref().unwrap_or(&Value::Null))]);
@@ -284,19 +284,19 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    fn name_machine(&mut self, subjects: &'a [Subject]) {
+    fn name_machine(&mut self, subjects: &'a [RunFindingSubject]) {
         if let [
-            Subject::Machine(agent),
-            Subject::Machine(node),
+            RunFindingSubject::Machine(agent),
+            RunFindingSubject::Machine(node),
             instance @ ..,
         ] = subjects
             && let Some(index) = self.indexes.get(agent.as_str())
         {
             let instance = match instance {
-                [Subject::Machine(id)] => Some(id.as_str()),
+                [RunFindingSubject::Machine(id)] => Some(id.as_str()),
                 _ => None,
             };
-            self.agents[*index].machine = Machine { node, instance };
+            self.agents[*index].machine = MachineNames { node, instance };
         }
     }
 
@@ -333,7 +333,7 @@ impl<'a> Cluster<'a> {
 
     pub fn has_latest_format(&self) -> bool {
         self.details
-            .is_some_and(|details| details.format >= Format::LATEST)
+            .is_some_and(|details| details.format >= InventoryFormat::LATEST)
     }
 
     /// Returns whether a setting has the user's value, and not one that `rehearse` chose.
@@ -344,13 +344,13 @@ impl<'a> Cluster<'a> {
     }
 
     /// Returns whether the response that would have a setting was read.
-    pub fn has_read(&self, setting: &Setting, agent: &Agent<'_>) -> bool {
+    pub fn has_read(&self, setting: &Setting, agent: &ComparedAgent<'_>) -> bool {
         match setting.source {
-            Source::MainConfig => agent.has_config,
-            Source::OtherConfig => agent.has_config && agent.has_node,
+            SettingSource::MainConfig => agent.has_config,
+            SettingSource::OtherConfig => agent.has_config && agent.has_node,
             // A server has no node, so only its own response has its version.
-            Source::Node => agent.has_node && (agent.has_config || agent.is_client),
-            Source::Raft => {
+            SettingSource::Node => agent.has_node && (agent.has_config || agent.is_client),
+            SettingSource::Raft => {
                 let mut parts = self
                     .details
                     .iter()
@@ -361,14 +361,14 @@ impl<'a> Cluster<'a> {
     }
 }
 
-fn source_of(path: &Path) -> Source {
+fn source_of(path: &SettingPath) -> SettingSource {
     if is_reported(path.name()) || path.is_in_any(&["server.encrypt", "client.host_volume"]) {
-        Source::MainConfig
+        SettingSource::MainConfig
     } else if path.name() == "version"
         || path.is_in_any(&["node", "client.meta", "client.host_network"])
     {
-        Source::Node
+        SettingSource::Node
     } else {
-        Source::OtherConfig
+        SettingSource::OtherConfig
     }
 }

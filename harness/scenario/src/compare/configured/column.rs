@@ -3,10 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::cluster::{Agent, Machine, Reading};
+use super::cluster::{ComparedAgent, MachineNames, Reading};
 use crate::lists::{first_few, tally};
 
-pub(super) type Cell<'a> = (&'a Agent<'a>, &'a Reading);
+pub(super) type Cell<'a> = (&'a ComparedAgent<'a>, &'a Reading);
 
 /// The values of a setting in one group of peers.
 #[derive(Clone)]
@@ -116,7 +116,7 @@ impl<'a> Columns<'a> {
         })
     }
 
-    fn by_machine(&self, side: usize) -> BTreeMap<Machine<'a>, &'a Reading> {
+    fn by_machine(&self, side: usize) -> BTreeMap<MachineNames<'a>, &'a Reading> {
         // Nomad lets several nodes have one name.
         let counts = self
             .sides

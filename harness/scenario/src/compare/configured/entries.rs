@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::setting::prefixes;
 
-use super::cluster::{Cluster, Machine};
+use super::cluster::{ComparedCluster, MachineNames};
 use super::column::Difference;
 use crate::compare::outcome::{Area, Kind, Row};
 use crate::lists::first_few;
@@ -46,7 +46,7 @@ impl<'a> Entries<'a> {
         self.0.entry(entry).or_default().extend(agents);
     }
 
-    pub fn into_rows(self, clusters: &[Cluster<'_>; 2], other: usize) -> Vec<Row> {
+    pub fn into_rows(self, clusters: &[ComparedCluster<'_>; 2], other: usize) -> Vec<Row> {
         let mut blocks: BTreeMap<_, Vec<&Entry<'_>>> = BTreeMap::new();
         for (entry, agents) in &self.0 {
             let block = entry
@@ -114,7 +114,7 @@ fn row(entries: &[&Entry<'_>], other: usize) -> Row {
 }
 
 /// Names agents, with what Nomad and AWS call the first few.
-fn machines(cluster: &Cluster<'_>, indexes: &BTreeSet<usize>) -> Option<String> {
+fn machines(cluster: &ComparedCluster<'_>, indexes: &BTreeSet<usize>) -> Option<String> {
     let mut agents = Vec::from_iter(indexes.iter().map(|index| &cluster.agents[*index]));
     agents.first()?.role?;
     agents.sort_by_key(|agent| {
@@ -126,11 +126,11 @@ fn machines(cluster: &Cluster<'_>, indexes: &BTreeSet<usize>) -> Option<String> 
     });
     let names = ranges(agents.iter().map(|agent| agent.name));
     let machines = agents.iter().filter_map(|agent| match agent.machine {
-        Machine {
+        MachineNames {
             node,
             instance: Some(id),
         } => Some(format!("`{node}` on {id}")),
-        Machine { node, .. } => (node != agent.name).then(|| format!("`{node}`")),
+        MachineNames { node, .. } => (node != agent.name).then(|| format!("`{node}`")),
     });
     Some(match first_few(3, machines) {
         none if none.is_empty() => names,

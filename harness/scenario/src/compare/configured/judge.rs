@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::setting::expected::{Expected, Scope};
+use rehearse_nomad::setting::expected::{ExpectedDifference, ExpectedDifferenceScope};
 use rehearse_nomad::setting::prefixes;
 
-use super::cluster::{Agent, Cluster, Reading, Setting, Source};
+use super::cluster::{ComparedAgent, ComparedCluster, Reading, Setting, SettingSource};
 use super::column::{Columns, Difference, is_unset};
 use super::peers::Peers;
 use super::processes;
@@ -33,10 +33,10 @@ pub(super) enum Judgement {
 }
 
 pub(super) struct Judge<'a> {
-    clusters: &'a [Cluster<'a>; 2],
+    clusters: &'a [ComparedCluster<'a>; 2],
     setting: &'a Setting,
     key: &'a str,
-    expected: Option<&'static Expected>,
+    expected: Option<&'static ExpectedDifference>,
     /// The value of an agent that does not report it.
     default: Reading,
     /// The key of the namespace, driver or volume that it belongs to.
@@ -44,7 +44,7 @@ pub(super) struct Judge<'a> {
 }
 
 impl<'a> Judge<'a> {
-    pub fn new(clusters: &'a [Cluster<'a>; 2], setting: &'a Setting) -> Self {
+    pub fn new(clusters: &'a [ComparedCluster<'a>; 2], setting: &'a Setting) -> Self {
         let key = setting.path.name();
         let object = prefixes(key).find(|prefix| {
             let mut parents = clusters
@@ -135,7 +135,7 @@ impl<'a> Judge<'a> {
         })
     }
 
-    fn role_that_reads_it(&self) -> fn(&Agent<'_>) -> bool {
+    fn role_that_reads_it(&self) -> fn(&ComparedAgent<'_>) -> bool {
         match self.key.split_once('.') {
             Some((_, "enabled")) => |_| true,
             Some(("client" | "node", _)) => |agent| agent.is_client,
@@ -163,14 +163,14 @@ impl<'a> Judge<'a> {
         let local = &self.clusters[1 - live];
         let is_silent = match expected.scope {
             _ if local.is_live => false,
-            Scope::Host => true,
-            Scope::Device
+            ExpectedDifferenceScope::Host => true,
+            ExpectedDifferenceScope::Device
                 if !local.has_users_value(self.key) || is_unset(&columns.sides[1 - live]) =>
             {
                 return Some(Judgement::NotComparable(expected.why, None));
             }
-            Scope::Preset => !local.has_users_value(self.key),
-            Scope::Installed if self.setting.is_object => {
+            ExpectedDifferenceScope::Preset => !local.has_users_value(self.key),
+            ExpectedDifferenceScope::Installed if self.setting.is_object => {
                 let mut changed = local.restored.iter();
                 let is_forced = changed.any(|key| {
                     RAW_EXEC_SWITCHES
@@ -180,7 +180,7 @@ impl<'a> Judge<'a> {
                 is_unset(&columns.sides[1 - live])
                     || is_forced && self.key == "node.Drivers.raw_exec"
             }
-            Scope::Installed => {
+            ExpectedDifferenceScope::Installed => {
                 let mut unhealthy = columns.sides[live].clone();
                 unhealthy.retain(|(_, value)| value.text() == "false");
                 return Some(
@@ -192,7 +192,7 @@ impl<'a> Judge<'a> {
         };
         is_silent.then(|| match columns.disagreement(live) {
             Some(difference) => Judgement::Differs(difference),
-            None if expected.scope == Scope::Host => Judgement::Skipped,
+            None if expected.scope == ExpectedDifferenceScope::Host => Judgement::Skipped,
             None => Judgement::NotComparable(expected.why, None),
         })
     }
@@ -205,8 +205,10 @@ impl<'a> Judge<'a> {
             .filter(|expected| self.applies(expected.scope, columns))
         {
             Some(expected)
-                if matches!(expected.scope, Scope::Unique | Scope::Device)
-                    && self.clusters.iter().any(|cluster| cluster.is_live) =>
+                if matches!(
+                    expected.scope,
+                    ExpectedDifferenceScope::Unique | ExpectedDifferenceScope::Device
+                ) && self.clusters.iter().any(|cluster| cluster.is_live) =>
             {
                 let changed = columns.same_machines().difference();
                 (
@@ -233,15 +235,19 @@ impl<'a> Judge<'a> {
         )
     }
 
-    fn applies(&self, scope: Scope, columns: &Columns<'_>) -> bool {
+    fn applies(&self, scope: ExpectedDifferenceScope, columns: &Columns<'_>) -> bool {
         let mut live = self.clusters.iter().filter(|cluster| cluster.is_live);
         let mut preset = (0..2).filter(|side| !self.clusters[*side].has_users_value(self.key));
         match scope {
-            Scope::Always => false,
-            Scope::Host | Scope::Installed | Scope::Chosen => live.next().is_none(),
-            Scope::Preset => preset.next().is_some(),
-            Scope::Measured => preset.any(|side| is_unset(&columns.sides[1 - side])),
-            Scope::Target => {
+            ExpectedDifferenceScope::Always => false,
+            ExpectedDifferenceScope::Host
+            | ExpectedDifferenceScope::Installed
+            | ExpectedDifferenceScope::Chosen => live.next().is_none(),
+            ExpectedDifferenceScope::Preset => preset.next().is_some(),
+            ExpectedDifferenceScope::Measured => {
+                preset.any(|side| is_unset(&columns.sides[1 - side]))
+            }
+            ExpectedDifferenceScope::Target => {
                 let mut sides = self.clusters.iter().zip(&columns.sides);
                 preset.next().is_some()
                     && sides.all(|(cluster, cells)| {
@@ -250,8 +256,8 @@ impl<'a> Judge<'a> {
                             .all(|cell| processes::has_own_value(cluster, cell, self.key))
                     })
             }
-            Scope::Unique => self.differs_on_all_of(3),
-            Scope::Device => preset.next().is_some() || self.differs_on_all_of(2),
+            ExpectedDifferenceScope::Unique => self.differs_on_all_of(3),
+            ExpectedDifferenceScope::Device => preset.next().is_some() || self.differs_on_all_of(2),
         }
     }
 
@@ -323,7 +329,7 @@ impl<'a> Judge<'a> {
             }
             _ if path.is_in_any(&["*.Attributes", "node.CgroupParent"]) => true,
             _ if is_users_own || self.setting.is_object || self.key == "version" => false,
-            Source::OtherConfig if restored.next().is_none() => true,
+            SettingSource::OtherConfig if restored.next().is_none() => true,
             _ => {
                 self.may_be_unreported(columns)
                     || may_be_defaults(self.key, columns.cells().map(|(_, value)| value.text()))

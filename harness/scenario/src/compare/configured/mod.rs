@@ -15,11 +15,11 @@ use rehearse_nomad::finding;
 use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
-use self::cluster::Cluster;
+use self::cluster::ComparedCluster;
 use self::pair::Pair;
-use super::config::{Agent, Setting};
-use super::outcome::{Area, Kind, Note, Outcome, Row};
-use super::side::{Run, Side, is_live};
+use super::config::{ComparedAgentConfig, ComparedSetting};
+use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
+use super::side::{ComparisonSide, Run, is_live};
 use super::tolerance::Acceptance;
 use super::windows::{self, Span};
 use crate::lists::first_few;
@@ -47,9 +47,9 @@ struct Keys {
     restored: BTreeSet<String>,
 }
 
-impl Outcome {
+impl ComparisonOutcome {
     /// Compares each side's clusters with those of the first side.
-    pub(super) fn compare_clusters(&mut self, sides: &[Side], acceptance: &Acceptance) {
+    pub(super) fn compare_clusters(&mut self, sides: &[ComparisonSide], acceptance: &Acceptance) {
         self.timers = timers(sides);
         let mut keys = Keys::default();
         for other in 1..sides.len() {
@@ -92,9 +92,10 @@ impl Outcome {
                 || run
                     .findings
                     .iter()
-                    .any(|found| found.kind == finding::Kind::Original)
+                    .any(|found| found.kind == finding::RunFindingKind::Original)
         });
-        let [Some(here), Some(there)] = runs.map(|run| Cluster::read(run, with_originals)) else {
+        let [Some(here), Some(there)] = runs.map(|run| ComparedCluster::read(run, with_originals))
+        else {
             return runs
                 .into_iter()
                 .zip(labels)
@@ -127,7 +128,10 @@ fn missing_configuration(run: &Run, label: &str) -> Option<Row> {
 
 /// Returns the runs whose clusters are compared: those of each scenario, which may have its own settings. A dry run has
 /// no scenario, and is compared with the other side's most usual cluster.
-fn pairs<'s>(here: &'s Side, there: &'s Side) -> Vec<(&'s str, &'s Run, &'s Run)> {
+fn pairs<'s>(
+    here: &'s ComparisonSide,
+    there: &'s ComparisonSide,
+) -> Vec<(&'s str, &'s Run, &'s Run)> {
     if here.dry_run().or(there.dry_run()).is_some() {
         let [here, there] = [here, there].map(|side| side.dry_run().or_else(|| most_usual(side)));
         return Vec::from_iter(here.zip(there).map(|(here, there)| ("", here, there)));
@@ -138,7 +142,7 @@ fn pairs<'s>(here: &'s Side, there: &'s Side) -> Vec<(&'s str, &'s Run, &'s Run)
         .collect()
 }
 
-fn most_usual(side: &Side) -> Option<&Run> {
+fn most_usual(side: &ComparisonSide) -> Option<&Run> {
     let runs = side.runs.values().filter_map(|runs| best(runs));
     runs.clone().max_by_key(|run| {
         let own = &run.report.configuration;
@@ -159,7 +163,7 @@ fn best(runs: &[Run]) -> Option<&Run> {
 
 /// Returns the times that follow from each side's timers, from its first run with a configuration; empty if
 /// there is none.
-fn timers(sides: &[Side]) -> Vec<TimerRow> {
+fn timers(sides: &[ComparisonSide]) -> Vec<TimerRow> {
     let sides = sides.iter().map(|side| {
         let report = side.reports().find(|report| report.configuration.is_some());
         let configuration = report.and_then(|report| report.configuration.as_ref());
@@ -168,7 +172,7 @@ fn timers(sides: &[Side]) -> Vec<TimerRow> {
         (agents.unwrap_or_default(), scale.unwrap_or_default())
     });
     let (agents, scales): (Vec<_>, Vec<_>) = sides.unzip();
-    let all: Vec<&[Agent]> = agents.iter().map(Vec::as_slice).collect();
+    let all: Vec<&[ComparedAgentConfig]> = agents.iter().map(Vec::as_slice).collect();
     let mut rows = Vec::new();
     for (rule, spans) in windows::predict_for_sides(&all) {
         rows.push(TimerRow {
@@ -184,16 +188,16 @@ fn timers(sides: &[Side]) -> Vec<TimerRow> {
 }
 
 /// Returns the first agent of each role, whose timers stand for all.
-fn first_agents(configuration: &Configuration) -> Vec<Agent> {
+fn first_agents(configuration: &Configuration) -> Vec<ComparedAgentConfig> {
     let mut agents = Vec::new();
     for role in [Role::Server, Role::Client] {
         if let Some(group) = configuration.agents.iter().find(|group| group.role == role) {
             let settings = group.settings.clone().into_iter();
-            agents.push(Agent {
+            agents.push(ComparedAgentConfig {
                 name: String::new(),
                 role,
                 settings: settings
-                    .map(|(key, value)| Setting {
+                    .map(|(key, value)| ComparedSetting {
                         key,
                         value,
                         place: None,

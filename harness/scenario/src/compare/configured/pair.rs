@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::setting::expected::{Scope, TABLE};
+use rehearse_nomad::setting::expected::{ExpectedDifferenceScope, TABLE};
 
-use super::cluster::{Cluster, Source};
+use super::cluster::{ComparedCluster, SettingSource};
 use super::entries::Entries;
 use super::judge::{Judge, Judgement};
 use super::{EARLIER_VERSION, Keys, first_agents, peers};
@@ -18,7 +18,7 @@ pub(super) const NEVER_IN_REPORTS: &str = "the agents' IDs, addresses, paths and
 const BEYOND_MAIN_CONFIG: &str = "the scheduler, autopilot, drivers, namespaces and node pools";
 
 pub(super) struct Pair<'a> {
-    pub clusters: &'a [Cluster<'a>; 2],
+    pub clusters: &'a [ComparedCluster<'a>; 2],
     pub labels: &'a [String; 2],
     /// The number of the second side.
     pub other: usize,
@@ -96,7 +96,10 @@ impl Pair<'_> {
         }
         if self.has_whole_inventories() && self.clusters[0].is_live != self.clusters[1].is_live {
             // Also what neither side has: all live machines may have lost it.
-            for entry in TABLE.iter().filter(|entry| entry.scope == Scope::Host) {
+            for entry in TABLE
+                .iter()
+                .filter(|entry| entry.scope == ExpectedDifferenceScope::Host)
+            {
                 self.add(Kind::NotComparable, entry.pattern, entry.why);
             }
         }
@@ -147,7 +150,7 @@ impl Pair<'_> {
             BTreeMap::from_iter(clusters.iter().flat_map(|cluster| &cluster.settings));
         self.keys.seen.extend(settings.keys().copied().cloned());
         settings.retain(|_, setting| {
-            self.has_whole_inventories() || setting.source == Source::MainConfig
+            self.has_whole_inventories() || setting.source == SettingSource::MainConfig
         });
         for (cluster, label) in clusters.iter().zip(self.labels) {
             let groups = Vec::from_iter(

@@ -4,20 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::spec::Role;
 
-use super::cluster::{Agent, Cluster, Placement};
+use super::cluster::{ComparedAgent, ComparedCluster, Placement};
 
 /// Agents of both sides that should be alike.
 pub(super) struct Peers<'a> {
-    pub sides: [Vec<&'a Agent<'a>>; 2],
+    pub sides: [Vec<&'a ComparedAgent<'a>>; 2],
     /// How many more agents of each side may belong to them.
     pub unplaced: [usize; 2],
     /// The side that has none of this pool and class. All its agents of the role stand in for them.
     pub lacking: Option<usize>,
 }
 
-type ByPlacement<'a> = BTreeMap<Option<&'a Placement>, [Vec<&'a Agent<'a>>; 2]>;
+type ByPlacement<'a> = BTreeMap<Option<&'a Placement>, [Vec<&'a ComparedAgent<'a>>; 2]>;
 
-fn with_role<'a>(cluster: &'a Cluster<'a>, role: Option<Role>) -> Vec<&'a Agent<'a>> {
+fn with_role<'a>(
+    cluster: &'a ComparedCluster<'a>,
+    role: Option<Role>,
+) -> Vec<&'a ComparedAgent<'a>> {
     cluster
         .agents
         .iter()
@@ -25,7 +28,7 @@ fn with_role<'a>(cluster: &'a Cluster<'a>, role: Option<Role>) -> Vec<&'a Agent<
         .collect()
 }
 
-fn by_placement<'a>(clusters: &'a [Cluster<'a>; 2], role: Option<Role>) -> ByPlacement<'a> {
+fn by_placement<'a>(clusters: &'a [ComparedCluster<'a>; 2], role: Option<Role>) -> ByPlacement<'a> {
     let mut groups = ByPlacement::new();
     for (side, cluster) in clusters.iter().enumerate() {
         for agent in with_role(cluster, role) {
@@ -35,7 +38,7 @@ fn by_placement<'a>(clusters: &'a [Cluster<'a>; 2], role: Option<Role>) -> ByPla
     groups
 }
 
-pub(super) fn groups<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<Peers<'a>> {
+pub(super) fn groups<'a>(clusters: &'a [ComparedCluster<'a>; 2]) -> Vec<Peers<'a>> {
     let mut all = Vec::new();
     for role in [None, Some(Role::Server), Some(Role::Client)] {
         let mut groups = by_placement(clusters, role);
@@ -77,7 +80,7 @@ pub(super) fn groups<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<Peers<'a>> {
 }
 
 /// Returns the numbers of agents, with keys such as `servers` or `clients.POOL.CLASS`.
-pub(super) fn sizes<'a>(clusters: &'a [Cluster<'a>; 2]) -> Vec<(String, [usize; 2])> {
+pub(super) fn sizes<'a>(clusters: &'a [ComparedCluster<'a>; 2]) -> Vec<(String, [usize; 2])> {
     let mut sizes = Vec::new();
     for role in [Role::Server, Role::Client] {
         let groups = by_placement(clusters, Some(role));

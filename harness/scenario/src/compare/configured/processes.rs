@@ -4,7 +4,7 @@
 
 use rehearse_nomad::spec::Role;
 
-use super::cluster::Cluster;
+use super::cluster::ComparedCluster;
 use super::column::Cell;
 use crate::compare::defaults::default_of;
 use crate::report::Report;
@@ -16,7 +16,11 @@ const FIRST_PORT: &str = "client.min_dynamic_port";
 const LAST_PORT: &str = "client.max_dynamic_port";
 
 /// Returns whether a client of a run has the value that `rehearse` chooses for a key that depends on the target.
-pub(super) fn has_own_value(cluster: &Cluster<'_>, (client, value): &Cell<'_>, key: &str) -> bool {
+pub(super) fn has_own_value(
+    cluster: &ComparedCluster<'_>,
+    (client, value): &Cell<'_>,
+    key: &str,
+) -> bool {
     let is_process = cluster.text(DRIVERS, client.index) == Some(DRIVERS_OF_PROCESSES);
     let own = match (key, is_process) {
         (DRIVERS, true) => Some(DRIVERS_OF_PROCESSES.to_owned()),

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::json::{blocks, list, list_mut, ports, remove_fields, services, tasks, text};
 use super::networks::for_each_service_and_check;
 use super::tasks::DOCKER;
-use super::{Changes, Fact, Spot};
+use super::{Assumption, Changes, JobSettingPath};
 
 /// Docker refuses these for a container that joins the network of another.
 const OF_OWN_NETWORK: [&str; 3] = ["dns_servers", "hostname", "mac_address"];
@@ -24,7 +24,7 @@ pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
             let name = text(service, "Name");
             changes.replace(
                 spot.join("address_mode"),
-                Fact::Route(name.to_owned()),
+                Assumption::Route(name.to_owned()),
                 format!("service `{name}`: has the address of its client, not of its container"),
             );
         }
@@ -44,7 +44,7 @@ pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
     for port in ports(group).filter(|port| port["To"].as_i64() > Some(0)) {
         let label = text(port, "Label");
         if services(group).all(|(_, service)| !super::json::texts(service).contains(&label)) {
-            check_address(group, port, &Spot::default(), label, changes);
+            check_address(group, port, &JobSettingPath::default(), label, changes);
         }
     }
     if has_own_network(group) {
@@ -70,7 +70,7 @@ fn has_inner_address(service_or_check: &Value) -> bool {
 fn check_address(
     group: &Value,
     service_or_check: &Value,
-    spot: &Spot,
+    spot: &JobSettingPath,
     label: &str,
     changes: &mut Changes,
 ) {
@@ -141,7 +141,7 @@ fn check_containers(group: &Value, changes: &mut Changes) {
         } else {
             changes.replace(
                 spot.join("network_mode"),
-                Fact::Network(mode.to_owned()),
+                Assumption::Network(mode.to_owned()),
                 "`network_mode`: replaced by the group's network",
             );
         }

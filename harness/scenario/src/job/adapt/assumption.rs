@@ -1,7 +1,7 @@
 //! Everything that a run may have to assume about production, and the option with which the user supplies it.
 
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 /// The topic of tasks whose programs did not run.
 pub(crate) const STAND_INS: &str = "tasks work, although stand-ins ran in their place";
@@ -10,7 +10,7 @@ pub(crate) const TASK_WORKS: &str = "this task works, although ";
 
 /// Something that must be true in production.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fact {
+pub enum Assumption {
     Enterprise,
     Hcl1,
     Rendered,
@@ -92,7 +92,7 @@ fn constraint_fact([attribute, operator, value]: [&String; 3], gap: &str) -> Str
     parts.join(gap)
 }
 
-impl Fact {
+impl Assumption {
     #[rustfmt::skip]
     fn describe(&self) -> (String, Supply) {
         use Supply::{Confirm, Option};
@@ -184,7 +184,7 @@ impl Fact {
     /// `docker=cap_add`, would also confirm every later typo in that line.
     #[rustfmt::skip]
     pub(super) fn confirmation_of_value(&self) -> Option<String> {
-        use Fact::*;
+        use Assumption::*;
         match self {
             Constraint(_) | Size(..) | FreePort(_) | Network(_) | HostPath(_) | Exec | User(_) | Owner(_) => self.confirmation(),
             _ => None,
@@ -206,7 +206,7 @@ impl Fact {
     /// Returns what all assumptions of its kind say. There are at most nine kinds.
     #[rustfmt::skip]
     fn topic(&self) -> &'static str {
-        use Fact::*;
+        use Assumption::*;
         match self {
             Program(_) => STAND_INS,
             Constraint([attribute, operator, _]) if super::constraints::names_one_machine(attribute, operator) => "jobs that are pinned to one machine may be down while it is drained",
@@ -221,13 +221,16 @@ impl Fact {
     }
 
     /// Returns the assumption, its place, and the option that supplies it.
-    pub fn finding(&self, place: &str) -> Finding {
+    pub fn finding(&self, place: &str) -> RunFinding {
         let (statement, supply) = self.describe();
-        let topic = Subject::Topic(self.topic().to_owned());
-        let mut finding = Kind::Assumed.with(statement).naming(place).about(topic);
+        let topic = RunFindingSubject::Topic(self.topic().to_owned());
+        let mut finding = RunFindingKind::Assumed
+            .with(statement)
+            .naming(place)
+            .about(topic);
         finding
             .subjects
-            .extend(self.confirmation().map(Subject::Fact));
+            .extend(self.confirmation().map(RunFindingSubject::Fact));
         let remedy = match supply {
             Supply::Confirm(fact) => format!("If so, add `--fact {}`", escape::shell(&fact)),
             Supply::Option(option) if option.is_empty() => return finding,

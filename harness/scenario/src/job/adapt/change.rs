@@ -1,6 +1,6 @@
 //! The types of changes to a job. [`Changes`] has no way to record one without its type.
 
-use super::{Difference, Fact, Spot};
+use super::{Assumption, JobDifference, JobSettingPath};
 
 /// What a change means for a verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -8,7 +8,7 @@ pub enum ChangeKind {
     /// It cannot hide a mistake.
     Harmless,
     /// The job works only if this is true in production.
-    Assumption(Fact),
+    Assumption(Assumption),
     /// A task gets an empty volume. This option fills it, if there is one.
     EmptyVolume(Option<String>),
     /// It looks wrong, but Nomad runs the job.
@@ -20,7 +20,7 @@ pub enum ChangeKind {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JobChange {
     pub kind: ChangeKind,
-    pub spot: Spot,
+    pub spot: JobSettingPath,
     /// What is different here, or what is wrong. It is empty if the job runs as written.
     pub what: String,
     /// A place in another job that `what` names.
@@ -37,41 +37,51 @@ impl JobChange {
 
 /// Settings that do not run as they are written, so that no run tests a change to them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Replaced {
+pub struct ReplacedSettings {
     /// A setting, with all that is inside of it. With a text, only the elements or lines that have it.
-    pub(super) scope: Spot,
+    pub(super) scope: JobSettingPath,
     pub(super) what: String,
     /// What is assumed in their place.
-    pub(super) fact: Option<Fact>,
+    pub(super) fact: Option<Assumption>,
 }
 
 /// All changes to one job.
 #[derive(Clone, Debug, Default)]
 pub struct Changes {
     all: Vec<JobChange>,
-    pub replaced: Vec<Replaced>,
+    pub replaced: Vec<ReplacedSettings>,
 }
 
 impl Changes {
     pub fn harmless(&mut self, owner: &str, what: impl Into<String>) {
-        self.add(ChangeKind::Harmless, Spot::new(owner, ""), what, None);
+        self.add(
+            ChangeKind::Harmless,
+            JobSettingPath::new(owner, ""),
+            what,
+            None,
+        );
     }
 
-    pub fn assume(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
+    pub fn assume(&mut self, spot: JobSettingPath, fact: Assumption, what: impl Into<String>) {
         self.add(ChangeKind::Assumption(fact), spot, what, None);
     }
 
     /// Adds an assumption because of which a setting does not run as it is written.
-    pub(super) fn replace(&mut self, spot: Spot, fact: Fact, what: impl Into<String>) {
+    pub(super) fn replace(
+        &mut self,
+        spot: JobSettingPath,
+        fact: Assumption,
+        what: impl Into<String>,
+    ) {
         self.replace_within(spot.clone(), spot, fact, what);
     }
 
     /// Like [`Self::replace`], if `spot` is only the line to show, and all of `scope` is replaced.
     pub(super) fn replace_within(
         &mut self,
-        scope: Spot,
-        spot: Spot,
-        fact: Fact,
+        scope: JobSettingPath,
+        spot: JobSettingPath,
+        fact: Assumption,
         what: impl Into<String>,
     ) {
         let what = what.into();
@@ -80,9 +90,14 @@ impl Changes {
     }
 
     /// Records that a setting does not run as it is written, without an assumption of its own.
-    pub(super) fn leave_out(&mut self, scope: Spot, fact: Option<&Fact>, what: &str) {
+    pub(super) fn leave_out(
+        &mut self,
+        scope: JobSettingPath,
+        fact: Option<&Assumption>,
+        what: &str,
+    ) {
         if self.replaced.iter().all(|other| other.scope != scope) {
-            self.replaced.push(Replaced {
+            self.replaced.push(ReplacedSettings {
                 scope,
                 what: what.to_owned(),
                 fact: fact.cloned(),
@@ -90,25 +105,36 @@ impl Changes {
         }
     }
 
-    pub fn mistake(&mut self, spot: Spot, why: impl Into<String>) {
+    pub fn mistake(&mut self, spot: JobSettingPath, why: impl Into<String>) {
         self.add(ChangeKind::Mistake, spot, why, None);
     }
 
-    pub(super) fn empty_volume(&mut self, spot: Spot, option: Option<String>, what: String) {
+    pub(super) fn empty_volume(
+        &mut self,
+        spot: JobSettingPath,
+        option: Option<String>,
+        what: String,
+    ) {
         self.add(ChangeKind::EmptyVolume(option), spot, what, None);
     }
 
-    pub fn warn(&mut self, spot: Spot, why: impl Into<String>) {
+    pub fn warn(&mut self, spot: JobSettingPath, why: impl Into<String>) {
         self.add(ChangeKind::Warning, spot, why, None);
     }
 
     /// Adds a mistake if the job cannot work, and a warning otherwise.
-    pub(super) fn flaw(&mut self, is_fatal: bool, spot: Spot, why: String) {
+    pub(super) fn flaw(&mut self, is_fatal: bool, spot: JobSettingPath, why: String) {
         self.conflict(is_fatal, spot, "", why);
     }
 
     /// Adds a flaw that could also be mended at a place in another job.
-    pub(super) fn conflict(&mut self, is_fatal: bool, spot: Spot, other_place: &str, why: String) {
+    pub(super) fn conflict(
+        &mut self,
+        is_fatal: bool,
+        spot: JobSettingPath,
+        other_place: &str,
+        why: String,
+    ) {
         let kind = if is_fatal {
             ChangeKind::Mistake
         } else {
@@ -117,7 +143,13 @@ impl Changes {
         self.add(kind, spot, why, Some(other_place));
     }
 
-    fn add(&mut self, kind: ChangeKind, spot: Spot, what: impl Into<String>, other: Option<&str>) {
+    fn add(
+        &mut self,
+        kind: ChangeKind,
+        spot: JobSettingPath,
+        what: impl Into<String>,
+        other: Option<&str>,
+    ) {
         let change = JobChange {
             kind,
             spot,
@@ -134,10 +166,10 @@ impl Changes {
     }
 
     /// Returns how the job on the cluster differs from its file.
-    pub fn differences(&self) -> Vec<Difference> {
+    pub fn differences(&self) -> Vec<JobDifference> {
         let mut differences = Vec::new();
         for change in &self.all {
-            let difference = Difference {
+            let difference = JobDifference {
                 place: change.spot.owner.clone(),
                 what: change.what.clone(),
             };

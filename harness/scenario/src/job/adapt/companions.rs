@@ -7,9 +7,9 @@ use serde_json::Value;
 
 use super::items::Items;
 use super::json::{all_tasks, list, text};
-use super::queries::{self, Query};
+use super::queries::{self, TemplateQuery};
 use super::template_data::made_up_key;
-use super::{Changes, ClusterFeatures, Fact, FittedJob, Production, Variables};
+use super::{Assumption, Changes, ClusterFeatures, FittedJob, NomadVariables, ProductionFacts};
 
 /// Adds an assumption for each template that can read Consul only because of a setting that we gave the clients.
 pub(super) fn assume_consul_token(job: &Value, features: &ClusterFeatures, changes: &mut Changes) {
@@ -30,21 +30,21 @@ pub(super) fn assume_consul_token(job: &Value, features: &ClusterFeatures, chang
                 .iter()
                 .any(|group| group["Name"] == query.group && group["Consul"].is_object());
         if query.needs_consul_token_of_client() && !(has_default_identity && has_consul_block) {
-            changes.assume(query.block, Fact::ConsulToken, "");
+            changes.assume(query.block, Assumption::ConsulToken, "");
         }
     }
 }
 
 /// Puts the user's secrets into a store of version 2 if the jobs' templates expect that. They may read it without the
 /// `data/` in the path by which the option tells the version.
-pub fn place_secrets(secrets: &mut Variables, jobs: &[Value]) {
+pub fn place_secrets(secrets: &mut NomadVariables, jobs: &[Value]) {
     let queries = Vec::from_iter(jobs.iter().flat_map(queries::of_job));
     for (path, items) in std::mem::take(secrets) {
         let (mount, name) = path.split_once('/').unwrap_or_default();
         let own = queries.iter().filter(|query| {
             query.call.function == "secret" && query.path().split('/').next() == Some(mount)
         });
-        let stores = Vec::from_iter(own.filter_map(Query::store));
+        let stores = Vec::from_iter(own.filter_map(TemplateQuery::store));
         let needs_v2 = stores.contains(&Store::V2) && !stores.contains(&Store::V1);
         let path = if needs_v2 && !name.is_empty() && !name.starts_with("data/") {
             format!("{mount}/data/{name}")
@@ -59,7 +59,7 @@ pub fn place_secrets(secrets: &mut Variables, jobs: &[Value]) {
 pub async fn fill_companions(
     fitted: &mut FittedJob,
     running: &[Companion],
-    production: &Production,
+    production: &ProductionFacts,
 ) -> Result<(), ApiError> {
     let FittedJob { job, changes, .. } = fitted;
     let [consul, vault] = [Product::Consul, Product::Vault].map(|product| {
@@ -75,7 +75,7 @@ pub async fn fill_companions(
             vault.add_role(role).await?;
             changes.assume(
                 spot.join("vault.role"),
-                Fact::VaultRole(role.to_owned()),
+                Assumption::VaultRole(role.to_owned()),
                 "",
             );
         }
@@ -93,7 +93,7 @@ pub async fn fill_companions(
             {
                 changes.assume(
                     query.spot(),
-                    Fact::Key(path.to_owned()),
+                    Assumption::Key(path.to_owned()),
                     format!("Consul key `{path}`: made up"),
                 );
             }
@@ -112,9 +112,9 @@ pub async fn fill_companions(
 
 async fn fill_secret(
     vault: &Companion,
-    query: &Query<'_>,
-    all: &[Query<'_>],
-    production: &Production,
+    query: &TemplateQuery<'_>,
+    all: &[TemplateQuery<'_>],
+    production: &ProductionFacts,
     changes: &mut Changes,
 ) -> Result<(), SecretError> {
     let (path, store) = (query.path(), query.store());
@@ -130,7 +130,7 @@ async fn fill_secret(
             && let Some(what) = query.complete(items, given, all, changes)
         {
             let what = format!("Vault secret `{path}`: {what}");
-            changes.assume(query.spot(), Fact::Secret(path.to_owned()), what);
+            changes.assume(query.spot(), Assumption::Secret(path.to_owned()), what);
         }
     };
     vault.change_secret(path, store, fill).await

@@ -7,7 +7,7 @@ use rehearse_jobspec::types::Constraint;
 use serde_json::{Value, json};
 
 use super::shape::client_setting;
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// Constraints that compare the instances of a group with each other.
 pub(super) const GROUP_WIDE: [&str; 2] = ["distinct_hosts", "distinct_property"];
@@ -45,7 +45,7 @@ pub(super) fn fit(
         return;
     };
     for (index, written) in std::mem::take(constraints).into_iter().enumerate() {
-        let spot = Spot::new(place, &format!("constraint[{index}].attribute"));
+        let spot = JobSettingPath::new(place, &format!("constraint[{index}].attribute"));
         let Ok(constraint) = serde_json::from_value(written.clone()) else {
             constraints.push(written);
             continue;
@@ -63,8 +63,8 @@ pub(super) fn fit(
     }
 }
 
-fn fact(of: &Constraint) -> Fact {
-    Fact::Constraint([&of.l_target, &of.operand, &of.r_target].map(String::clone))
+fn fact(of: &Constraint) -> Assumption {
+    Assumption::Constraint([&of.l_target, &of.operand, &of.r_target].map(String::clone))
 }
 
 /// If a constraint names one machine of production, returns the client that takes its place.
@@ -94,7 +94,7 @@ pub(super) fn names_one_machine(attribute: &str, operand: &str) -> bool {
 
 fn stays(
     constraint: &Constraint,
-    spot: Spot,
+    spot: JobSettingPath,
     eligible: &mut ClusterFeatures,
     changes: &mut Changes,
 ) -> bool {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::json::{all_tasks, list, list_mut, push, remove_fields, strings, text};
 use super::tasks::{DOCKER, PROGRAM};
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// Settings that affect more than the container, that have no meaning on a single machine, or that another
 /// machine may not support.
@@ -42,7 +42,7 @@ pub(crate) const NETWORK_TASK: &str = "rehearse-network";
 
 /// Credentials for an image.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Login {
+pub struct TaskImageLogin {
     pub user: String,
     /// The password. It is only sent to the registry.
     pub password: String,
@@ -50,11 +50,11 @@ pub struct Login {
 
 /// An image that a job's containers need.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Image {
+pub struct TaskImage {
     /// Its name as in the job.
     pub name: String,
     /// The credentials from the job's `auth` block.
-    pub login: Option<Login>,
+    pub login: Option<TaskImageLogin>,
 }
 
 /// Returns the first block with this name. The API uses an object or a list of objects.
@@ -65,7 +65,7 @@ fn block<'v>(config: &'v Value, name: &str) -> &'v Value {
     }
 }
 
-impl Login {
+impl TaskImageLogin {
     /// Returns whether only a client knows the password, because it comes from a variable of the task.
     #[must_use]
     pub fn is_of_client(&self) -> bool {
@@ -73,9 +73,9 @@ impl Login {
     }
 }
 
-fn login(config: &Value) -> Login {
+fn login(config: &Value) -> TaskImageLogin {
     let auth = block(config, "auth");
-    Login {
+    TaskImageLogin {
         user: text(auth, "username").to_owned(),
         password: text(auth, "password").to_owned(),
     }
@@ -88,17 +88,17 @@ pub fn has_containers(job: &Value) -> bool {
 }
 
 /// Returns the images of a job's containers without duplicates.
-pub(super) fn images(job: &Value) -> Vec<Image> {
+pub(super) fn images(job: &Value) -> Vec<TaskImage> {
     let mut job = job.clone();
     resolve_images(&mut job);
-    let mut images: Vec<Image> = Vec::new();
+    let mut images: Vec<TaskImage> = Vec::new();
     for (_, task) in all_tasks(&job).filter(|(_, task)| is_container(task)) {
         let config = &task["Config"];
         let name = text(config, "image");
         if name.is_empty() || name.contains("${") || images.iter().any(|image| image.name == name) {
             continue;
         }
-        images.push(Image {
+        images.push(TaskImage {
             name: name.to_owned(),
             login: Some(login(config)).filter(|login| !login.user.is_empty()),
         });
@@ -206,19 +206,22 @@ pub(super) fn containers_mut(group: &mut Value) -> impl Iterator<Item = &mut Val
 
 /// Records the changes to the `config` of one container.
 struct ConfigChanges<'c> {
-    spot: Spot,
+    spot: JobSettingPath,
     all: &'c mut Changes,
 }
 
 impl ConfigChanges<'_> {
-    fn assume(&mut self, key: &str, fact: Fact, what: impl Into<String>) {
+    fn assume(&mut self, key: &str, fact: Assumption, what: impl Into<String>) {
         self.all.assume(self.spot.join(key), fact, what);
     }
 
     /// Records that a setting was not tested, and what happens in its place. With a text, that is only true of the
     /// element that has it.
     fn untested(&mut self, key: &str, text: &str, what: &str) {
-        let (spot, fact) = (self.spot.join(key), Fact::DockerOption(key.to_owned()));
+        let (spot, fact) = (
+            self.spot.join(key),
+            Assumption::DockerOption(key.to_owned()),
+        );
         let what = format!("`{key}`: {what}");
         self.all
             .replace_within(spot.with_text(text), spot, fact, what);
@@ -229,18 +232,22 @@ impl ConfigChanges<'_> {
 pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let of = text(group, "Name").to_owned();
     for task in containers_mut(group) {
-        let spot = Spot::new(&format!("{of}.{}", text(task, "Name")), "config");
+        let spot = JobSettingPath::new(&format!("{of}.{}", text(task, "Name")), "config");
         let changes = &mut ConfigChanges { spot, all: changes };
         let login = login(&task["Config"]);
         let is_pulled_by_client = login.is_of_client();
         if !login.user.is_empty() {
-            changes.assume("auth", Fact::Login(login.user), "");
+            changes.assume("auth", Assumption::Login(login.user), "");
         }
         if !task["Config"]["pid_mode"].is_null()
             && features.oldest_nomad() >= Some(MODES_RESTRICTED)
             && !features.is_adopted()
         {
-            changes.assume("pid_mode", Fact::DockerOption("pid_mode".to_owned()), "");
+            changes.assume(
+                "pid_mode",
+                Assumption::DockerOption("pid_mode".to_owned()),
+                "",
+            );
         }
         let Value::Object(config) = &mut task["Config"] else {
             continue;
@@ -303,7 +310,7 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     if !is_known && !mode.starts_with("container:") {
         let what = format!("network `{mode}`: replaced by the cluster's network");
         let spot = changes.spot.join("network_mode");
-        changes.all.replace(spot, Fact::Network(mode), what);
+        changes.all.replace(spot, Assumption::Network(mode), what);
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {

@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::escape;
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::setting::checksum;
 
 use super::diff::ChangedSetting;
-use super::{ChangeKind, Fact, FittedJob, JobDiff, Replaced, Spot, queries};
+use super::{
+    Assumption, ChangeKind, FittedJob, JobDiff, JobSettingPath, ReplacedSettings, queries,
+};
 
 /// Whether a task has run its own program. Of several runs, the highest counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,13 +24,13 @@ pub(crate) enum TaskRun {
 
 /// How much of one version of a job has run as it is written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Coverage {
+pub(crate) struct JobCoverage {
     /// By the names of the group and the task.
     pub(crate) tasks: BTreeMap<(String, String), TaskRun>,
-    pub(crate) replaced: Vec<Replaced>,
+    pub(crate) replaced: Vec<ReplacedSettings>,
 }
 
-impl Coverage {
+impl JobCoverage {
     /// Takes another run into account.
     pub(crate) fn add(&mut self, other: Self) {
         for (task, run) in other.tasks {
@@ -65,7 +67,7 @@ impl Coverage {
         else {
             return Some((part.to_owned(), "it has no task"));
         };
-        let whole_task = Spot::new(&task_name(names), "");
+        let whole_task = JobSettingPath::new(&task_name(names), "");
         let mut replaced = self.replaced.iter();
         let stand_in = replaced.find(|replaced| replaced.scope == whole_task);
         let why = match (stand_in, run) {
@@ -79,28 +81,28 @@ impl Coverage {
 
 /// A part of a change that has not run.
 #[derive(Clone, Debug)]
-pub struct Untested {
+pub struct UntestedChange {
     /// Names it and its line, and says how to test or confirm it.
-    pub(crate) finding: Finding,
+    pub(crate) finding: RunFinding,
     /// The value of `--fact` that confirms this change, and no later one.
     fact: String,
     /// An assumption that names the same value.
-    assumption: Option<Fact>,
+    assumption: Option<Assumption>,
 }
 
-impl Untested {
+impl UntestedChange {
     /// `subject` names the part in the fact, and `content` is what has changed there.
-    pub fn new(finding: Finding, subject: &str, content: &str) -> Self {
+    pub fn new(finding: RunFinding, subject: &str, content: &str) -> Self {
         let fact = format!("change={subject}@{:04x}", checksum(content));
         Self::with_fact(finding, fact, None)
     }
 
-    fn with_fact(mut finding: Finding, fact: String, assumption: Option<Fact>) -> Self {
-        finding.kind = Kind::Unproven;
+    fn with_fact(mut finding: RunFinding, fact: String, assumption: Option<Assumption>) -> Self {
+        finding.kind = RunFindingKind::Unproven;
         let remedy = format!("If it is right, add `--fact {}`", escape::shell(&fact));
         Self {
             finding: finding
-                .about(Subject::Fact(fact.clone()))
+                .about(RunFindingSubject::Fact(fact.clone()))
                 .with_remedy(". ", remedy),
             fact,
             assumption,
@@ -118,9 +120,9 @@ impl JobDiff {
     pub(crate) fn untested(
         &self,
         job: &str,
-        coverage: &Coverage,
+        coverage: &JobCoverage,
         secrets: &RunSecrets,
-    ) -> Vec<Untested> {
+    ) -> Vec<UntestedChange> {
         let mut idle: BTreeMap<String, (&str, Vec<&ChangedSetting>)> = BTreeMap::new();
         let mut others = Vec::new();
         for setting in self.settings() {
@@ -138,7 +140,12 @@ impl JobDiff {
         let mut untested = Vec::new();
         for (part, (why, settings)) in idle {
             let finding = self.did_not_run(job, &settings, "", why);
-            untested.push(Self::part(job, &Spot::new(&part, ""), &settings, finding));
+            untested.push(Self::part(
+                job,
+                &JobSettingPath::new(&part, ""),
+                &settings,
+                finding,
+            ));
         }
         for scope in self.needs_purge() {
             let mut settings = others.clone();
@@ -163,37 +170,42 @@ impl JobDiff {
     }
 
     /// Returns the whole change, for a job that has not started.
-    pub(crate) fn all_untested(&self, job: &str) -> Untested {
+    pub(crate) fn all_untested(&self, job: &str) -> UntestedChange {
         let settings = Vec::from_iter(self.settings());
         let finding = self.did_not_run(job, &settings, "", "the job has not started");
-        Self::part(job, &Spot::default(), &settings, finding)
+        Self::part(job, &JobSettingPath::default(), &settings, finding)
     }
 
     fn replaced_part(
         &self,
         job: &str,
-        by: &Replaced,
+        by: &ReplacedSettings,
         settings: &[&ChangedSetting],
         secrets: &RunSecrets,
-    ) -> Untested {
+    ) -> UntestedChange {
         let mut finding = self.did_not_run(job, settings, by.scope.text(), &by.what);
-        if let Some(option) = by.fact.as_ref().and_then(Fact::option) {
+        if let Some(option) = by.fact.as_ref().and_then(Assumption::option) {
             finding = finding.followed_by(format!(". To test it, add `{option}`"));
         }
-        let of_value = by.fact.as_ref().and_then(Fact::confirmation_of_value);
+        let of_value = by.fact.as_ref().and_then(Assumption::confirmation_of_value);
         match of_value.filter(|fact| !secrets.are_in(fact)) {
-            Some(fact) => Untested::with_fact(finding, fact, by.fact.clone()),
+            Some(fact) => UntestedChange::with_fact(finding, fact, by.fact.clone()),
             None => Self::part(job, &by.scope, settings, finding),
         }
     }
 
-    fn part(job: &str, spot: &Spot, settings: &[&ChangedSetting], finding: Finding) -> Untested {
+    fn part(
+        job: &str,
+        spot: &JobSettingPath,
+        settings: &[&ChangedSetting],
+        finding: RunFinding,
+    ) -> UntestedChange {
         let mut content = String::new();
         for ChangedSetting { spot, value, .. } in settings {
             content += &format!("{spot} = {value}\n");
         }
         let subject = format!("{job}:{spot}");
-        Untested::new(finding, subject.trim_end_matches(':'), &content)
+        UntestedChange::new(finding, subject.trim_end_matches(':'), &content)
     }
 
     fn did_not_run(
@@ -202,16 +214,16 @@ impl JobDiff {
         settings: &[&ChangedSetting],
         text: &str,
         why: &str,
-    ) -> Finding {
+    ) -> RunFinding {
         let Some((first, others)) = settings.split_first() else {
-            return Kind::Unproven.with(why).of_job(job);
+            return RunFindingKind::Unproven.with(why).of_job(job);
         };
         let subject = match (first.spot.to_string(), others.len()) {
             (name, 0) if name.is_empty() => "its file".to_owned(),
             (name, 0) => format!("`{name}`"),
             (name, more) => format!("`{name}` and {more} more"),
         };
-        Kind::Unproven
+        RunFindingKind::Unproven
             .with(format!("the change to {subject}"))
             .naming(self.place(first, text))
             .followed_by(format!(" did not run: {why}"))
@@ -222,9 +234,13 @@ impl JobDiff {
 impl FittedJob {
     /// Returns the assumptions that its old version did not need, each with its setting. A line that was replaced is
     /// not among them, because it counts as not tested.
-    pub fn new_assumptions(&mut self, old: Option<&Self>, diff: &JobDiff) -> Vec<(Spot, Fact)> {
+    pub fn new_assumptions(
+        &mut self,
+        old: Option<&Self>,
+        diff: &JobDiff,
+    ) -> Vec<(JobSettingPath, Assumption)> {
         let known = old.map(Self::assumptions).unwrap_or_default();
-        let mut new: Vec<(Spot, Fact)> = Vec::new();
+        let mut new: Vec<(JobSettingPath, Assumption)> = Vec::new();
         for (spot, fact, mut keys) in self.assumptions() {
             let mut same = known
                 .iter()
@@ -245,10 +261,10 @@ impl FittedJob {
         }
         // How a new volume is attached is a part of the assumption that it exists.
         self.changes.replaced.retain(|replaced| {
-            !matches!(&replaced.fact, Some(volume @ (Fact::Storage(_) | Fact::HostVolume(_)))
+            !matches!(&replaced.fact, Some(volume @ (Assumption::Storage(_) | Assumption::HostVolume(_)))
                 if new.iter().any(|(_, fact)| fact == volume))
         });
-        for Replaced { scope, fact, .. } in &self.changes.replaced {
+        for ReplacedSettings { scope, fact, .. } in &self.changes.replaced {
             let is_changed = diff.settings().iter().any(|setting| setting.is_in(scope));
             new.retain(|(_, other)| !is_changed || fact.as_ref() != Some(other));
         }
@@ -256,7 +272,7 @@ impl FittedJob {
     }
 
     /// Returns each assumption with its setting, and with the keys that templates read if it is about a secret.
-    fn assumptions(&self) -> Vec<(Spot, Fact, BTreeSet<String>)> {
+    fn assumptions(&self) -> Vec<(JobSettingPath, Assumption, BTreeSet<String>)> {
         let (queries, mut all) = (queries::of_job(&self.job), Vec::new());
         for change in self.changes.all() {
             if let ChangeKind::Assumption(fact) = &change.kind {

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use rehearse_jobspec::jobspec::JobFileBlock;
 use serde_json::Value;
 
-use super::{JobFile, Outline, Spot, has_word};
+use super::{JobSettingPath, JobSourceMap, ParsedJobFile, has_word};
 
 /// One version of a job, without its comments and its layout.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct JobSettings {
     job: Block,
-    /// The whole file, if the blocks do not say everything about it: see [`JobFile::fingerprint`].
+    /// The whole file, if the blocks do not say everything about it: see [`ParsedJobFile::fingerprint`].
     fingerprint: Option<String>,
 }
 
@@ -34,7 +34,11 @@ enum Attribute {
 impl JobSettings {
     /// `hcl` has the blocks of `file`: it is the same, or the translation of a job in JSON. `rewrite` changes each text
     /// of the job, for paths that depend on where its repository is checked out.
-    pub fn of(file: &JobFile, hcl: &JobFile, rewrite: &dyn Fn(String) -> String) -> Self {
+    pub fn of(
+        file: &ParsedJobFile,
+        hcl: &ParsedJobFile,
+        rewrite: &dyn Fn(String) -> String,
+    ) -> Self {
         let repeatable = hcl.repeatable_blocks();
         let blocks = repeatable.as_ref().or(hcl.blocks());
         let job = blocks.and_then(|file| file.block("job"));
@@ -98,7 +102,7 @@ impl Attribute {
 /// A setting that a change has added, changed or removed.
 #[derive(Clone, Debug)]
 pub(crate) struct ChangedSetting {
-    pub(crate) spot: Spot,
+    pub(crate) spot: JobSettingPath,
     /// The elements or lines that its old value did not have.
     added: Vec<String>,
     /// Its new value as JSON, or else what identifies the change.
@@ -110,7 +114,7 @@ const REMOVED: &str = "removed";
 
 impl ChangedSetting {
     /// Returns one of which no single element or line is known to be new.
-    fn whole(spot: Spot, value: &str) -> Self {
+    fn whole(spot: JobSettingPath, value: &str) -> Self {
         Self {
             spot,
             added: Vec::new(),
@@ -119,7 +123,7 @@ impl ChangedSetting {
     }
 
     /// Returns whether it is this setting or inside of it. A text must be in what was added.
-    pub(crate) fn is_in(&self, scope: &Spot) -> bool {
+    pub(crate) fn is_in(&self, scope: &JobSettingPath) -> bool {
         let has_text = self.added.iter().any(|part| has_word(part, scope.text()));
         let is_gone = self.value == REMOVED && self.spot.path() == scope.path();
         scope.contains(&self.spot) && !is_gone && (scope.text().is_empty() || has_text)
@@ -131,9 +135,9 @@ impl ChangedSetting {
 pub struct JobDiff {
     settings: Vec<ChangedSetting>,
     /// Those that Nomad does not update in a job that exists.
-    needs_purge: Vec<Spot>,
+    needs_purge: Vec<JobSettingPath>,
     /// The lines of the new version.
-    outline: Outline,
+    outline: JobSourceMap,
 }
 
 impl JobDiff {
@@ -145,14 +149,22 @@ impl JobDiff {
             settings: Vec::new(),
             other_text: new.fingerprint.as_deref().filter(|_| has_other_text),
         };
-        walk.block("job", &Spot::default(), &old.unwrap_or(&none).job, &new.job);
+        walk.block(
+            "job",
+            &JobSettingPath::default(),
+            &old.unwrap_or(&none).job,
+            &new.job,
+        );
         if has_other_text && walk.settings.is_empty() {
-            walk.add(Spot::default(), walk.other_text.unwrap_or_default());
+            walk.add(
+                JobSettingPath::default(),
+                walk.other_text.unwrap_or_default(),
+            );
         }
         Self {
             settings: walk.settings,
             needs_purge: old.map_or(Vec::new(), |old| refused_updates(&old.job, &new.job)),
-            outline: Outline::default(),
+            outline: JobSourceMap::default(),
         }
     }
 
@@ -172,12 +184,12 @@ impl JobDiff {
     }
 
     /// Adds a setting whose own value is the same, but not that of an input.
-    pub fn add_input(&mut self, spot: Spot, digest: &str) {
+    pub fn add_input(&mut self, spot: JobSettingPath, digest: &str) {
         self.settings.push(ChangedSetting::whole(spot, digest));
     }
 
     #[must_use]
-    pub fn with_outline(self, outline: Outline) -> Self {
+    pub fn with_outline(self, outline: JobSourceMap) -> Self {
         Self { outline, ..self }
     }
 
@@ -189,7 +201,7 @@ impl JobDiff {
         &self.settings
     }
 
-    pub(super) fn needs_purge(&self) -> &[Spot] {
+    pub(super) fn needs_purge(&self) -> &[JobSettingPath] {
         &self.needs_purge
     }
 
@@ -206,7 +218,7 @@ impl JobDiff {
     }
 
     /// Returns the place of the changed line that is closest to a setting.
-    pub fn place_near(&self, spot: &Spot) -> &str {
+    pub fn place_near(&self, spot: &JobSettingPath) -> &str {
         let scopes = [spot.clone(), spot.parent()];
         let changed = scopes
             .iter()
@@ -220,7 +232,7 @@ impl JobDiff {
 }
 
 /// A job keeps its type, and stays periodic or parameterized. One in another namespace is another job.
-fn refused_updates(old: &Block, new: &Block) -> Vec<Spot> {
+fn refused_updates(old: &Block, new: &Block) -> Vec<JobSettingPath> {
     let differs = |name: &str, default: &str| {
         let [old, new] = [old, new].map(|job| job.attributes.get(name).map(Attribute::parts));
         let default = vec![default.to_owned()];
@@ -234,7 +246,7 @@ fn refused_updates(old: &Block, new: &Block) -> Vec<Spot> {
         old.blocks.contains_key(&key) != new.blocks.contains_key(&key)
     });
     let names = blocks.chain(differs("type", "service").then_some("type"));
-    names.map(|name| Spot::new("", name)).collect()
+    names.map(|name| JobSettingPath::new("", name)).collect()
 }
 
 /// Compares two versions block by block.
@@ -245,12 +257,12 @@ struct Walk<'s> {
 }
 
 impl Walk<'_> {
-    fn add(&mut self, spot: Spot, value: &str) {
+    fn add(&mut self, spot: JobSettingPath, value: &str) {
         self.settings.push(ChangedSetting::whole(spot, value));
     }
 
     /// `kind` is the type of both blocks.
-    fn block(&mut self, kind: &str, spot: &Spot, old: &Block, new: &Block) {
+    fn block(&mut self, kind: &str, spot: &JobSettingPath, old: &Block, new: &Block) {
         for (name, attribute) in &new.attributes {
             let before = old.attributes.get(name);
             match (attribute, self.other_text) {
@@ -284,7 +296,7 @@ impl Walk<'_> {
     /// A block that is inserted or removed does not change those after it.
     fn blocks_of_one_kind(
         &mut self,
-        (outer, spot): (&str, &Spot),
+        (outer, spot): (&str, &JobSettingPath),
         (kind, label): &(String, String),
         old: &[Block],
         new: &[Block],

@@ -10,7 +10,7 @@ use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 use rehearse_hcl::text;
 use rehearse_jobspec::types::DriverInfo;
-use rehearse_nomad::listing::{self, Depth};
+use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_nomad::secrets::RunSecrets;
 
 use super::*;
@@ -133,7 +133,7 @@ job "demanding" {
 fn samples() -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("carried/jobs/");
     let mut texts = vec![DEMANDING.to_owned()];
-    for path in listing::files(&folder, Depth::All).unwrap() {
+    for path in listing::files(&folder, ListingDepth::All).unwrap() {
         if path.to_string_lossy().ends_with(".nomad.hcl") {
             texts.push(std::fs::read_to_string(path).unwrap());
         }
@@ -142,13 +142,13 @@ fn samples() -> Vec<String> {
     texts
 }
 
-fn parsed(text: &str) -> JobFile {
-    JobFile::read(text, |_| Values::default())
+fn parsed(text: &str) -> ParsedJobFile {
+    ParsedJobFile::read(text, |_| Values::default())
 }
 
-fn diff(old: &JobFile, new: &JobFile) -> JobDiff {
+fn diff(old: &ParsedJobFile, new: &ParsedJobFile) -> JobDiff {
     let line = |line: usize| format!("a.hcl:{line}");
-    let outline = Outline::read("a.hcl", &new.prepared.text, new.blocks(), &line);
+    let outline = JobSourceMap::read("a.hcl", &new.prepared.text, new.blocks(), &line);
     let [old, new] = [old, new].map(|file| JobSettings::of(file, file, &|text| text));
     JobDiff::between(Some(&old), &new).with_outline(outline)
 }
@@ -163,7 +163,7 @@ fn changed_spots(old: &str, new: &str) -> Vec<String> {
 }
 
 /// Returns the job for a cluster with Docker; `None` if Nomad would reject it.
-fn fitted(file: &JobFile) -> Option<FittedJob> {
+fn fitted(file: &ParsedJobFile) -> Option<FittedJob> {
     let mut features = tests::features();
     for node in &mut features.nodes {
         let healthy = DriverInfo {
@@ -179,10 +179,10 @@ fn fitted(file: &JobFile) -> Option<FittedJob> {
 }
 
 /// Returns what a run without failures shows.
-fn coverage(job: &FittedJob) -> Coverage {
-    let mut coverage = Coverage {
+fn coverage(job: &FittedJob) -> JobCoverage {
+    let mut coverage = JobCoverage {
         replaced: job.changes.replaced.clone(),
-        ..Coverage::default()
+        ..JobCoverage::default()
     };
     for (spot, task) in all_tasks(&job.job) {
         let (group, name) = spot.owner().split_once('.').unwrap();
@@ -381,7 +381,7 @@ fn what_no_run_can_show_is_not_tested() {
 }
 
 /// Returns the value that a shell passes if the user types the `--fact` of a finding.
-fn printed_fact(finding: &rehearse_nomad::finding::Finding) -> String {
+fn printed_fact(finding: &rehearse_nomad::finding::RunFinding) -> String {
     let (_, option) = finding.text.rsplit_once("`--fact ").expect(&finding.text);
     let script = format!("printf %s {}", option.trim_end_matches('`'));
     let shell = std::process::Command::new("sh")
@@ -392,7 +392,7 @@ fn printed_fact(finding: &rehearse_nomad::finding::Finding) -> String {
 
 #[test]
 fn each_printed_fact_confirms_its_assumption() {
-    use Fact::*;
+    use Assumption::*;
     let name = || "a b'$c".to_owned();
     let constraint =
         |operator: &str| Constraint(["${meta.a}", operator, ">= 1"].map(str::to_owned));

@@ -11,7 +11,7 @@ use super::json::{
 };
 use super::programs::called_programs;
 use super::tasks::RAW_EXEC;
-use super::{Changes, ClusterFeatures, Fact, Spot, has_word};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, has_word};
 
 /// The folders of the default `chroot_env`, and those that Nomad adds.
 const IN_CHROOT: [&str; 11] = [
@@ -25,7 +25,7 @@ const FOLDERS: [(&str, &str); 3] = [
     ("/alloc", "NOMAD_ALLOC_DIR"),
 ];
 
-pub(super) fn check(task: &Value, spot: &Spot, changes: &mut Changes) {
+pub(super) fn check(task: &Value, spot: &JobSettingPath, changes: &mut Changes) {
     let user = text_or(task, "User", "nobody");
     for (spot, template) in blocks(task, spot, "Templates", "template") {
         if user != "root" && is_only_for_root(template) && is_opened(template, task) {
@@ -41,7 +41,7 @@ pub(super) fn check(task: &Value, spot: &Spot, changes: &mut Changes) {
         if program.starts_with('/')
             && !visible.any(|folder| Path::new(&program).starts_with(folder))
         {
-            changes.assume(spot.with_text(&program), Fact::Chroot(program), "");
+            changes.assume(spot.with_text(&program), Assumption::Chroot(program), "");
         }
     }
 }
@@ -66,14 +66,14 @@ fn is_opened(template: &Value, task: &Value) -> bool {
 /// Lets a task without a container run on a client that is not root.
 pub(super) fn fit(
     task: &mut Value,
-    spot: &Spot,
+    spot: &JobSettingPath,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
     if task["Driver"] == "exec" && !features.offers("exec") {
         changes.replace(
             spot.join("driver"),
-            Fact::Exec,
+            Assumption::Exec,
             format!("driver `exec`: its program runs without isolation (`{RAW_EXEC}`)"),
         );
         task["Driver"] = json!(RAW_EXEC);
@@ -93,7 +93,7 @@ pub(super) fn fit(
     if task["Driver"] == RAW_EXEC && !user.is_empty() {
         changes.replace(
             spot.join("user"),
-            Fact::User(user),
+            Assumption::User(user),
             "`user`: it runs as the user of its client",
         );
         task["User"] = json!("");
@@ -110,7 +110,7 @@ pub(super) fn fit(
             if is_container {
                 changes.leave_out(block.join("perms"), None, &what);
             }
-            changes.replace(block.join("uid"), Fact::Owner(id), what);
+            changes.replace(block.join("uid"), Assumption::Owner(id), what);
             remove_fields(template, &["Uid", "Gid"]);
             if is_container {
                 template["Perms"] = json!("0755");

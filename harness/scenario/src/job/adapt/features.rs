@@ -7,7 +7,7 @@ use rehearse_nomad::client::types::Node as ApiNode;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::spec::ClusterSpec;
 
-use super::Variables;
+use super::NomadVariables;
 use super::json::{field_texts, text};
 use super::provided::get;
 
@@ -39,7 +39,7 @@ pub struct ClusterFeatures {
     #[doc(hidden)]
     pub is_closed: bool,
     #[doc(hidden)]
-    pub production: Production,
+    pub production: ProductionFacts,
     /// How the cluster was made.
     #[doc(hidden)]
     pub spec: Option<ClusterSpec>,
@@ -54,19 +54,19 @@ pub struct ClusterFeatures {
 
 /// What the user has said about production.
 #[derive(Clone, Default)]
-pub struct Production {
+pub struct ProductionFacts {
     /// The clients of host volumes, by their names.
     pub volume_clients: BTreeMap<String, Vec<String>>,
     /// The file or folder of this machine that clients get, by its path there or by the name of a host volume.
     pub files: BTreeMap<String, std::path::PathBuf>,
-    pub variables: Variables,
+    pub variables: NomadVariables,
     /// The ID of a job, the name of a file, and the ACL policy in it.
     pub policies: Vec<[String; 3]>,
     /// The values of `--fact`.
     pub facts: Vec<String>,
     pub has_client_count: bool,
     pub has_client_arch: bool,
-    pub secrets: Variables,
+    pub secrets: NomadVariables,
     pub consul_keys: Vec<String>,
     /// The keys that the user has set for single agents.
     pub agent_keys: BTreeSet<String>,
@@ -74,7 +74,7 @@ pub struct Production {
     pub deployed: BTreeMap<[String; 2], [String; 3]>,
 }
 
-impl std::fmt::Debug for Production {
+impl std::fmt::Debug for ProductionFacts {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         // The variables may be secrets.
         f.debug_struct("Production").finish_non_exhaustive()

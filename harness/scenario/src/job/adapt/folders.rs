@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::containers::containers_mut;
 use super::json::{list_mut, push, remove_fields, text};
 use super::template_data::known_env;
-use super::{Changes, Fact, Production, Spot};
+use super::{Assumption, Changes, JobSettingPath, ProductionFacts};
 
 /// Where clients keep the copies for containers, which can only mount what is among a client's data.
 const COPIES: &str = "/opt/nomad/data/client-files";
@@ -34,7 +34,7 @@ pub(super) fn is_copy(mount: &Value) -> bool {
     Path::new(text(mount, "source")).starts_with(COPIES)
 }
 
-impl Production {
+impl ProductionFacts {
     /// Returns the file of this machine that the user has given for a path of the clients.
     fn original_of(&self, path: &str) -> Option<PathBuf> {
         // The innermost target comes last.
@@ -68,7 +68,7 @@ pub(super) fn resolve(written: &str, job: &Value, group: &Value, task: &Value) -
 
 /// Puts the text of a given file into each template that reads it from the client. Nomad would look only in the task's
 /// folder.
-pub(super) fn embed_templates(group: &mut Value, production: &Production) {
+pub(super) fn embed_templates(group: &mut Value, production: &ProductionFacts) {
     for task in list_mut(group, "Tasks") {
         for template in list_mut(task, "Templates") {
             let source = text(template, "SourcePath");
@@ -85,13 +85,18 @@ pub(super) fn embed_templates(group: &mut Value, production: &Production) {
 }
 
 /// Replaces what the containers of a group mount of their client, and of other machines.
-pub(super) fn fit(group: &mut Value, job: &Value, production: &Production, changes: &mut Changes) {
+pub(super) fn fit(
+    group: &mut Value,
+    job: &Value,
+    production: &ProductionFacts,
+    changes: &mut Changes,
+) {
     let written = group.clone();
     for task in containers_mut(group) {
         let owner = format!("{}.{}", text(&written, "Name"), text(task, "Name"));
         let as_written = task.clone();
         let mut mounts = Mounts {
-            spot: Spot::new(&owner, "config"),
+            spot: JobSettingPath::new(&owner, "config"),
             resolve: &|source| resolve(source, job, &written, &as_written),
             production,
             changes,
@@ -106,9 +111,9 @@ pub(super) fn fit(group: &mut Value, job: &Value, production: &Production, chang
 
 /// What is needed to replace the mounts of one container.
 struct Mounts<'m> {
-    spot: Spot,
+    spot: JobSettingPath,
     resolve: &'m dyn Fn(&str) -> String,
-    production: &'m Production,
+    production: &'m ProductionFacts,
     changes: &'m mut Changes,
 }
 
@@ -136,7 +141,7 @@ impl Mounts<'_> {
                     self.changes.replace_within(
                         scope,
                         self.spot.with_text(&source),
-                        Fact::Storage(source.clone()),
+                        Assumption::Storage(source.clone()),
                         format!("volume `{source}` has options for its driver: replaced by an empty volume"),
                     );
                     mount["source"] = json!(format!("{SUBSTITUTE_VOLUME}{source}"));
@@ -195,7 +200,7 @@ impl Mounts<'_> {
     /// Returns the mount that replaces one of a client's path; `None` if it is left out. `scope` is the mount.
     fn replace_path(
         &mut self,
-        scope: Spot,
+        scope: JobSettingPath,
         written: &str,
         target: &str,
         read_only: bool,
@@ -208,7 +213,10 @@ impl Mounts<'_> {
             self.changes.harmless(self.spot.owner(), what);
             return Some(mount("bind", place_of_copy(&path)));
         }
-        let (spot, fact) = (self.spot.with_text(written), Fact::HostPath(path.clone()));
+        let (spot, fact) = (
+            self.spot.with_text(written),
+            Assumption::HostPath(path.clone()),
+        );
         let of_machine = SYSTEM_FOLDERS
             .iter()
             .any(|folder| Path::new(&path).starts_with(folder));
@@ -247,7 +255,7 @@ mod tests {
     use super::*;
 
     /// Returns the `config` of a container in the job `id`, and the number of changes.
-    fn fitted(id: &str, config: &Value, production: &Production) -> (Value, usize) {
+    fn fitted(id: &str, config: &Value, production: &ProductionFacts) -> (Value, usize) {
         let task = json!({ "Name": "t", "Driver": "docker", "Config": config });
         let mut group = json!({ "Name": "g", "Tasks": [task] });
         let mut changes = Changes::default();
@@ -274,14 +282,17 @@ mod tests {
             ],
             "mount": [volume("substitute.path.srv.db", "/db", true), volume("substitute.path.data", "/d", false)],
         });
-        assert_eq!(fitted("j", &config, &Production::default()), (expected, 5));
+        assert_eq!(
+            fitted("j", &config, &ProductionFacts::default()),
+            (expected, 5)
+        );
     }
 
     #[test]
     fn tasks_share_a_volume_only_if_they_would_share_the_folder() {
         let name = |job: &str, path: &str| {
             let config = json!({ "volumes": [format!("{path}:/db")] });
-            fitted(job, &config, &Production::default()).0["mount"][0]["source"].take()
+            fitted(job, &config, &ProductionFacts::default()).0["mount"][0]["source"].take()
         };
         let of_job = "/srv/${NOMAD_JOB_NAME}";
         assert_ne!(name("shop", of_job), name("wiki", of_job));
@@ -298,7 +309,7 @@ mod tests {
     fn only_what_the_given_folder_has_is_mounted_from_its_copy() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("redis.conf"), "").unwrap();
-        let mut production = Production::default();
+        let mut production = ProductionFacts::default();
         production.files.insert("/srv".into(), folder.path().into());
         let volumes = ["/srv/redis.conf:/a", "/srv/db:/b", "/srv/../etc:/c"];
         let (config, _) = fitted("j", &json!({ "volumes": volumes }), &production);

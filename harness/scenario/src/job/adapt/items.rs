@@ -7,8 +7,8 @@ use rehearse_nomad::companion::Store;
 use serde_json::{Map, Value};
 
 use super::Changes;
-use super::queries::Query;
-use super::template_data::{MADE_UP, Variables};
+use super::queries::TemplateQuery;
+use super::template_data::{MADE_UP, NomadVariables};
 
 pub(super) type Items = Map<String, Value>;
 
@@ -23,7 +23,7 @@ pub(crate) fn of_texts(texts: &BTreeMap<String, String>) -> Items {
     of_object(&serde_json::json!(texts))
 }
 
-impl Query<'_> {
+impl TemplateQuery<'_> {
     /// Returns the keys that the template reads from a variable, each with a made-up value.
     pub(super) fn variable_items(&self) -> BTreeMap<String, String> {
         const METHODS: [&str; 6] = ["Tuples", "Keys", "Values", "Parent", "Metadata", "ItemsMap"];
@@ -71,7 +71,7 @@ impl Query<'_> {
     pub(super) fn complete(
         &self,
         items: &mut Items,
-        given: &Variables,
+        given: &NomadVariables,
         all: &[Self],
         changes: &mut Changes,
     ) -> Option<String> {
@@ -193,7 +193,7 @@ mod tests {
                 let all = of_job(&job);
                 let texts = BTreeMap::from([(given.to_owned(), "8080".to_owned())]);
                 let mut items = of_texts(&texts);
-                let variables = Variables::from([("a/b".to_owned(), texts)]);
+                let variables = NomadVariables::from([("a/b".to_owned(), texts)]);
                 // What was made up for one run is still an assumption in the next.
                 for _ in 0..2 {
                     let mut changes = Changes::default();

@@ -13,11 +13,13 @@ use rehearse_jobspec::{drop_nulls, types};
 use serde_json::Value;
 
 use super::json::text;
-use super::{Changes, Difference, Fact, ParsedJob, Spot, canonical_json, missing_parts};
+use super::{
+    Assumption, Changes, JobDifference, JobSettingPath, ParsedJob, canonical_json, missing_parts,
+};
 
 /// A job's file that can be parsed.
 #[derive(Clone, Debug)]
-pub struct Prepared {
+pub struct PreparedJobFile {
     /// Its text in HCL 2.
     pub text: String,
     /// Values of its variables.
@@ -25,20 +27,20 @@ pub struct Prepared {
     /// The job itself, if the file contains it in the API's format.
     pub job: Option<Value>,
     /// Differences from the file.
-    pub differences: Vec<Difference>,
+    pub differences: Vec<JobDifference>,
 }
 
 /// Prepares a file. HCL 1 is converted to HCL 2, JSON is read as a job in the API's format, and variables
 /// without a value get one.
 #[must_use]
-pub fn prepare(text: &str, values: &Values) -> Prepared {
-    JobFile::read(text, |_| values.clone()).prepared
+pub fn prepare(text: &str, values: &Values) -> PreparedJobFile {
+    ParsedJobFile::read(text, |_| values.clone()).prepared
 }
 
 /// A job's file, as far as it can be parsed.
 #[doc(hidden)]
-pub struct JobFile {
-    pub prepared: Prepared,
+pub struct ParsedJobFile {
+    pub prepared: PreparedJobFile,
     /// The names of its variables.
     pub declared: BTreeSet<String>,
     /// Their values, without any that were made up.
@@ -109,7 +111,7 @@ impl Content {
     }
 }
 
-impl JobFile {
+impl ParsedJobFile {
     /// Takes over the assumptions of the file whose values were written into this one's text.
     pub fn inherit_changes(&mut self, original: &Self) {
         self.changes = original.changes.clone();
@@ -122,7 +124,7 @@ impl JobFile {
         let body = hcl_text::parse_job(text).map_err(JobspecError::from);
         let declared = body.as_ref().map(declared_variables).unwrap_or_default();
         let given = values(&declared);
-        let mut prepared = Prepared {
+        let mut prepared = PreparedJobFile {
             text: text.to_owned(),
             values: given.clone(),
             job: written_api_job(text),
@@ -142,8 +144,8 @@ impl JobFile {
             (prepared.text, content) = (newer, Ok(converted));
             is_hcl1 = true;
             changes.assume(
-                Spot::default(),
-                Fact::Hcl1,
+                JobSettingPath::default(),
+                Assumption::Hcl1,
                 "the file is read as HCL 1, as `nomad job run -hcl1` does up to Nomad 1.8",
             );
         }
@@ -228,7 +230,7 @@ impl JobFile {
     /// it: it has an error, a value that only Nomad can compute, or another format than HCL 2. Comments and layout
     /// are left out as far as it can be parsed. Otherwise returns the variables without a value, if there are any.
     pub(super) fn fingerprint(&self) -> Option<String> {
-        let Prepared {
+        let PreparedJobFile {
             text, values, job, ..
         } = &self.prepared;
         if let Some(job) = job {
@@ -307,7 +309,7 @@ fn declared_variables(body: &Body) -> BTreeSet<String> {
     labels.map(|label| label.as_str().to_owned()).collect()
 }
 
-impl Prepared {
+impl PreparedJobFile {
     fn make_up_values(&mut self, content: Content, changes: &mut Changes) -> Content {
         let made_up = jobspec::placeholder_values(&content.body, &self.values);
         if made_up.is_empty() {
@@ -315,8 +317,8 @@ impl Prepared {
         }
         for (name, value) in made_up {
             changes.assume(
-                Spot::of_variable(&name),
-                Fact::JobVariable(name.clone(), value.clone()),
+                JobSettingPath::of_variable(&name),
+                Assumption::JobVariable(name.clone(), value.clone()),
                 format!("variable `{name}` has no value: using `{value}`"),
             );
             self.values.arguments.insert(name, value);

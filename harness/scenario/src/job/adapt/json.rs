@@ -1,8 +1,8 @@
 //! Functions to read and change a job in the API's format, where any value may be null.
 
-use super::Spot;
-
 use serde_json::Value;
+
+use super::JobSettingPath;
 
 /// Returns the items of a list; an empty slice if there is no list.
 pub(crate) fn list_mut<'v>(value: &'v mut Value, name: &str) -> &'v mut [Value] {
@@ -61,30 +61,30 @@ pub(super) fn remove_fields(value: &mut Value, names: &[&str]) {
 }
 
 /// Returns a group and its tasks, each with its place in the file.
-pub(crate) fn group_and_tasks(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
-    std::iter::once((Spot::new(text(group, "Name"), ""), group)).chain(tasks(group))
+pub(crate) fn group_and_tasks(group: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
+    std::iter::once((JobSettingPath::new(text(group, "Name"), ""), group)).chain(tasks(group))
 }
 
 /// Returns the tasks of a group, each with its place in the file.
-pub(crate) fn tasks(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+pub(crate) fn tasks(group: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
     list(group, "Tasks").iter().map(|task| {
         let owner = format!("{}.{}", text(group, "Name"), text(task, "Name"));
-        (Spot::new(&owner, ""), task)
+        (JobSettingPath::new(&owner, ""), task)
     })
 }
 
 /// Returns the tasks of all groups of a job.
-pub(crate) fn all_tasks(job: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+pub(crate) fn all_tasks(job: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
     list(job, "TaskGroups").iter().flat_map(tasks)
 }
 
 /// Returns the items of a list, each with the place of the block that it comes from.
 pub(crate) fn blocks<'v>(
     owner: &'v Value,
-    spot: &Spot,
+    spot: &JobSettingPath,
     field: &str,
     block: &str,
-) -> Vec<(Spot, &'v Value)> {
+) -> Vec<(JobSettingPath, &'v Value)> {
     list(owner, field)
         .iter()
         .enumerate()
@@ -93,7 +93,7 @@ pub(crate) fn blocks<'v>(
 }
 
 /// Returns the services of a group and its tasks.
-pub(crate) fn services(group: &Value) -> impl Iterator<Item = (Spot, &Value)> {
+pub(crate) fn services(group: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
     group_and_tasks(group).flat_map(|(spot, owner)| blocks(owner, &spot, "Services", "service"))
 }
 

@@ -8,7 +8,7 @@ use hcl_edit::Span as _;
 use hcl_edit::structure::{Block, Body};
 
 use super::json::{all_tasks, list};
-use super::{Content, Fact, FittedJob, Outline, Spot};
+use super::{Assumption, Content, FittedJob, JobSettingPath, JobSourceMap};
 
 /// The end of the parser's messages about such parts.
 const ENDING: &str = " is not simulated";
@@ -57,19 +57,19 @@ pub(super) fn list_ignored_parts(file: &Content, job: &mut FittedJob) {
     if ignored.is_empty() {
         return;
     }
-    let outline = Outline::read("", &file.text, Some(&file.blocks), &|_| String::new());
+    let outline = JobSourceMap::read("", &file.text, Some(&file.blocks), &|_| String::new());
     for (what, lines) in ignored {
         let settings = Vec::from_iter(lines.iter().filter_map(|line| outline.setting_in(*line)));
         let word = if lines.len() == 1 { "line" } else { "lines" };
         let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
         let lines = lines.join(", ");
-        let fact = Fact::NotSimulated(format!("{what} in {word} {lines}"));
+        let fact = Assumption::NotSimulated(format!("{what} in {word} {lines}"));
         for setting in settings {
             let why = "simulated agents leave it out";
             job.changes.leave_out(setting, Some(&fact), why);
         }
         let what = format!("{what}: left out ({word} {lines})");
-        job.changes.assume(Spot::default(), fact, what);
+        job.changes.assume(JobSettingPath::default(), fact, what);
     }
 }
 

@@ -48,32 +48,32 @@ use rehearse_jobspec::types;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-pub use assumption::Fact;
-pub use change::{ChangeKind, Changes, JobChange, Replaced};
+pub use assumption::Assumption;
+pub use change::{ChangeKind, Changes, JobChange, ReplacedSettings};
 pub use companions::{fill_companions, place_secrets};
-pub use containers::{Image, Login, has_containers};
-pub use coverage::Untested;
+pub use containers::{TaskImage, TaskImageLogin, has_containers};
+pub use coverage::UntestedChange;
 pub use diff::{JobDiff, JobSettings};
-pub use features::{ClusterFeatures, Production};
+pub use features::{ClusterFeatures, ProductionFacts};
 pub use folders::place_of_copy;
-pub use job_file::{JobFile, Prepared, prepare, written_api_job};
-pub use profile::Profile;
+pub use job_file::{ParsedJobFile, PreparedJobFile, prepare, written_api_job};
+pub use profile::JobProfile;
 pub use provided::{create_given_variables, provide_variables, remove_variables, write_policy};
 pub use queries::check_services;
-pub use shape::Shape;
-pub use source_map::{Outline, Spot};
+pub use shape::ClusterShape;
+pub use source_map::{JobSettingPath, JobSourceMap};
 pub use substitute::Substitute;
 pub use template_change::TemplateChange;
-pub use template_data::Variables;
+pub use template_data::NomadVariables;
 pub use together::fit_to_each_other;
 
 pub use crate::compat::in_job_adapt::*;
 pub(crate) use assumption::{STAND_INS, TASK_WORKS};
 pub(crate) use containers::NETWORK_TASK;
-pub(crate) use coverage::{Coverage, TaskRun};
+pub(crate) use coverage::{JobCoverage, TaskRun};
 pub(crate) use programs::path_in_task_dir;
 pub(crate) use source_map::has_word;
-pub(crate) use substitute::{Stage, runs_in_client_network};
+pub(crate) use substitute::{TaskStartStage, runs_in_client_network};
 pub(crate) use tasks::is_stand_in;
 pub(crate) use upstreams::PROXY_TASK;
 pub(crate) use volumes::{volume_of_client, writable_volumes};
@@ -83,14 +83,14 @@ use json::{all_tasks, list_mut, text};
 
 /// A difference between the job on the cluster and its file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Difference {
+pub struct JobDifference {
     /// The group, or group and task, e.g. `web.server`; empty for the whole job.
     pub place: String,
     /// A description of the difference.
     pub what: String,
 }
 
-impl fmt::Display for Difference {
+impl fmt::Display for JobDifference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.place.as_str() {
             "" => f.write_str(&self.what),
@@ -118,7 +118,7 @@ impl FittedJob {
     }
 
     /// Returns the place of each task that names this image.
-    pub fn spots_of_image(&self, image: &str) -> Vec<Spot> {
+    pub fn spots_of_image(&self, image: &str) -> Vec<JobSettingPath> {
         let mut job = self.written.clone();
         containers::resolve_images(&mut job);
         all_tasks(&job)
@@ -138,7 +138,7 @@ impl FittedJob {
     }
 
     /// Returns the place and the source of each artifact that needs no headers, and the setting that has the source.
-    pub fn artifacts_mut(&mut self) -> Vec<(Spot, String, &mut Value)> {
+    pub fn artifacts_mut(&mut self) -> Vec<(JobSettingPath, String, &mut Value)> {
         let (job, mut found) = (self.job.clone(), Vec::new());
         let groups = list_mut(&mut self.job, "TaskGroups").iter_mut();
         for (group, same_group) in groups.zip(json::list(&job, "TaskGroups")) {
@@ -220,7 +220,7 @@ impl ParsedJob {
 
     /// Returns the images of its containers. The caller must check which of them are not available.
     #[must_use]
-    pub fn images(&self) -> Vec<Image> {
+    pub fn images(&self) -> Vec<TaskImage> {
         containers::images(&self.job)
     }
 
@@ -254,7 +254,7 @@ impl ParsedJob {
 /// Returns the names of the variables that a job's file declares.
 #[must_use]
 pub fn variables(source: &str) -> BTreeSet<String> {
-    JobFile::read(source, |_| Values::default()).declared
+    ParsedJobFile::read(source, |_| Values::default()).declared
 }
 
 /// Returns the job as it would be sent to Nomad, with all defaults.

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 use super::containers::{self, ContainerShare};
 use super::json::{field_texts, list, list_mut, network_ports, text};
 use super::tasks::kept_tasks;
-use super::{Changes, ClusterFeatures, Fact, Spot, upstreams};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, upstreams};
 
 /// A port of the group or of one of its tasks.
-struct Port {
+struct DeclaredPort {
     label: String,
     /// The port number; 0 for any free port.
     value: u64,
@@ -36,7 +36,11 @@ pub(super) fn fit(
     note_host_networks(group, &place, changes);
     for setting in ["cni", "hostname"] {
         let what = "left out, because Nomad does not set up the group's network here";
-        changes.leave_out(Spot::new(&place, "network").join(setting), None, what);
+        changes.leave_out(
+            JobSettingPath::new(&place, "network").join(setting),
+            None,
+            what,
+        );
     }
     let mut contained = containers::container_share(group);
     let is_shared = contained == ContainerShare::All
@@ -54,8 +58,8 @@ pub(super) fn fit(
         .filter(|mode| contained != ContainerShare::Alone || *mode != "bridge")
     {
         changes.replace(
-            Spot::new(&place, "network.mode"),
-            Fact::Network(mode.clone()),
+            JobSettingPath::new(&place, "network.mode"),
+            Assumption::Network(mode.clone()),
             format!("network mode `{mode}`: replaced by the client's network"),
         );
     }
@@ -86,8 +90,8 @@ pub(super) fn fit(
         .iter_mut()
         .for_each(containers::remove_port_map);
     let keeps_to = into_containers || uses_client_network && !all_replaced;
-    for Port { label, value, to } in &ports {
-        let spot = Spot::new(&place, "network.port").join(label);
+    for DeclaredPort { label, value, to } in &ports {
+        let spot = JobSettingPath::new(&place, "network.port").join(label);
         let what = "left out, because the ports are assigned again here";
         changes.leave_out(spot.join("ignore_collision"), None, what);
         if !keeps_to && to.unsigned_abs() != *value {
@@ -99,7 +103,7 @@ pub(super) fn fit(
 }
 
 /// Returns the ports of a group and its tasks, and removes those of the tasks.
-fn take_ports(group: &mut Value) -> Vec<Port> {
+fn take_ports(group: &mut Value) -> Vec<DeclaredPort> {
     let mut ports = ports_of(list(group, "Networks"));
     for task in list_mut(group, "Tasks") {
         let mut own = ports_of(list(&task["Resources"], "Networks"));
@@ -119,10 +123,10 @@ fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
     for port in super::json::ports(group) {
         let (label, network) = (text(port, "Label"), text(port, "HostNetwork"));
         if !matches!(network, "" | "default") {
-            let spot = Spot::new(place, &format!("network.port.{label}.host_network"));
+            let spot = JobSettingPath::new(place, &format!("network.port.{label}.host_network"));
             changes.replace(
                 spot,
-                Fact::Network(network.to_owned()),
+                Assumption::Network(network.to_owned()),
                 format!("port `{label}`: in the client's only network, not in `{network}`"),
             );
         }
@@ -135,15 +139,15 @@ fn note_dns(group: &Value, place: &str, changes: &mut Changes) {
     let mut networks = owners.flat_map(|owner| list(owner, "Networks"));
     if networks.any(|network| network["DNS"].is_object()) {
         changes.replace(
-            Spot::new(place, "network.dns"),
-            Fact::Dns,
+            JobSettingPath::new(place, "network.dns"),
+            Assumption::Dns,
             "`dns`: left out, so its tasks resolve names as their client does",
         );
     }
 }
 
 /// Makes each fixed port dynamic if an earlier one has the same number.
-fn free_repeated_ports(ports: &mut [Port], place: &str, changes: &mut Changes) {
+fn free_repeated_ports(ports: &mut [DeclaredPort], place: &str, changes: &mut Changes) {
     let mut seen = BTreeSet::new();
     for port in ports {
         if port.value != 0 && !seen.insert(port.value) {
@@ -151,22 +155,22 @@ fn free_repeated_ports(ports: &mut [Port], place: &str, changes: &mut Changes) {
                 "port `{}`: {} is used by another port of the group, so it gets a free one",
                 port.label, port.value
             );
-            let spot = Spot::new(place, "network.port").join(&port.label);
-            changes.replace(spot, Fact::FreePort(port.value), what);
+            let spot = JobSettingPath::new(place, "network.port").join(&port.label);
+            changes.replace(spot, Assumption::FreePort(port.value), what);
             port.value = 0;
         }
     }
 }
 
-fn labels(ports: &[Port]) -> Vec<String> {
+fn labels(ports: &[DeclaredPort]) -> Vec<String> {
     ports.iter().map(|port| port.label.clone()).collect()
 }
 
-fn ports_of(networks: &[Value]) -> Vec<Port> {
+fn ports_of(networks: &[Value]) -> Vec<DeclaredPort> {
     networks
         .iter()
         .flat_map(network_ports)
-        .map(|port| Port {
+        .map(|port| DeclaredPort {
             label: text(port, "Label").to_owned(),
             value: port["Value"].as_u64().unwrap_or(0),
             to: port["To"].as_i64().unwrap_or(0),
@@ -176,7 +180,11 @@ fn ports_of(networks: &[Value]) -> Vec<Port> {
 
 /// Returns a task's ports for its group. If a label is already used there, the port is renamed, also in the
 /// task's services.
-fn with_unique_labels(mut own: Vec<Port>, others: &[Port], task: &mut Value) -> Vec<Port> {
+fn with_unique_labels(
+    mut own: Vec<DeclaredPort>,
+    others: &[DeclaredPort],
+    task: &mut Value,
+) -> Vec<DeclaredPort> {
     let mut renamed = BTreeMap::new();
     for port in &mut own {
         if others.iter().any(|other| other.label == port.label) {
@@ -210,10 +218,10 @@ pub(super) fn for_each_service_and_check(owner: &mut Value, mut change: impl FnM
 /// Adds a port for each number that services use in place of a label, and makes them use its label.
 fn add_numbered_ports(
     group: &mut Value,
-    ports: &[Port],
+    ports: &[DeclaredPort],
     any_port: bool,
     into_containers: bool,
-) -> Vec<Port> {
+) -> Vec<DeclaredPort> {
     let mut numbers = BTreeSet::new();
     let mut replace_number = |of: &mut Value| {
         let label = text(of, "PortLabel").to_owned();
@@ -237,7 +245,7 @@ fn add_numbered_ports(
             (u64::from(number), 0)
         };
         let label = label_of(number);
-        added.push(Port { label, value, to });
+        added.push(DeclaredPort { label, value, to });
     }
     added
 }
@@ -247,7 +255,7 @@ fn label_of(number: u16) -> String {
 }
 
 /// Returns the group's network. With `keeps_to`, its ports are mapped as in the file.
-fn network(ports: &[Port], keeps_to: bool) -> Value {
+fn network(ports: &[DeclaredPort], keeps_to: bool) -> Value {
     if ports.is_empty() {
         return Value::Null;
     }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
 use super::json::{list, list_mut, remove_fields, strings, text, text_or};
-use super::{Changes, ClusterFeatures, Fact, Spot, queries};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, queries};
 
 /// How many clients a cluster has by default.
 const USUAL_CLIENTS: u64 = 3;
@@ -30,8 +30,8 @@ pub(super) fn fit_job(
 ) -> ClusterFeatures {
     if job["Multiregion"].is_object() {
         changes.replace(
-            Spot::new("", "multiregion"),
-            Fact::Enterprise,
+            JobSettingPath::new("", "multiregion"),
+            Assumption::Enterprise,
             "`multiregion` needs Nomad Enterprise: it runs in one region",
         );
         remove_fields(job, &["Multiregion"]);
@@ -42,7 +42,7 @@ pub(super) fn fit_job(
         && let Some(own) = features.regions.first()
     {
         // `global` is only Nomad's default, so changing it is not reported.
-        let spot = Spot::new("", "region");
+        let spot = JobSettingPath::new("", "region");
         let is_fixed = features.is_given("region")
             && matches!(&features.spec, Some(spec) if spec.further_regions.is_empty());
         if region != "global" && is_fixed {
@@ -51,7 +51,7 @@ pub(super) fn fit_job(
             changes.mistake(spot, why);
         } else if region != "global" {
             let what = format!("region `{region}`: replaced by the cluster's region `{own}`");
-            changes.assume(spot, Fact::Region(region), what);
+            changes.assume(spot, Assumption::Region(region), what);
         }
         job["Region"] = json!(own);
     }
@@ -69,7 +69,11 @@ fn fit_namespace(job: &mut Value, features: &ClusterFeatures, changes: &mut Chan
     let namespace = text(job, "Namespace").to_owned();
     if !matches!(namespace.as_str(), "" | "default") && !features.namespaces.contains(&namespace) {
         let what = format!("namespace `{namespace}`: it runs in `default`");
-        changes.assume(Spot::new("", "namespace"), Fact::Namespace(namespace), what);
+        changes.assume(
+            JobSettingPath::new("", "namespace"),
+            Assumption::Namespace(namespace),
+            what,
+        );
         job["Namespace"] = json!("default");
     }
 
@@ -126,7 +130,10 @@ pub(super) fn pool_or_default(pool: &str) -> &str {
 
 fn fit_pool(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let pool = text_or(job, "NodePool", "default").to_owned();
-    let (spot, fact) = (Spot::new("", "node_pool"), Fact::NodePool(pool.clone()));
+    let (spot, fact) = (
+        JobSettingPath::new("", "node_pool"),
+        Assumption::NodePool(pool.clone()),
+    );
     if features.nodes.is_empty() || features.nodes.iter().any(|node| is_in_pool(node, &pool)) {
         if features.is_made_up("client.node_pool") && pool != "default" && pool != "all" {
             changes.assume(spot, fact, "");
@@ -154,8 +161,8 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Ch
         .map(|node| &*node.datacenter)
         .collect();
     let has_client = available.iter().any(|own| allows_datacenter(&wanted, own));
-    let spot = Spot::new("", "datacenters");
-    let fact = Fact::Datacenter(wanted.join(","));
+    let spot = JobSettingPath::new("", "datacenters");
+    let fact = Assumption::Datacenter(wanted.join(","));
     if has_client || features.nodes.is_empty() {
         if features.is_made_up("datacenter") && !allows_datacenter(&wanted, "dc1") {
             changes.assume(spot, fact, "");
@@ -243,12 +250,12 @@ fn limit_count(
     let what = format!(
         "count {wanted}: with {why}, each instance needs its own client, and only {nodes} can run them"
     );
-    let spot = Spot::new(&name, "count");
+    let spot = JobSettingPath::new(&name, "count");
     match (wanted > nodes, features.has_all_clients() && is_written) {
         (true, true) => changes.mistake(spot, what),
-        (true, false) => changes.replace(spot, Fact::Clients(wanted), what),
+        (true, false) => changes.replace(spot, Assumption::Clients(wanted), what),
         (false, false) if wanted > USUAL_CLIENTS && !features.production.has_client_count => {
-            changes.assume(spot, Fact::Clients(wanted), "")
+            changes.assume(spot, Assumption::Clients(wanted), "")
         }
         (false, _) => {}
     }
@@ -265,8 +272,8 @@ fn limit_disk(group: &mut Value, features: &ClusterFeatures, changes: &mut Chang
     let free = features.highest("unique.storage.bytesfree") >> 20;
     let wanted = group["EphemeralDisk"]["SizeMB"].as_u64().unwrap_or(0);
     if wanted > USUAL_DISK_MIB && wanted > free / DISK_SHARE {
-        let spot = Spot::new(text(group, "Name"), "ephemeral_disk.size");
-        changes.replace(spot, Fact::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
+        let spot = JobSettingPath::new(text(group, "Name"), "ephemeral_disk.size");
+        changes.replace(spot, Assumption::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
     }
 }
@@ -284,8 +291,8 @@ fn replace_cores(group: &mut Value, features: &ClusterFeatures, changes: &mut Ch
             let place = format!("{place}.{}", text(task, "Name"));
             let time = cores.saturating_mul(MHZ_PER_CORE);
             changes.replace(
-                Spot::new(&place, "resources.cores"),
-                Fact::Size("cores", cores),
+                JobSettingPath::new(&place, "resources.cores"),
+                Assumption::Size("cores", cores),
                 format!("`cores = {cores}`: clients cannot reserve cores, so it gets {time} MHz"),
             );
             remove_fields(&mut task["Resources"], &["Cores"]);
@@ -312,12 +319,12 @@ fn limit_resources(
         .unwrap_or_default();
     if sum <= share {
         if sum > u64::from(usual) {
-            changes.assume(spot, Fact::Size(name, sum), "");
+            changes.assume(spot, Assumption::Size(name, sum), "");
         }
         return;
     }
     let what = format!("{sum} {unit}: it gets {share} {unit}, half of the largest client");
-    let fact = Fact::Size(name, sum);
+    let fact = Assumption::Size(name, sum);
     for (task, _) in super::json::tasks(group) {
         changes.leave_out(task.join("resources").join(name), Some(&fact), &what);
     }

@@ -8,7 +8,7 @@ use super::services::uses_of_consul;
 use super::{queries, upstreams};
 
 #[derive(Clone, Debug, Default)]
-pub struct Profile {
+pub struct JobProfile {
     pub id: String,
     /// Whether it runs all the time.
     pub is_service: bool,
@@ -26,7 +26,7 @@ pub struct Profile {
     uses: Vec<String>,
 }
 
-impl Profile {
+impl JobProfile {
     /// Reads a job in the API's format.
     pub fn of(job: &Value) -> Self {
         let mut profile = Self {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use regex::regex;
-use rehearse_shell::{SHELLS, Script, file_name, interpreter};
+use rehearse_shell::{SHELLS, ShellScript, file_name, interpreter};
 use serde_json::Value;
 
 use super::json::{list, strings, text};
@@ -112,7 +112,7 @@ fn programs_in_template(task: &Value, path: &str) -> BTreeSet<String> {
 /// Returns the programs of a shell script. The arms of a `case` are often for other systems, and do not count.
 fn commands(text: &str) -> BTreeSet<String> {
     let action_pattern = regex!(r"(?s)\{\{.*?\}\}");
-    let script = Script::read(&action_pattern.replace_all(text, "$${action}"));
+    let script = ShellScript::read(&action_pattern.replace_all(text, "$${action}"));
     let mut found = BTreeSet::new();
     // No stand-in may hide a mistake. But a template may have none once it is rendered.
     if script.mistake.is_some() && !action_pattern.is_match(text) {

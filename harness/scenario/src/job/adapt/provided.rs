@@ -9,23 +9,23 @@ use serde_json::{Value, json};
 use super::items::{self, Items};
 use super::json::text;
 use super::queries::{self, namespace};
-use super::template_data::Variables;
-use super::{ClusterFeatures, Fact, FittedJob};
+use super::template_data::NomadVariables;
+use super::{Assumption, ClusterFeatures, FittedJob};
 
 /// The key in a job's metadata that lists the variables that were created for it.
 const CREATED_VARIABLES: &str = "rehearse_variables";
 /// The key with the number of its policies.
 const POLICIES: &str = "rehearse_policies";
 
-fn variable_queries(job: &Value) -> Vec<queries::Query<'_>> {
+fn variable_queries(job: &Value) -> Vec<queries::TemplateQuery<'_>> {
     let mut all = queries::in_namespace(job, namespace(job));
     all.retain(|query| query.call.function == "nomadVar" && !query.path().is_empty());
     all
 }
 
 /// Returns the variables that the templates of a job read, with made-up values.
-pub(crate) fn needed_variables(job: &Value) -> Variables {
-    let mut variables = Variables::new();
+pub(crate) fn needed_variables(job: &Value) -> NomadVariables {
+    let mut variables = NomadVariables::new();
     for query in variable_queries(job) {
         variables
             .entry(query.path().to_owned())
@@ -58,7 +58,7 @@ pub async fn provide_variables(
         let mut items = before.clone();
         if let Some(what) = query.complete(&mut items, given, &all, changes) {
             let what = format!("Nomad variable `{path}`: {what}");
-            changes.assume(query.spot(), Fact::Variable(path.to_owned()), what);
+            changes.assume(query.spot(), Assumption::Variable(path.to_owned()), what);
         }
         if items != before {
             write_variable(api, path, &items).await?;
@@ -81,7 +81,7 @@ pub async fn provide_variables(
         } else {
             changes.assume(
                 query.spot(),
-                Fact::Policy(id.clone(), path.to_owned()),
+                Assumption::Policy(id.clone(), path.to_owned()),
                 format!("a policy lets it read `{path}`"),
             );
         }
@@ -135,7 +135,7 @@ pub(crate) async fn record_and_grant(
 ///
 /// # Errors
 /// [`ApiError`].
-pub async fn create_given_variables(api: &Api, given: &Variables) -> Result<(), ApiError> {
+pub async fn create_given_variables(api: &Api, given: &NomadVariables) -> Result<(), ApiError> {
     for (path, items) in given {
         let mut wanted = read_variable(api, path).await?;
         wanted.extend(items::of_texts(items));

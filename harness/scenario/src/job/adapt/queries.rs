@@ -10,25 +10,25 @@ use serde_json::Value;
 
 use super::json::{all_tasks, blocks, field_texts, list, services, tasks, text, text_or};
 use super::template_data::{known_env, service_name};
-use super::{Changes, ClusterFeatures, Fact, FittedJob, Spot, has_word};
+use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath, has_word};
 
 /// A call in a template.
-pub(crate) struct Query<'j> {
+pub(crate) struct TemplateQuery<'j> {
     pub(crate) call: Call,
     pub(crate) template: Arc<Template>,
     /// The template's block.
-    pub(crate) block: Spot,
+    pub(crate) block: JobSettingPath,
     pub(crate) group: &'j str,
     pub(crate) task: &'j Value,
 }
 
 /// Returns the calls in all templates of a job.
-pub(crate) fn of_job(job: &Value) -> Vec<Query<'_>> {
+pub(crate) fn of_job(job: &Value) -> Vec<TemplateQuery<'_>> {
     in_namespace(job, DEFAULT_NAMESPACE)
 }
 
 /// Like [`of_job`], for a job that may run outside of `default`. A path can contain `NOMAD_NAMESPACE`.
-pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<Query<'j>> {
+pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<TemplateQuery<'j>> {
     let mut queries = Vec::new();
     for group in list(job, "TaskGroups") {
         for (spot, task) in tasks(group) {
@@ -40,7 +40,7 @@ pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<Query<'j>
                 for call in
                     template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default()
                 {
-                    queries.push(Query {
+                    queries.push(TemplateQuery {
                         call,
                         template: Arc::clone(&template),
                         block: block.clone(),
@@ -55,8 +55,8 @@ pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<Query<'j>
 }
 
 /// Returns the keys that templates read from the variable or the secret that an assumption is about.
-pub(super) fn keys_for(fact: &Fact, queries: &[Query<'_>]) -> BTreeSet<String> {
-    let (Fact::Variable(path) | Fact::Secret(path)) = fact else {
+pub(super) fn keys_for(fact: &Assumption, queries: &[TemplateQuery<'_>]) -> BTreeSet<String> {
+    let (Assumption::Variable(path) | Assumption::Secret(path)) = fact else {
         return BTreeSet::new();
     };
     let own = queries.iter().filter(|query| query.path() == path);
@@ -64,7 +64,7 @@ pub(super) fn keys_for(fact: &Fact, queries: &[Query<'_>]) -> BTreeSet<String> {
         .collect()
 }
 
-impl Query<'_> {
+impl TemplateQuery<'_> {
     /// Returns the path or the name that it asks for. It is empty if only a client knows it.
     pub(crate) fn path(&self) -> &str {
         let arguments = &self.call.arguments;
@@ -79,7 +79,7 @@ impl Query<'_> {
             .trim()
     }
 
-    pub(crate) fn spot(&self) -> Spot {
+    pub(crate) fn spot(&self) -> JobSettingPath {
         self.block.with_text(self.path())
     }
 
@@ -106,9 +106,9 @@ impl Query<'_> {
     }
 
     /// Returns the mount that has only the template's file. A template replaces its file, which the mount does not follow.
-    pub(crate) fn stale_mount(&self) -> Option<Spot> {
+    pub(crate) fn stale_mount(&self) -> Option<JobSettingPath> {
         let (source, _) = mounts_of_file(self.task, &self.template.dest_path).next()?;
-        Some(Spot::new(&self.block.owner, "config").with_text(source))
+        Some(JobSettingPath::new(&self.block.owner, "config").with_text(source))
     }
 
     /// Returns the service that it asks for, if the template itself names one.
@@ -182,7 +182,7 @@ pub(crate) const STALE_MOUNT: &str =
     "a file that is mounted alone keeps its old content when its template changes";
 
 /// Returns the place of each template of a task that does not parse, and the reason.
-pub(crate) fn syntax_errors(task: &Value, spot: &Spot) -> Vec<(Spot, String)> {
+pub(crate) fn syntax_errors(task: &Value, spot: &JobSettingPath) -> Vec<(JobSettingPath, String)> {
     let mut errors = Vec::new();
     for (block, written) in blocks(task, spot, "Templates", "template") {
         let template: Template = serde_json::from_value(written.clone()).unwrap_or_default();
@@ -251,7 +251,7 @@ pub(crate) fn registered_name(
     service: &Value,
     job: &Value,
     namespace: &str,
-    spot: &Spot,
+    spot: &JobSettingPath,
 ) -> String {
     let (group, task) = spot.owner.split_once('.').unwrap_or((&spot.owner, ""));
     let mut name = text(service, "Name").to_owned();
@@ -279,7 +279,7 @@ struct Registration {
 pub fn check_services(
     jobs: &mut [&mut FittedJob],
     features: &ClusterFeatures,
-    place: &dyn Fn(usize, &Spot) -> String,
+    place: &dyn Fn(usize, &JobSettingPath) -> String,
 ) {
     let (mut registered, mut has_gateway) = (Vec::new(), false);
     let mut catalog = features.services.clone();
@@ -311,7 +311,7 @@ pub fn check_services(
         for (spot, name) in super::upstreams::destinations(written) {
             let named = registered.iter().filter(|service| service.name == name);
             match named.max_by_key(|service| service.is_in_mesh) {
-                None => changes.assume(spot, Fact::Service(name.to_owned()), ""),
+                None => changes.assume(spot, Assumption::Service(name.to_owned()), ""),
                 Some(service) if !service.is_in_mesh && !has_gateway => {
                     let place = &service.place;
                     let why = format!(
@@ -340,7 +340,7 @@ pub fn check_services(
                     format!("{why}, so the template finds nothing"),
                 ),
                 Some([]) if !catalog.get(name).is_some_and(|all| all.contains(here)) => {
-                    changes.assume(query.spot(), Fact::Service(name.to_owned()), "")
+                    changes.assume(query.spot(), Assumption::Service(name.to_owned()), "")
                 }
                 _ => {}
             }
@@ -353,7 +353,7 @@ pub(super) fn namespace(job: &Value) -> &str {
 }
 
 impl Registration {
-    fn why_not_found(&self, query: &Query<'_>, namespace: &str) -> Option<String> {
+    fn why_not_found(&self, query: &TemplateQuery<'_>, namespace: &str) -> Option<String> {
         let (Self { name, place, .. }, function) = (self, &query.call.function);
         if self.is_in_nomad != (function == "nomadService") {
             let (asked, used) = if self.is_in_nomad {
@@ -378,7 +378,7 @@ impl Registration {
 }
 
 /// Returns the Consul services that the templates and upstreams of a job look for.
-fn wanted_consul_services(job: &Value, namespace: &str) -> Vec<(Spot, String)> {
+fn wanted_consul_services(job: &Value, namespace: &str) -> Vec<(JobSettingPath, String)> {
     let mut wanted = Vec::new();
     for (spot, name) in super::upstreams::destinations(job) {
         wanted.push((spot, name.to_owned()));

@@ -6,7 +6,7 @@ use rehearse_nomad::spelling::snake_case;
 use serde_json::{Value, json};
 
 use super::json::{list_mut, network_ports, program_inputs, remove_fields, tasks, text};
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// Settings that only Consul services have.
 const CONSUL_SETTINGS: &[&str] = &[
@@ -66,7 +66,7 @@ pub(super) fn fit(
         for (what, word) in uses_of_consul(task) {
             changes.assume(
                 spot.with_text(word),
-                Fact::Consul,
+                Assumption::Consul,
                 format!("{what}, because there is no Consul here (`--consul` adds it)"),
             );
         }
@@ -83,7 +83,7 @@ fn fit_services(
     changes: &mut Changes,
 ) {
     for (index, service) in list_mut(owner, "Services").iter_mut().enumerate() {
-        let spot = Spot::new(place, &format!("service[{index}]"));
+        let spot = JobSettingPath::new(place, &format!("service[{index}]"));
         let is_converted = service["Provider"] != "nomad" && !features.has_consul();
         without_connect(service, network, &spot, changes);
         if is_converted {
@@ -95,13 +95,17 @@ fn fit_services(
     }
 }
 
-fn register_with_nomad(service: &mut Value, spot: &Spot, changes: &mut Changes) {
+fn register_with_nomad(service: &mut Value, spot: &JobSettingPath, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
     let what = format!("Consul services: registered with Nomad ({name})");
     for setting in CONSUL_SETTINGS {
-        changes.leave_out(spot.join(&snake_case(setting)), Some(&Fact::Consul), &what);
+        changes.leave_out(
+            spot.join(&snake_case(setting)),
+            Some(&Assumption::Consul),
+            &what,
+        );
     }
-    changes.replace(spot.join("provider"), Fact::Consul, what);
+    changes.replace(spot.join("provider"), Assumption::Consul, what);
     service["Provider"] = json!("nomad");
     service["AddressMode"] = json!("auto");
     remove_fields(service, CONSUL_SETTINGS);
@@ -111,7 +115,7 @@ fn register_with_nomad(service: &mut Value, spot: &Spot, changes: &mut Changes) 
             changes.replace_within(
                 spot.join(&format!("check[{index}].interval")),
                 spot.clone(),
-                Fact::Consul,
+                Assumption::Consul,
                 format!("service `{name}`: checked every 10 s"),
             );
         }
@@ -138,19 +142,24 @@ pub(super) fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
 }
 
 /// Removes from a Consul service what needs Envoy.
-fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &mut Changes) {
+fn without_connect(
+    service: &mut Value,
+    network: &Value,
+    spot: &JobSettingPath,
+    changes: &mut Changes,
+) {
     let name = text(service, "Name").to_owned();
     if !service["Connect"].is_null() {
         let what = format!("service `{name}`: plain connections in place of Consul Connect");
-        changes.leave_out(spot.join("kind"), Some(&Fact::Connect), &what);
-        changes.replace(spot.join("connect"), Fact::Connect, what);
+        changes.leave_out(spot.join("kind"), Some(&Assumption::Connect), &what);
+        changes.replace(spot.join("connect"), Assumption::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
     }
     for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
         let block = spot.join(&format!("check[{index}]"));
         remove_fields(check, &["Expose"]);
         let what = "left out, because Connect's proxies do not run here";
-        changes.leave_out(block.join("expose"), Some(&Fact::Connect), what);
+        changes.leave_out(block.join("expose"), Some(&Assumption::Connect), what);
         // Connect's proxies do not run here, so its own ports do not exist.
         let label = text(check, "PortLabel").to_owned();
         if label.starts_with(CONNECT_PORT)
@@ -159,14 +168,24 @@ fn without_connect(service: &mut Value, network: &Value, spot: &Spot, changes: &
             let what = format!(
                 "service `{name}`: its check of port `{label}` uses the service's own port"
             );
-            changes.replace_within(block.join("port"), spot.join("check"), Fact::Connect, what);
+            changes.replace_within(
+                block.join("port"),
+                spot.join("check"),
+                Assumption::Connect,
+                what,
+            );
             check["PortLabel"] = json!("");
         }
     }
 }
 
 /// Removes or changes checks that Nomad does not support, or that the built-in workload would not pass.
-fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut Changes) {
+fn fit_checks(
+    service: &mut Value,
+    is_replaced: bool,
+    spot: &JobSettingPath,
+    changes: &mut Changes,
+) {
     let name = text(service, "Name").to_owned();
     let owner = if service["Provider"] == "nomad" {
         "Nomad services"
@@ -181,7 +200,7 @@ fn fit_checks(service: &mut Value, is_replaced: bool, spot: &Spot, changes: &mut
         let mut note = |what: &str| {
             let (what, fact) = (
                 format!("service `{name}`: its {what}"),
-                Fact::Check(name.clone()),
+                Assumption::Check(name.clone()),
             );
             changes.replace_within(block.clone(), spot.join("check"), fact, what);
         };
@@ -251,7 +270,7 @@ mod tests {
         fit_checks(
             &mut service,
             false,
-            &Spot::default(),
+            &JobSettingPath::default(),
             &mut Changes::default(),
         );
         assert_eq!(service["Checks"][0]["CheckRestart"], json!({ "Limit": 3 }));

@@ -7,7 +7,7 @@ use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
 use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
 
-use super::JobFile;
+use super::ParsedJobFile;
 use super::places::{allows_datacenter, pool_or_default};
 
 /// The default datacenter of a cluster.
@@ -30,26 +30,28 @@ pub struct ClientGroup {
 
 /// The clients and settings of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Shape {
+pub struct ClusterShape {
     /// The kinds of clients that are needed, beginning with the one that most groups need.
     pub places: Vec<ClientGroup>,
     /// Settings of all agents.
     pub settings: BTreeMap<String, String>,
 }
 
-impl Shape {
+impl ClusterShape {
     /// Determines the shape from jobs, as far as they can be parsed. Errors in them are reported when they
     /// are run.
     pub fn of<'t>(jobs: impl Iterator<Item = (&'t str, Values)>) -> Self {
         let files: Vec<_> = jobs
-            .map(|(text, values)| JobFile::read(text, |_| values))
+            .map(|(text, values)| ParsedJobFile::read(text, |_| values))
             .collect();
         Self::of_files(files.iter())
     }
 
     #[doc(hidden)]
-    pub fn of_files<'f>(files: impl Iterator<Item = &'f JobFile>) -> Self {
-        let jobs: Vec<Job> = files.filter_map(JobFile::job_despite_errors).collect();
+    pub fn of_files<'f>(files: impl Iterator<Item = &'f ParsedJobFile>) -> Self {
+        let jobs: Vec<Job> = files
+            .filter_map(ParsedJobFile::job_despite_errors)
+            .collect();
         Self {
             places: required_places(&jobs),
             settings: client_size(&jobs),

@@ -5,13 +5,13 @@ use std::fmt;
 use std::ops::Range;
 
 use rehearse_jobspec::jobspec::JobFileBlock;
-use rehearse_nomad::finding::Place;
+use rehearse_nomad::finding::FileLocation;
 use rehearse_shell::without_comment;
 use serde::{Deserialize, Serialize};
 
 /// A setting of a job, a group or a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Spot {
+pub struct JobSettingPath {
     /// The group, or group and task, e.g. `web.server`; empty for the whole job.
     pub(crate) owner: String,
     /// Names of blocks and of an attribute, e.g. `template[1].perms`.
@@ -20,7 +20,7 @@ pub struct Spot {
     text: String,
 }
 
-impl Spot {
+impl JobSettingPath {
     pub fn new(owner: &str, path: &str) -> Self {
         Self {
             owner: owner.to_owned(),
@@ -88,7 +88,7 @@ impl Spot {
     }
 }
 
-impl fmt::Display for Spot {
+impl fmt::Display for JobSettingPath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(format!("{}.{}", self.owner, self.path).trim_matches('.'))
     }
@@ -96,18 +96,18 @@ impl fmt::Display for Spot {
 
 /// The lines of a job's file, and the one at which each setting begins.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Outline {
+pub struct JobSourceMap {
     file: String,
     /// The place of each line, such as `web.nomad.hcl:5`, and its text.
     lines: Vec<(String, String)>,
-    /// Positions in `lines`, by the owner and the path of a [`Spot`].
+    /// Positions in `lines`, by the owner and the path of a [`JobSettingPath`].
     settings: BTreeMap<String, BTreeMap<String, usize>>,
     /// The places and the lines of each file that `file("...")` reads, by the place of that call.
     #[serde(default)]
     included: BTreeMap<String, Vec<(String, String)>>,
 }
 
-impl Outline {
+impl JobSourceMap {
     /// `place` returns the place of a line, which starts at 1.
     pub(crate) fn read(
         file: &str,
@@ -129,11 +129,11 @@ impl Outline {
                 .extend(included_lines(file, line).map(|lines| (place.clone(), lines)));
         }
         let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
-        outline.add(&Spot::default(), job, &line_ends);
+        outline.add(&JobSettingPath::default(), job, &line_ends);
         outline
     }
 
-    fn add(&mut self, spot: &Spot, block: &JobFileBlock, line_ends: &[usize]) {
+    fn add(&mut self, spot: &JobSettingPath, block: &JobFileBlock, line_ends: &[usize]) {
         let attributes = block
             .attribute_places()
             .map(|(name, at)| (spot.join(name).path, at));
@@ -151,22 +151,22 @@ impl Outline {
     }
 
     /// Returns the innermost setting that begins in a line. The first line is 1.
-    pub(super) fn setting_in(&self, line: usize) -> Option<Spot> {
+    pub(super) fn setting_in(&self, line: usize) -> Option<JobSettingPath> {
         let all = self.settings.iter().flat_map(|(owner, settings)| {
             let own = settings.iter().filter(|(_, index)| **index + 1 == line);
-            own.map(|(path, _)| Spot::new(owner, path))
+            own.map(|(path, _)| JobSettingPath::new(owner, path))
         });
         all.max_by_key(|spot| spot.path.len())
     }
 
-    pub(crate) fn has(&self, spot: &Spot) -> bool {
+    pub(crate) fn has(&self, spot: &JobSettingPath) -> bool {
         self.settings
             .get(&spot.owner)
             .is_some_and(|settings| settings.contains_key(&spot.path))
     }
 
     /// Returns the lines of a setting, or of the block in which it would be.
-    fn range(&self, spot: &Spot) -> Option<Range<usize>> {
+    fn range(&self, spot: &JobSettingPath) -> Option<Range<usize>> {
         let settings = self.settings.get(&spot.owner)?;
         let mut path = spot.path.as_str();
         while !path.is_empty() && !settings.contains_key(path) {
@@ -185,19 +185,20 @@ impl Outline {
     }
 
     /// Returns the places of the lines of a setting that have its text.
-    pub(crate) fn search(&self, spot: &Spot) -> Vec<&str> {
+    pub(crate) fn search(&self, spot: &JobSettingPath) -> Vec<&str> {
         self.places_with(self.range(spot).unwrap_or_default(), &spot.text)
     }
 
     /// Returns the first place at which one of these blocks has a text.
-    pub(crate) fn first_in(&self, blocks: &[Spot], text: &str) -> Option<&str> {
+    pub(crate) fn first_in(&self, blocks: &[JobSettingPath], text: &str) -> Option<&str> {
         let mut spots = blocks.iter().map(|block| block.with_text(text));
         spots.find_map(|spot| self.search(&spot).first().copied())
     }
 
     /// Returns whether the block around a setting may get a value from this variable of the file.
-    pub fn uses_variable(&self, spot: &Spot, name: &str) -> bool {
-        let block = Spot::new(&spot.owner, spot.path.split('.').next().unwrap_or_default());
+    pub fn uses_variable(&self, spot: &JobSettingPath, name: &str) -> bool {
+        let block =
+            JobSettingPath::new(&spot.owner, spot.path.split('.').next().unwrap_or_default());
         [&format!("var.{name}"), "local."]
             .iter()
             .any(|text| !self.search(&block.with_text(text)).is_empty())
@@ -216,25 +217,28 @@ impl Outline {
     }
 
     /// Returns the place of a setting, such as `web.nomad.hcl:5`.
-    pub fn place(&self, spot: &Spot) -> &str {
+    pub fn place(&self, spot: &JobSettingPath) -> &str {
         let mut found = self.search(spot);
         if found.is_empty() && !spot.text.is_empty() {
             // The text may be that of a variable or a local value.
             found = self.places_with(
-                0..self.range(&Spot::default()).unwrap_or_default().start,
+                0..self
+                    .range(&JobSettingPath::default())
+                    .unwrap_or_default()
+                    .start,
                 &spot.text,
             );
             found.extend(self.search(&spot.with_text("")));
         }
         match found.first() {
             Some(place) => place,
-            None if self.file.is_empty() => Place::NO_FILE,
+            None if self.file.is_empty() => FileLocation::NO_FILE,
             None => &self.file,
         }
     }
 
     /// Returns the places and the lines of a template's text.
-    pub(crate) fn template_lines(&self, template: &Spot) -> &[(String, String)] {
+    pub(crate) fn template_lines(&self, template: &JobSettingPath) -> &[(String, String)] {
         let range = self.range(&template.join("data")).unwrap_or_default();
         match self.lines.get(range).and_then(<[_]>::split_first) {
             Some(((_, first), rest)) if first.contains("<<") => rest,
@@ -244,7 +248,7 @@ impl Outline {
     }
 
     /// Returns the lines of the file up to the one at this place.
-    pub(crate) fn up_to(&self, place: &Place) -> Option<Vec<&str>> {
+    pub(crate) fn up_to(&self, place: &FileLocation) -> Option<Vec<&str>> {
         let place = place.to_string();
         let first = self.lines.iter().position(|(at, _)| *at == place)?;
         let last = self.lines.iter().rposition(|(at, _)| *at == place)?;

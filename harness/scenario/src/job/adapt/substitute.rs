@@ -1,15 +1,15 @@
 //! What a task gets here in place of the real thing. If it then does not start, that says nothing about its job.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::json::{all_tasks, list};
-use super::{ChangeKind, Fact, FittedJob, JobChange, Outline, is_stand_in, queries};
+use super::{Assumption, ChangeKind, FittedJob, JobChange, JobSourceMap, is_stand_in, queries};
 
 /// The steps of a task's start, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum Stage {
+pub(crate) enum TaskStartStage {
     /// It gets its memory.
     Limits,
     /// Its settings are checked, and its templates are written.
@@ -25,19 +25,19 @@ pub struct Substitute {
     /// The task or the group that gets it; empty for the whole job.
     owner: String,
     /// The first stage that can fail because of it.
-    stage: Stage,
+    stage: TaskStartStage,
     /// What was replaced, and how the user supplies it.
-    pub(crate) finding: Finding,
+    pub(crate) finding: RunFinding,
     /// Identify it in any version of the job, without a place. A secret has one for each of its items.
     #[serde(default)]
     pub(crate) keys: Vec<String>,
 }
 
 impl Substitute {
-    fn for_programs(finding: Finding) -> Self {
+    fn for_programs(finding: RunFinding) -> Self {
         Self {
             owner: String::new(),
-            stage: Stage::Program,
+            stage: TaskStartStage::Program,
             keys: vec![finding.text.clone()],
             finding,
         }
@@ -46,7 +46,7 @@ impl Substitute {
     /// Returns the substitute for a job whose programs do not run here, although this one needs them.
     pub fn missing_job(id: &str) -> Self {
         let text = format!("it needs the job `{id}`, whose programs do not run here");
-        Self::for_programs(Kind::Substitute.with(text))
+        Self::for_programs(RunFindingKind::Substitute.with(text))
     }
 
     /// Returns the substitute for a host outside of the cluster: a name that did not resolve, or else a refused connection.
@@ -64,7 +64,11 @@ impl Substitute {
             "If it needs that host, add `--allow-host {}`",
             rehearse_nomad::escape::shell(name.unwrap_or("HOST"))
         );
-        Self::for_programs(Kind::Substitute.with(text).with_remedy(". ", remedy))
+        Self::for_programs(
+            RunFindingKind::Substitute
+                .with(text)
+                .with_remedy(". ", remedy),
+        )
     }
 
     /// Returns whether it stands for this service, which no job registers.
@@ -73,7 +77,7 @@ impl Substitute {
     }
 
     /// Returns whether it can make a task, such as `web.server`, fail at this stage.
-    pub(crate) fn can_break(&self, task: &str, stage: Stage) -> bool {
+    pub(crate) fn can_break(&self, task: &str, stage: TaskStartStage) -> bool {
         let is_own = self.owner.is_empty()
             || task == self.owner
             || task.starts_with(&format!("{}.", self.owner));
@@ -84,17 +88,17 @@ impl Substitute {
 /// Returns the first stage that can fail because an assumption was made; `None` if the task gets all that it would get
 /// in production.
 #[rustfmt::skip]
-fn first_stage(fact: &Fact, change: &JobChange) -> Option<Stage> {
-    use Fact::*;
+fn first_stage(fact: &Assumption, change: &JobChange) -> Option<TaskStartStage> {
+    use Assumption::*;
     let is_for_task = change.spot.owner.contains('.');
     match fact {
-        JobVariable(..) => Some(Stage::Limits),
-        Size("memory", _) if !change.what.is_empty() => Some(Stage::Limits),
-        Variable(_) | Secret(_) | Key(_) | Vault | VaultEngine(_) | Service(_) | Rendered | Download | HostPath(_) | NotSimulated(_) => Some(Stage::Templates),
-        Consul | Connect if is_for_task => Some(Stage::Templates),
+        JobVariable(..) => Some(TaskStartStage::Limits),
+        Size("memory", _) if !change.what.is_empty() => Some(TaskStartStage::Limits),
+        Variable(_) | Secret(_) | Key(_) | Vault | VaultEngine(_) | Service(_) | Rendered | Download | HostPath(_) | NotSimulated(_) => Some(TaskStartStage::Templates),
+        Consul | Connect if is_for_task => Some(TaskStartStage::Templates),
         DockerOption(_) | Storage(_) if change.what.is_empty() => None,
-        DockerOption(_) | Storage(_) | Network(_) | FreePort(_) | Exec | User(_) | Owner(_) => Some(Stage::Driver),
-        Program(_) | Connect | Dns | Check(_) => Some(Stage::Program),
+        DockerOption(_) | Storage(_) | Network(_) | FreePort(_) | Exec | User(_) | Owner(_) => Some(TaskStartStage::Driver),
+        Program(_) | Connect | Dns | Check(_) => Some(TaskStartStage::Program),
         // The empty volume is a change of its own. And where a service is registered does not matter to its own task.
         HostVolume(_) | Consul => None,
         Enterprise | Hcl1 | Region(_) | Namespace(_) | Datacenter(_) | NodePool(_) | Constraint(_) | Clients(_) | Size(..) | SeparateJobs(_) => None,
@@ -107,27 +111,32 @@ fn missing_service(name: &str) -> String {
 }
 
 impl JobChange {
-    fn substitute(&self, outline: &Outline, queries: &[queries::Query<'_>]) -> Option<Substitute> {
+    fn substitute(
+        &self,
+        outline: &JobSourceMap,
+        queries: &[queries::TemplateQuery<'_>],
+    ) -> Option<Substitute> {
         let (stage, option) = match &self.kind {
             ChangeKind::Assumption(fact) => (first_stage(fact, self)?, fact.option()),
-            ChangeKind::EmptyVolume(option) => (Stage::Driver, option.clone()),
+            ChangeKind::EmptyVolume(option) => (TaskStartStage::Driver, option.clone()),
             ChangeKind::Harmless | ChangeKind::Warning | ChangeKind::Mistake => return None,
         };
         let text = match &self.kind {
-            ChangeKind::Assumption(Fact::Service(name)) => missing_service(name),
+            ChangeKind::Assumption(Assumption::Service(name)) => missing_service(name),
             ChangeKind::Assumption(fact) if self.what.is_empty() => {
                 format!("it works only if {}", fact.statement())
             }
             _ => self.what.clone(),
         };
         let mut keys = vec![text.clone()];
-        if let ChangeKind::Assumption(fact @ (Fact::Variable(path) | Fact::Secret(path))) =
-            &self.kind
+        if let ChangeKind::Assumption(
+            fact @ (Assumption::Variable(path) | Assumption::Secret(path)),
+        ) = &self.kind
         {
             let items = queries::keys_for(fact, queries);
             keys.extend(items.iter().map(|item| format!("{path}:{item}")));
         }
-        let mut finding = Kind::Substitute
+        let mut finding = RunFindingKind::Substitute
             .with(text)
             .naming(outline.place(&self.spot));
         if let Some(option) = option {
@@ -135,7 +144,7 @@ impl JobChange {
         }
         let owner = match self.kind {
             // The other tasks may need its program.
-            ChangeKind::Assumption(Fact::Program(_)) => String::new(),
+            ChangeKind::Assumption(Assumption::Program(_)) => String::new(),
             _ => self.spot.owner.clone(),
         };
         Some(Substitute {
@@ -160,7 +169,7 @@ impl FittedJob {
     }
 
     /// Returns all that its tasks get in place of the real thing. `--fact` changes nothing about that.
-    pub fn substitutes(&self, outline: &Outline) -> Vec<Substitute> {
+    pub fn substitutes(&self, outline: &JobSourceMap) -> Vec<Substitute> {
         let (changes, queries) = (self.changes.all().iter(), queries::of_job(&self.job));
         let mut all =
             Vec::from_iter(changes.filter_map(|change| change.substitute(outline, &queries)));
@@ -171,9 +180,9 @@ impl FittedJob {
                     "only a client knows what `{function}` reads, so it got no placeholder"
                 );
                 all.push(Substitute {
-                    stage: Stage::Templates,
+                    stage: TaskStartStage::Templates,
                     keys: vec![text.clone()],
-                    finding: Kind::Substitute
+                    finding: RunFindingKind::Substitute
                         .with(text)
                         .naming(outline.place(&query.block)),
                     owner: query.block.owner,

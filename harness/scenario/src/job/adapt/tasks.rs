@@ -13,7 +13,9 @@ use super::json::{
     strings, text,
 };
 use super::volumes::exists_on_client;
-use super::{Changes, ClusterFeatures, Fact, Spot, containers, exec, programs, template_data};
+use super::{
+    Assumption, Changes, ClusterFeatures, JobSettingPath, containers, exec, programs, template_data,
+};
 
 /// The driver that the clients of every cluster have.
 pub(super) const RAW_EXEC: &str = "raw_exec";
@@ -47,7 +49,12 @@ const USUAL_MHZ: u64 = 100;
 const DRIVERS: [&str; 7] = [DOCKER, RAW_EXEC, "exec", "exec2", "java", "podman", "qemu"];
 
 /// Records the mistakes of a task that a stand-in or another driver would hide.
-fn check_task(task: &Value, spot: &Spot, features: &ClusterFeatures, changes: &mut Changes) {
+fn check_task(
+    task: &Value,
+    spot: &JobSettingPath,
+    features: &ClusterFeatures,
+    changes: &mut Changes,
+) {
     let driver = text(task, "Driver");
     if let Some(known) = nearest(driver, DRIVERS).filter(|known| {
         *known != driver && known.len().abs_diff(driver.len()) < 2 && !features.offers(driver)
@@ -175,7 +182,7 @@ pub(super) fn replace_unavailable_tasks(
     for task in list_mut(group, "Tasks") {
         let name = text(task, "Name").to_owned();
         let place = format!("{of}.{name}");
-        let spot = Spot::new(&place, "");
+        let spot = JobSettingPath::new(&place, "");
         check_task(task, &spot, features, changes);
         for action in field_texts(task, "Actions", "Name") {
             let what = "no run invokes an action";
@@ -189,7 +196,12 @@ pub(super) fn replace_unavailable_tasks(
         };
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
-        changes.replace_within(spot.clone(), spot.join(setting), Fact::Program(why), what);
+        changes.replace_within(
+            spot.clone(),
+            spot.join(setting),
+            Assumption::Program(why),
+            what,
+        );
         replace_with_workload(task, kind, has_main_task);
         keep_templates(task);
         template_data::fit(task, (job, &of), features, changes);
@@ -200,8 +212,8 @@ pub(super) fn replace_unavailable_tasks(
     if list(group, "Tasks").is_empty() {
         let name = "gateway";
         changes.assume(
-            Spot::new(&of, "service.connect"),
-            Fact::Program("a Consul gateway".to_owned()),
+            JobSettingPath::new(&of, "service.connect"),
+            Assumption::Program("a Consul gateway".to_owned()),
             "Consul gateway: replaced by the built-in web server",
         );
         let resources = json!({ "CPU": 100, "MemoryMB": 64 });
@@ -237,7 +249,7 @@ fn keep_templates(task: &mut Value) {
 /// Removes artifacts that must not be downloaded, and templates that simulated agents cannot create.
 fn remove_unavailable_files(
     task: &mut Value,
-    spot: &Spot,
+    spot: &JobSettingPath,
     group: &Value,
     features: &ClusterFeatures,
     changes: &mut Changes,
@@ -245,7 +257,7 @@ fn remove_unavailable_files(
     if features.never_downloads() && !list(task, "Artifacts").is_empty() {
         let what = "artifacts: left out, because downloads are off";
         for (artifact, _) in blocks(task, spot, "Artifacts", "artifact") {
-            changes.replace_within(artifact, spot.join("artifact"), Fact::Download, what);
+            changes.replace_within(artifact, spot.join("artifact"), Assumption::Download, what);
         }
         remove_fields(task, &["Artifacts"]);
     }
@@ -267,16 +279,16 @@ fn remove_unavailable_files(
                 .any(|folder| source.starts_with(folder));
         let (why, fact) = if is_of_client {
             let why = format!("clients do not have `{source}`");
-            (why, Fact::HostPath(source.to_owned()))
+            (why, Assumption::HostPath(source.to_owned()))
         } else if needs_download && lacks_artifacts(group, features) {
             let why = "its content would have to be downloaded".to_owned();
-            (why, Fact::Download)
+            (why, Assumption::Download)
         } else if features.is_simulated()
             && let Ok(template) = serde_json::from_value::<Template>(entry.clone())
             && let Some(what) = rehearse_jobspec::template::not_simulated(&template)
         {
             let why = format!("simulated agents have no {what}");
-            (why, Fact::NotSimulated(what))
+            (why, Assumption::NotSimulated(what))
         } else {
             return true;
         };
@@ -359,7 +371,11 @@ pub(super) fn leave_out_meta(written: &Value, stand_ins: &[String], changes: &mu
         let config = task["Config"].to_string();
         for key in regex::regex!(r"\$\{NOMAD_META_([\w-]+)").captures_iter(&config) {
             for owner in ["", group] {
-                changes.leave_out(Spot::new(owner, "meta").join(&key[1]), None, &what);
+                changes.leave_out(
+                    JobSettingPath::new(owner, "meta").join(&key[1]),
+                    None,
+                    &what,
+                );
             }
         }
     }
@@ -390,7 +406,7 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String], changes: &mut C
     }
     for (label, task) in owners.iter().filter(|(_, task)| replaced.contains(task)) {
         let what = format!("the stand-in for `{task}` responds at port `{label}`");
-        let port = Spot::new(text(group, "Name"), "network.port").join(label);
+        let port = JobSettingPath::new(text(group, "Name"), "network.port").join(label);
         changes.leave_out(port, None, &what);
         for (spot, service) in services(group) {
             if ports_of_service(service).any(|port| port == label) {

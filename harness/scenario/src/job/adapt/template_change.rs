@@ -61,7 +61,7 @@ impl FittedJob {
 }
 
 /// Returns whether a variable can have this path, and the job would not notice it.
-fn is_free(path: &str, all: &[queries::Query<'_>]) -> bool {
+fn is_free(path: &str, all: &[queries::TemplateQuery<'_>]) -> bool {
     path.len() <= 128
         && path
             .chars()

@@ -11,10 +11,10 @@ use serde_json::{Value, json};
 
 use super::json::{list_mut, push, remove_fields, text};
 use super::queries::may_need_no_token;
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// The items of each variable, by its path.
-pub type Variables = BTreeMap<String, BTreeMap<String, String>>;
+pub type NomadVariables = BTreeMap<String, BTreeMap<String, String>>;
 
 /// Fields of a service's instance that Nomad services also have.
 const INSTANCE_FIELDS: &[&str] = &[
@@ -61,7 +61,7 @@ pub(super) fn fit(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let spot = Spot::new(&format!("{group}.{}", text(task, "Name")), "");
+    let spot = JobSettingPath::new(&format!("{group}.{}", text(task, "Name")), "");
     let env = known_env(task, super::queries::namespace(job), text(job, "ID"), group);
     let lacks_token = features.has_vault() && task["Vault"].is_null();
     for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
@@ -94,10 +94,12 @@ pub(super) fn fit(
             };
             let what = format!("`{function} \"{path}\"` in a template: {answer}");
             let fact = match function {
-                "secret" | "secrets" | "pkiCert" if features.has_vault() => Fact::VaultEngine(path),
-                "secret" | "secrets" | "pkiCert" => Fact::Vault,
-                _ if features.has_consul() => Fact::Connect,
-                _ => Fact::Consul,
+                "secret" | "secrets" | "pkiCert" if features.has_vault() => {
+                    Assumption::VaultEngine(path)
+                }
+                "secret" | "secrets" | "pkiCert" => Assumption::Vault,
+                _ if features.has_consul() => Assumption::Connect,
+                _ => Assumption::Consul,
             };
             let scope = block.join("data").with_text(function);
             changes.replace_within(scope, block.with_text(function), fact, what);
@@ -118,7 +120,7 @@ fn has_given_response(call: &Call, features: &ClusterFeatures) -> bool {
 /// Returns the text that replaces a call that Vault would deny here, where all paths are in key/value stores.
 fn response_without_vault(
     call: &Call,
-    block: &Spot,
+    block: &JobSettingPath,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) -> String {
@@ -132,7 +134,7 @@ fn response_without_vault(
         return parse_json_call(&response);
     }
     let what = format!("{what}: gets a mock response");
-    changes.assume(block.with_text("secret"), Fact::Secret(path), what);
+    changes.assume(block.with_text("secret"), Assumption::Secret(path), what);
     made_up_secret(call)
 }
 
@@ -238,17 +240,21 @@ pub(super) fn service_name(query: &str) -> &str {
 fn replace_vault(
     task: &mut Value,
     features: &ClusterFeatures,
-    (group, spot): (&str, &Spot),
+    (group, spot): (&str, &JobSettingPath),
     changes: &mut Changes,
 ) {
     if task["Vault"].is_null() || features.has_vault() {
         return;
     }
     let what = "Vault: its token is a placeholder";
-    changes.replace(spot.join("vault"), Fact::Vault, what);
+    changes.replace(spot.join("vault"), Assumption::Vault, what);
     // The task may have inherited the block.
     for owner in [group, ""] {
-        changes.leave_out(Spot::new(owner, "vault"), Some(&Fact::Vault), what);
+        changes.leave_out(
+            JobSettingPath::new(owner, "vault"),
+            Some(&Assumption::Vault),
+            what,
+        );
     }
     if task["Vault"]["Env"] != false {
         if !task["Env"].is_object() {
@@ -269,7 +275,7 @@ fn replace_vault(
 mod tests {
     use super::*;
 
-    fn adapted(templates: &[&str]) -> (Value, Vec<String>, Variables) {
+    fn adapted(templates: &[&str]) -> (Value, Vec<String>, NomadVariables) {
         let template = |text: &&str| json!({ "EmbeddedTmpl": text, "DestPath": "local/a" });
         let templates: Vec<Value> = templates.iter().map(template).collect();
         let mut task = json!({ "Name": "t", "Vault": { "Env": true }, "Templates": templates });
@@ -348,7 +354,7 @@ mod tests {
                 .map(|key| ((*key).to_owned(), MADE_UP.to_owned()));
             made.collect()
         };
-        let expected = Variables::from([
+        let expected = NomadVariables::from([
             ("nomad/jobs/web".to_owned(), made(&["password", "user"])),
             ("nomad/jobs/web/x".to_owned(), made(&[])),
         ]);

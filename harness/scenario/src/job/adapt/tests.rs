@@ -382,7 +382,7 @@ fn a_new_cluster_has_the_clients_that_its_jobs_need() {
     };
     let shape = |texts: &[String]| {
         let texts = texts.iter().map(|text| (text.as_str(), Values::default()));
-        Shape::of(texts)
+        ClusterShape::of(texts)
     };
     let spec = || ClusterSpec::new("demo", Arch::Amd64);
     let of = |spec: &ClusterSpec, number: u16| {
@@ -444,7 +444,7 @@ fn a_new_cluster_has_a_client_for_each_instance_with_a_fixed_port() {
     let clients = |texts: &[String]| {
         let texts = texts.iter().map(|text| (text.as_str(), Values::default()));
         let mut spec = ClusterSpec::new("demo", Arch::Amd64);
-        Shape::of(texts).apply(&mut spec, true);
+        ClusterShape::of(texts).apply(&mut spec, true);
         let datacenter = |number: u16| {
             let own = spec
                 .agent_settings
@@ -815,8 +815,8 @@ fn typed_changes([in_job, in_group, in_task]: [&str; 3]) -> Vec<(ChangeKind, Str
     let text = format!(
         "job \"a\" {{\n{in_job}\ngroup \"g\" {{\n{in_group}\ntask \"t\" {{\n{in_task}\n}}\n}}\n}}"
     );
-    let file = JobFile::read(&text, |_| Values::default());
-    let outline = Outline::read("a", &text, file.blocks(), &|line| line.to_string());
+    let file = ParsedJobFile::read(&text, |_| Values::default());
+    let outline = JobSourceMap::read("a", &text, file.blocks(), &|line| line.to_string());
     let mut fitted = file
         .for_simulator()
         .unwrap()
@@ -914,7 +914,7 @@ fn a_mistake_is_not_mended_and_has_its_line() {
 
 #[test]
 fn an_assumption_has_its_line_and_only_its_own_fact_confirms_it() {
-    let fact = Fact::Datacenter("paris".to_owned());
+    let fact = Assumption::Datacenter("paris".to_owned());
     assert!(fact.is_confirmed_by(&["datacenter=paris".to_owned()]));
     assert!(!fact.is_confirmed_by(&["datacenter=oslo".to_owned()]));
     assert_eq!(
@@ -947,7 +947,7 @@ fn a_template_that_reads_consul_only_with_our_setting_is_an_assumption() {
         });
         let job = json!({ "ID": "job", "TaskGroups": [{ "Name": "group", "Tasks": [task] }] });
         let changes = ParsedJob::of(job).fitted(&features).changes;
-        let expected = ChangeKind::Assumption(Fact::ConsulToken);
+        let expected = ChangeKind::Assumption(Assumption::ConsulToken);
         let has_it = changes.all().iter().any(|change| change.kind == expected);
         assert_eq!(
             has_it, is_assumed,
@@ -1071,7 +1071,7 @@ fn a_fact_has_spaces_around_an_operator_that_is_a_word() {
         ("is_set", "", "meta.a is_set"),
         ("=", "edge", "meta.a=edge"),
     ] {
-        let fact = Fact::Constraint(["${meta.a}", operator, value].map(str::to_owned));
+        let fact = Assumption::Constraint(["${meta.a}", operator, value].map(str::to_owned));
         assert!(fact.finding("").text.contains(expected), "{expected}");
         assert!(fact.is_confirmed_by(&[expected.to_owned()]));
         assert!(fact.is_confirmed_by(&[expected.replace(' ', "")]));

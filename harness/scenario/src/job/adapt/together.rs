@@ -11,7 +11,7 @@ use super::json::{list, list_mut, remove_fields, text};
 use super::places::candidates;
 use super::queries::namespace;
 use super::tasks::DOCKER;
-use super::{ChangeKind, Changes, ClusterFeatures, Fact, FittedJob, Spot};
+use super::{Assumption, ChangeKind, Changes, ClusterFeatures, FittedJob, JobSettingPath};
 
 /// With Consul, each client has a name server here.
 const DNS_PORT: u64 = 53;
@@ -78,7 +78,7 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
                         })
                 });
                 if let Some((other, ..)) = rival {
-                    let spot = Spot::new(text(group, "Name"), "network.port")
+                    let spot = JobSettingPath::new(text(group, "Name"), "network.port")
                         .join(text(port, "Label"))
                         .join("static");
                     changes.flaw(features.has_all_clients(), spot, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
@@ -101,7 +101,7 @@ fn check_host_volumes(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
     }
     for (_, fitted) in jobs.iter_mut().filter(|_| !unused.is_empty()) {
         for change in fitted.changes.clone().all() {
-            if let ChangeKind::Assumption(Fact::HostVolume(name)) = &change.kind {
+            if let ChangeKind::Assumption(Assumption::HostVolume(name)) = &change.kind {
                 let hint = suggest(name, unused.keys().map(String::as_str));
                 let why = format!("no client has the host volume `{name}`{hint}");
                 fitted.changes.mistake(change.spot.clone(), why);
@@ -158,7 +158,7 @@ impl JobsOnCluster {
 
     /// Removes the checks of ports that this machine cannot reach, from a group that cannot get other ports.
     fn leave_out_closed_checks(&self, group: &mut Value, changes: &mut Changes) {
-        let spot = Spot::new(text(group, "Name"), "network");
+        let spot = JobSettingPath::new(text(group, "Name"), "network");
         let ports = list(&group["Networks"][0], "ReservedPorts").iter();
         let ports = ports.filter(|port| self.is_closed_port(port["Value"].as_u64().unwrap_or(0)));
         let closed = Vec::from_iter(ports.map(|port| port["Label"].clone()));
@@ -172,8 +172,8 @@ impl JobsOnCluster {
                         "service `{name}`: its checks are left out, because ports from {FIRST_CLOSED_PORT} on \
                          cannot be reached without `--job-network open`"
                     );
-                    let scope = Spot::new(place, &format!("service[{index}]"));
-                    changes.replace_within(scope, spot.clone(), Fact::Check(name), what);
+                    let scope = JobSettingPath::new(place, &format!("service[{index}]"));
+                    changes.replace_within(scope, spot.clone(), Assumption::Check(name), what);
                     remove_fields(service, &["Checks"]);
                 }
             }
@@ -200,9 +200,11 @@ impl JobsOnCluster {
         if let Some((other, other_namespace)) = self.files.get(&key(&own)) {
             let what = format!("job `{own}` is also in `{other}`, so this one is called `{id}`");
             if *other_namespace == namespace {
-                adapted
-                    .changes
-                    .assume(Spot::default(), Fact::SeparateJobs(own), what);
+                adapted.changes.assume(
+                    JobSettingPath::default(),
+                    Assumption::SeparateJobs(own),
+                    what,
+                );
             } else {
                 adapted.changes.harmless("", what);
             }
@@ -233,7 +235,11 @@ impl JobsOnCluster {
         if lacks_dns_port && port_use == PortUse::ClientNetwork {
             let what =
                 format!("port {DNS_PORT} is in use on the clients, which ask Consul for names");
-            changes.assume(Spot::new(&place, "network"), Fact::FreePort(DNS_PORT), what);
+            changes.assume(
+                JobSettingPath::new(&place, "network"),
+                Assumption::FreePort(DNS_PORT),
+                what,
+            );
         }
         if port_use != PortUse::ClientNetwork {
             kept.retain(|port| !self.is_closed_port(*port));
@@ -264,8 +270,8 @@ impl JobsOnCluster {
                 "is in use on the clients"
             };
             let what = format!("port `{label}`: {value} {why}, so it gets a free one");
-            let spot = Spot::new(&place, &format!("network.port.{label}.static"));
-            changes.replace(spot, Fact::FreePort(value), what);
+            let spot = JobSettingPath::new(&place, &format!("network.port.{label}.static"));
+            changes.replace(spot, Assumption::FreePort(value), what);
             if port["To"].as_i64().unwrap_or(0) == 0 && port_use != PortUse::AnyPort {
                 port["To"] = json!(value);
             }
@@ -276,9 +282,9 @@ impl JobsOnCluster {
             leave_client_network(&mut group["Tasks"][0], &mut kept_ports, &dynamic);
             let task = format!("{place}.{}", text(&group["Tasks"][0], "Name"));
             changes.replace_within(
-                Spot::new(&task, "config.network_mode"),
-                Spot::new(&place, "network"),
-                Fact::Network("host".to_owned()),
+                JobSettingPath::new(&task, "config.network_mode"),
+                JobSettingPath::new(&place, "network"),
+                Assumption::Network("host".to_owned()),
                 "the client's network: replaced by a separate one",
             );
         }

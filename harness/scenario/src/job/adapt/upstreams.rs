@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::containers::NETWORK_TASK;
 use super::json::{change_texts, list, list_mut, services, text};
 use super::tasks::{DOCKER, PROGRAM, kept_tasks};
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// The name of the task that replaces the proxy.
 pub(crate) const PROXY_TASK: &str = "rehearse-upstreams";
@@ -31,7 +31,7 @@ fn upstreams(group: &Value) -> Vec<Upstream> {
 }
 
 /// Returns the services of its own datacenter that a job reaches through upstreams.
-pub(super) fn destinations(job: &Value) -> Vec<(Spot, &str)> {
+pub(super) fn destinations(job: &Value) -> Vec<(JobSettingPath, &str)> {
     let mut found = Vec::new();
     for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
         for upstream in list(&service["Connect"]["SidecarService"]["Proxy"], "Upstreams") {
@@ -75,8 +75,8 @@ pub(super) fn fit(
         .collect();
     let names = names.join("`, `");
     changes.assume(
-        Spot::new(&place, "service.connect"),
-        Fact::Connect,
+        JobSettingPath::new(&place, "service.connect"),
+        Assumption::Connect,
         format!("Consul Connect to `{names}`: plain connections"),
     );
     set_env(group, &all);

@@ -10,7 +10,7 @@ use super::folders::{is_copy, place_of_copy};
 use super::json::{count, field_texts, list, list_mut, push, text};
 use super::places::{candidates, has_static_port};
 use super::tasks::DOCKER;
-use super::{Changes, ClusterFeatures, Fact, Spot};
+use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
 /// Returns whether a client has a group's volume.
 pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bool {
@@ -45,7 +45,7 @@ pub(super) fn fit(
         };
         for (index, mount) in mounts.iter().enumerate() {
             if missing.contains_key(text(mount, "Volume")) {
-                let spot = Spot::new(&of_task, &format!("volume_mount[{index}]"));
+                let spot = JobSettingPath::new(&of_task, &format!("volume_mount[{index}]"));
                 for setting in ["propagation_mode", "selinux_label"] {
                     let what = "left out, because a Docker volume replaces the volume";
                     changes.leave_out(spot.join(setting), None, what);
@@ -78,13 +78,13 @@ fn note_missing(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let spot = Spot::new(text(group, "Name"), "volume").join(name);
+    let spot = JobSettingPath::new(text(group, "Name"), "volume").join(name);
     let count = count(group);
     let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let source = text(volume, "Source").to_owned();
     let fact = match text(volume, "Type") {
-        "host" => Fact::HostVolume(source.clone()),
-        _ => Fact::Storage(source.clone()),
+        "host" => Assumption::HostVolume(source.clone()),
+        _ => Assumption::Storage(source.clone()),
     };
     for setting in [
         "type",
@@ -240,7 +240,7 @@ fn docker_mount(
     };
     new["source"] = json!(format!("{prefix}{plain}{index}"));
     changes.empty_volume(
-        Spot::new(owner, "volume_mount"),
+        JobSettingPath::new(owner, "volume_mount"),
         can_be_filled.then(|| super::assumption::client_files(source)),
         format!("volume `{name}`: replaced by an empty one, {sharing}"),
     );

@@ -2,16 +2,16 @@
 
 use std::cmp::Reverse;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 
 use super::instance::{Instance, InstanceTask};
 use super::problem;
 use crate::job::adapt::json::{blocks, text};
-use crate::job::adapt::{Spot, queries};
+use crate::job::adapt::{JobSettingPath, queries};
 
 impl Instance<'_> {
     /// Returns the line that the output of a crashed task names.
-    pub(super) fn clue(&self, task: &str) -> Option<Finding> {
+    pub(super) fn clue(&self, task: &str) -> Option<RunFinding> {
         let task = self.tasks().find(|other| other.name == task)?;
         self.clue_in_line_number(&task).or_else(|| {
             let (word, places) =
@@ -21,7 +21,7 @@ impl Instance<'_> {
         })
     }
 
-    fn clue_in_line_number(&self, task: &InstanceTask<'_>) -> Option<Finding> {
+    fn clue_in_line_number(&self, task: &InstanceTask<'_>) -> Option<RunFinding> {
         let output = task.seen.output.as_ref()?;
 
         let place = output
@@ -77,7 +77,7 @@ impl Instance<'_> {
     pub(super) fn line_named_in<'m>(
         &self,
         message: &'m str,
-        task: &Spot,
+        task: &JobSettingPath,
     ) -> Option<(&'m str, Vec<&str>)> {
         let quoted = ['"', '\'', '`']
             .into_iter()

@@ -2,23 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
-use super::{Group, Seen, diagnose, output, untested};
+use super::{Group, RunObservations, diagnose, output, untested};
 use crate::job::adapt::json::{count, field_texts, list, text};
 use crate::job::adapt::{
-    Coverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes,
+    JobCoverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes,
 };
-use crate::job::observed::{Observed, Symptom, signature};
-use crate::job::{OwnJob, is_poststop};
+use crate::job::observed::{JobSymptom, ObservedJob, signature};
+use crate::job::{ScenarioJob, is_poststop};
 use crate::step::Step;
 
-impl Seen {
+impl RunObservations {
     /// `failed` is the step at which the run has ended.
-    pub(crate) fn observed(&self, failed: Option<&Step>) -> BTreeMap<String, Observed> {
+    pub(crate) fn observed(&self, failed: Option<&Step>) -> BTreeMap<String, ObservedJob> {
         let (groups, diagnoses) = (self.groups(), diagnose(self));
         let mut all = BTreeMap::new();
         for job in &self.jobs {
@@ -29,7 +29,10 @@ impl Seen {
             }
             for found in &diagnoses {
                 if found.finding.is_about(&job.id)
-                    && matches!(found.finding.kind, Kind::Problem | Kind::Doubt)
+                    && matches!(
+                        found.finding.kind,
+                        RunFindingKind::Problem | RunFindingKind::Doubt
+                    )
                 {
                     observed.symptoms.extend(found.symptom.clone());
                 }
@@ -44,16 +47,16 @@ impl Seen {
     }
 }
 
-fn symptom_of(failed: &Step) -> Symptom {
+fn symptom_of(failed: &Step) -> JobSymptom {
     match failed {
-        Step::Measure { name, .. } => Symptom::Measure(name.clone()),
-        Step::Check { .. } => Symptom::Check,
-        Step::StopAll => Symptom::Workload,
-        _ => Symptom::Wait,
+        Step::Measure { name, .. } => JobSymptom::Measure(name.clone()),
+        Step::Check { .. } => JobSymptom::Check,
+        Step::StopAll => JobSymptom::Workload,
+        _ => JobSymptom::Wait,
     }
 }
 
-fn coverage(job: &OwnJob, groups: &[&Group<'_>]) -> Coverage {
+fn coverage(job: &ScenarioJob, groups: &[&Group<'_>]) -> JobCoverage {
     let mut tasks = BTreeMap::new();
     for written in job.last().groups() {
         let name = text(written, "Name");
@@ -69,7 +72,7 @@ fn coverage(job: &OwnJob, groups: &[&Group<'_>]) -> Coverage {
             tasks.insert((name.to_owned(), text(task, "Name").to_owned()), run);
         }
     }
-    Coverage {
+    JobCoverage {
         tasks,
         replaced: job.last().lines.replaced.clone(),
     }
@@ -97,10 +100,10 @@ fn run_of(group: &Group<'_>, task: &Value) -> TaskRun {
     }
 }
 
-fn of_job(seen: &Seen, job: &OwnJob) -> Observed {
+fn of_job(seen: &RunObservations, job: &ScenarioJob) -> ObservedJob {
     let last = job.last();
     let suspects = untested::suspected_substitutes(seen, job).into_iter();
-    Observed {
+    ObservedJob {
         is_baseline: job.is_baseline,
         has_next: job.has_next(),
         has_own_program: field_texts(&last.job, "TaskGroups", "Name")
@@ -109,11 +112,11 @@ fn of_job(seen: &Seen, job: &OwnJob) -> Observed {
         last_stand_ins: last.stand_ins(),
         substitutes: job.first.substitute_keys().cloned().collect(),
         suspects: suspects.flat_map(|substitute| substitute.keys).collect(),
-        ..Observed::default()
+        ..ObservedJob::default()
     }
 }
 
-fn add_group(observed: &mut Observed, seen: &Seen, group: &Group<'_>) {
+fn add_group(observed: &mut ObservedJob, seen: &RunObservations, group: &Group<'_>) {
     let mut errors = BTreeMap::<&str, String>::new();
     for alloc in group.iter() {
         let instance = Instance { seen, group, alloc };

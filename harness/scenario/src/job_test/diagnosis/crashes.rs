@@ -2,27 +2,31 @@
 
 use std::time::Duration;
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 
 use super::instance::Instance;
-use super::requests::{Cause, Incident, Weight};
-use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
-use crate::failure_kind::FailureKind;
-use crate::job::adapt::{NETWORK_TASK, Spot, queries};
-use crate::job::observed::Symptom;
-use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, Setting, is_poststop};
-use crate::report::allocations::{Allocation, Life, TaskEvent};
+use super::requests::{Incident, RequestFailureCause, Weight};
+use super::{Diagnosis, Group, RunObservations, fixable, problem, seconds};
+use crate::failure_kind::StepFailureKind;
+use crate::job::adapt::{JobSettingPath, NETWORK_TASK, queries};
+use crate::job::observed::JobSymptom;
+use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, GroupSetting, is_poststop};
+use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, TaskAttempt};
 
 /// Restarts that begin within this time of each other count as one event.
 const TOGETHER_MS: f64 = 10_000.0;
 
 /// Returns each start of the group's tasks, the oldest first, without those that a fault of their client has ended.
-fn lives<'s>(seen: &Seen, group: &Group<'s>) -> Vec<(&'s Allocation, &'s str, Life<'s>)> {
+fn lives<'s>(
+    seen: &RunObservations,
+    group: &Group<'s>,
+) -> Vec<(&'s ReportedAllocation, &'s str, TaskAttempt<'s>)> {
     let mut all = Vec::new();
     for &alloc in &group.allocations {
         let struck = seen.struck_ms(alloc);
-        let is_struck =
-            |life: &Life<'_>| struck.is_some_and(|at| life.end.is_none_or(|end| end.at_ms >= at));
+        let is_struck = |life: &TaskAttempt<'_>| {
+            struck.is_some_and(|at| life.end.is_none_or(|end| end.at_ms >= at))
+        };
         for (name, task) in alloc.tasks.iter().filter(|(name, _)| *name != NETWORK_TASK) {
             let own = task.lives().into_iter().filter(|life| !is_struck(life));
             all.extend(own.map(|life| (alloc, name.as_str(), life)));
@@ -33,7 +37,7 @@ fn lives<'s>(seen: &Seen, group: &Group<'s>) -> Vec<(&'s Allocation, &'s str, Li
 }
 
 /// Returns the crashes and restarts of a group.
-pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
+pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incident> {
     let lives = lives(seen, group);
     let mut found = Vec::new();
     for (alloc, task, life) in &lives {
@@ -52,21 +56,27 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
             let crash = describe_crash(&instance, task, life.start, end);
             let weight = weigh_crash(&instance, task, end);
             found.push(
-                Incident::new(group, Cause::Crash, time, crash, weight)
+                Incident::new(group, RequestFailureCause::Crash, time, crash, weight)
                     .with_details(instance.details(false)),
             );
         } else if let Some(request) = life.request.filter(|request| {
             request.is_restart() && !request.message.starts_with("User requested")
         }) {
             let (restart, weight) = describe_restart(&instance, task, request);
-            found.push(Incident::new(group, Cause::Restart, time, restart, weight));
+            found.push(Incident::new(
+                group,
+                RequestFailureCause::Restart,
+                time,
+                restart,
+                weight,
+            ));
         }
     }
     found
 }
 
 /// Describes the first crash of an instance, once its output is known.
-pub(super) fn first_crash(instance: &Instance<'_>) -> Option<Finding> {
+pub(super) fn first_crash(instance: &Instance<'_>) -> Option<RunFinding> {
     instance.alloc.tasks.iter().find_map(|(name, task)| {
         task.output.as_ref()?;
         let life = task.lives().into_iter().find(|life| life.has_crashed)?;
@@ -75,7 +85,7 @@ pub(super) fn first_crash(instance: &Instance<'_>) -> Option<Finding> {
 }
 
 /// Returns whether a program has crashed after it had become healthy, although nothing was done to it in between.
-pub(super) fn has_ended_by_itself(alloc: &Allocation) -> bool {
+pub(super) fn has_ended_by_itself(alloc: &ReportedAllocation) -> bool {
     alloc.tasks.iter().any(|(name, task)| {
         let lives = task.lives();
         lives.first().is_some_and(|life| {
@@ -88,13 +98,13 @@ pub(super) fn has_ended_by_itself(alloc: &Allocation) -> bool {
     })
 }
 
-fn was_restarted_near(alloc: &Allocation, at_ms: f64) -> bool {
+fn was_restarted_near(alloc: &ReportedAllocation, at_ms: f64) -> bool {
     let mut events = alloc.events();
     events.any(|event| event.is_restart() && (event.at_ms - at_ms).abs() < TOGETHER_MS)
 }
 
 /// A task may crash until what it needs has started, or when that is gone. Then the requests decide.
-fn weigh_crash(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Weight {
+fn weigh_crash(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> Weight {
     let Instance { seen, group, alloc } = instance;
     let has_failed = seen.has_failed_for(&group.job.id);
     let was_healthy = alloc.healthy_ms.is_some_and(|at| at < end.at_ms);
@@ -136,14 +146,14 @@ fn misses_single(Instance { seen, group, .. }: &Instance<'_>, task: &str, at_ms:
     })
 }
 
-fn was_signalled(alloc: &Allocation, task: &str, end: &TaskEvent) -> bool {
+fn was_signalled(alloc: &ReportedAllocation, task: &str, end: &ReportedTaskEvent) -> bool {
     const SIGNAL_MS: f64 = 3_000.0;
     let mut events = alloc.tasks[task].events.iter();
     events.any(|event| event.kind == "Signaling" && (event.at_ms - end.at_ms).abs() < SIGNAL_MS)
 }
 
 /// Returns why a task that was told of a changed template goes on with the old values.
-pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
+pub(super) fn failed_reload(group: &Group<'_>) -> Option<RunFinding> {
     let alloc = group.allocations.last()?;
     let (version, name) = (group.version(alloc), &alloc.name);
     let mut all = queries::of_job(&version.job);
@@ -177,14 +187,14 @@ pub(super) fn failed_reload(group: &Group<'_>) -> Option<Finding> {
 fn describe_crash(
     instance: &Instance<'_>,
     task: &str,
-    start: &TaskEvent,
-    end: &TaskEvent,
-) -> Finding {
+    start: &ReportedTaskEvent,
+    end: &ReportedTaskEvent,
+) -> RunFinding {
     let Instance { group, alloc, .. } = instance;
     let title = group.task_title(alloc, task);
     let after = seconds(end.at_ms - start.at_ms);
     if end.is_out_of_memory() {
-        let place = group.place(alloc, &Setting::Memory(task.to_owned()));
+        let place = group.place(alloc, &GroupSetting::Memory(task.to_owned()));
         let text = format!(
             "{title} was killed {after} after its start, because it needed more than its `memory`"
         );
@@ -204,7 +214,7 @@ fn describe_crash(
         .filter(|at| *at < end.at_ms && *at > start.at_ms && group.is_updated(alloc))
     {
         Some(healthy) => {
-            let place = group.place(alloc, &Setting::MinHealthyTime);
+            let place = group.place(alloc, &GroupSetting::MinHealthyTime);
             crash.at(place).followed_by(format!(
                 ". Nomad had called it healthy after {} (`min_healthy_time`, {place}), so it did not revert",
                 seconds(healthy - start.at_ms),
@@ -212,7 +222,7 @@ fn describe_crash(
         }
         None if has_clue => crash,
         None => {
-            let place = group.place(alloc, &Setting::Task(task.to_owned()));
+            let place = group.place(alloc, &GroupSetting::Task(task.to_owned()));
             crash
                 .at(place)
                 .followed_by(format!(" (task `{task}`, {place})"))
@@ -221,7 +231,7 @@ fn describe_crash(
 }
 
 /// Returns the setting that has to do with the end of a program.
-fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Finding> {
+fn why_ended(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> Option<RunFinding> {
     let Instance { group, alloc, .. } = instance;
     let spot = group.task_spot(task);
     if was_signalled(alloc, task, end) {
@@ -239,10 +249,14 @@ fn why_ended(instance: &Instance<'_>, task: &str, end: &TaskEvent) -> Option<Fin
     let text = format!("the task of a service ({place}) must keep running in the foreground");
     let remedy = "work that ends needs a `lifecycle` or `type = \"batch\"`";
     let ended = problem(text).at(place).with_remedy(", and ", remedy);
-    Some(ended.naming(instance.place(&Spot::new("", "type"))))
+    Some(ended.naming(instance.place(&JobSettingPath::new("", "type"))))
 }
 
-fn describe_restart(instance: &Instance<'_>, task: &str, request: &TaskEvent) -> (Finding, Weight) {
+fn describe_restart(
+    instance: &Instance<'_>,
+    task: &str,
+    request: &ReportedTaskEvent,
+) -> (RunFinding, Weight) {
     let Instance { group, alloc, .. } = instance;
     let restarted = group
         .iter()
@@ -256,7 +270,7 @@ fn describe_restart(instance: &Instance<'_>, task: &str, request: &TaskEvent) ->
     };
     // Nomad tells the reason only as a text.
     if request.message.starts_with("Template") {
-        let place = group.place(alloc, &Setting::Template(task.to_owned()));
+        let place = group.place(alloc, &GroupSetting::Template(task.to_owned()));
         let text = format!("a template ({place}) changed and restarted {which}");
         let remedy = "reload with `change_mode = \"signal\"`, or give it a long `splay`";
         let weight = if is_all { Weight::Warns } else { Weight::None };
@@ -267,13 +281,13 @@ fn describe_restart(instance: &Instance<'_>, task: &str, request: &TaskEvent) ->
         .flat_map(|(spot, _)| outline.search(&spot.with_text("check_restart")));
     let place = checks
         .next()
-        .unwrap_or(group.place(alloc, &Setting::Service));
+        .unwrap_or(group.place(alloc, &GroupSetting::Service));
     let text = format!("Nomad restarted {which} ({place}): {}", request.message);
     (problem(text).at(place), Weight::Warns)
 }
 
 /// Returns a warning if a task has ignored its signal to end.
-pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+pub(super) fn killed_at_timeout(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     lives(seen, group).into_iter().find_map(|(alloc, task, life)| {
         let end = life.request.and(life.end)?;
         let written = group.version(alloc).task(group.name, task);
@@ -281,7 +295,7 @@ pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagno
         if !end.is_sigkill() || signal == Some("SIGKILL") || end.is_out_of_memory() {
             return None;
         }
-        let place = group.place(alloc, &Setting::KillTimeout(task.to_owned()));
+        let place = group.place(alloc, &GroupSetting::KillTimeout(task.to_owned()));
         let text = format!(
             "{} did not end on {}, so Nomad killed it after {:?} (`kill_timeout`, {place}), with whatever it was doing",
             group.task_title(alloc, task),
@@ -294,7 +308,7 @@ pub(super) fn killed_at_timeout(seen: &Seen, group: &Group<'_>) -> Option<Diagno
 }
 
 /// Returns a warning if a changed job has a `poststart` task whose end was not seen. It may fail later.
-pub(super) fn unfinished_poststart(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+pub(super) fn unfinished_poststart(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let mut updated = group.iter().filter(|alloc| group.is_updated(alloc));
     let alloc = updated.next().filter(|_| group.job.is_changed)?;
     let instance = Instance { seen, group, alloc };
@@ -313,7 +327,7 @@ pub(super) fn unfinished_poststart(seen: &Seen, group: &Group<'_>) -> Option<Dia
 }
 
 /// Returns the rollouts that have failed. After `auto_revert`, the job's last deployment is a successful one.
-pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
+pub(super) fn failed_deployments(seen: &RunObservations) -> Vec<Diagnosis> {
     let mut found = Vec::new();
     for job in &seen.jobs {
         let id = &job.id;
@@ -332,8 +346,8 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
             failed.status_description
         );
         found.push(Diagnosis {
-            kind: FailureKind::GivenUp,
-            symptom: Some(Symptom::FailedDeployment),
+            kind: StepFailureKind::GivenUp,
+            symptom: Some(JobSymptom::FailedDeployment),
             ..Diagnosis::new(id, problem(text), true)
         });
     }
@@ -341,7 +355,7 @@ pub(super) fn failed_deployments(seen: &Seen) -> Vec<Diagnosis> {
 }
 
 /// Continues a finding with a clue, if there is one.
-fn with_clue(mut finding: Finding, clue: Option<Finding>) -> Finding {
+fn with_clue(mut finding: RunFinding, clue: Option<RunFinding>) -> RunFinding {
     let Some(clue) = clue else { return finding };
     finding.text += &format!("; {}", clue.text);
     finding.remedy = finding.remedy.or(clue.remedy);

@@ -3,19 +3,19 @@
 use std::path::Path;
 
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::Target;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::instance::Instance;
-use super::{Diagnosis, Group, Seen, fixable, problem};
-use crate::job::Setting;
+use super::{Diagnosis, Group, RunObservations, fixable, problem};
+use crate::job::GroupSetting;
 use crate::job::adapt::json::{field_texts, list, text};
 use crate::job::adapt::{path_in_task_dir, volume_of_client, writable_volumes};
-use crate::job::observed::Symptom;
-use crate::report::allocations::Allocation;
+use crate::job::observed::JobSymptom;
+use crate::report::allocations::ReportedAllocation;
 
 /// How many folders of an allocation are listed.
 const FOLDERS_MAX: usize = 12;
@@ -104,7 +104,7 @@ fn looks_like_data(path: &str) -> bool {
 
 pub(super) async fn unsaved(
     target: &dyn Target,
-    alloc: &Allocation,
+    alloc: &ReportedAllocation,
     group: &Value,
 ) -> Option<Unsaved> {
     const PASSING: [&str; 9] = [
@@ -156,7 +156,7 @@ pub(super) async fn unsaved(
 
 /// Describes data that a group has lost. That fails it if the user's check has missed it, or if its file shows that
 /// its only instance should have kept it.
-pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+pub(super) fn lost(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let in_container = group
         .iter()
         .find_map(|alloc| lost_with_container(&Instance { seen, group, alloc }));
@@ -165,10 +165,10 @@ pub(super) fn lost(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         .chain(in_container)
         .max_by_key(|(_, fails)| *fails)?;
     let lost = Diagnosis::new(&group.job.id, finding, fails || seen.has_failed_check);
-    Some(lost.showing(Symptom::LostData(group.name.to_owned())))
+    Some(lost.showing(JobSymptom::LostData(group.name.to_owned())))
 }
 
-fn lost_with_container(instance: &Instance<'_>) -> Option<(Finding, bool)> {
+fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
     let Instance { seen, group, alloc } = instance;
     let Unsaved {
         task,
@@ -210,7 +210,11 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(Finding, bool)> {
         )
     } else if group.written(alloc)["EphemeralDisk"]["Sticky"] == true && alloc.files.is_empty() {
         let remedy = "write to `/alloc/data`, which its `ephemeral_disk` keeps";
-        (remedy, group.place(alloc, &Setting::EphemeralDisk), true)
+        (
+            remedy,
+            group.place(alloc, &GroupSetting::EphemeralDisk),
+            true,
+        )
     } else {
         ("mount a volume there", instance.place(&spot), false)
     };
@@ -220,7 +224,7 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(Finding, bool)> {
 }
 
 /// Describes the first allocation of a group whose replacement did not get its data.
-fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
+fn left_behind(seen: &RunObservations, group: &Group<'_>) -> Option<(RunFinding, bool)> {
     group.allocations.iter().find_map(|old| {
         let mut later = group.iter().filter(|alloc| alloc.follows(old));
         let new = later.next().filter(|_| old.stop_ms.is_some() && group.job.is_service())?;
@@ -229,7 +233,7 @@ fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
         let is_lost = !is_same_node && seen.struck_ms(old).is_some();
         let has_moved = disk["Migrate"] == true && !is_lost || disk["Sticky"] == true && is_same_node;
         if !old.files.is_empty() && !has_moved {
-            let place = group.place(new, &Setting::EphemeralDisk);
+            let place = group.place(new, &GroupSetting::EphemeralDisk);
             let files = old.files.join("`, `");
             let mut text = format!("data was lost: `{name}` had written `{files}`, and its replacement started without them");
             let remedy = if is_lost {
@@ -248,6 +252,6 @@ fn left_behind(seen: &Seen, group: &Group<'_>) -> Option<(Finding, bool)> {
             "data may be lost: `{name}` moved from `{}` to `{}`, but what it had written to `{volume}` stayed behind",
             old.node, new.node
         );
-        Some((problem(text).naming(group.place(new, &Setting::HostVolume)), false))
+        Some((problem(text).naming(group.place(new, &GroupSetting::HostVolume)), false))
     })
 }

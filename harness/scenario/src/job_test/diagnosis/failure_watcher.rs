@@ -4,19 +4,19 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll;
-use rehearse_nomad::timeline::{Kind, millis};
+use rehearse_nomad::timeline::{TimelineEventKind, millis};
 
 use super::inspect::inspect;
 use super::instance::Instance;
-use super::{Group, History, Seen, crashes, data, gaps, observe};
-use crate::failure_kind::FailureKind;
+use super::{Group, History, RunObservations, crashes, data, gaps, observe};
+use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::NETWORK_TASK;
 use crate::job::{JobsAtStart, healthy_deadline};
 use crate::probe::{Condition, own_services};
-use crate::report::allocations::{Allocation, TaskEvent, hide_secrets};
-use crate::step::{Scene, Step, StepError, StepPosition};
+use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, hide_secrets};
+use crate::step::{Step, StepContext, StepError, StepPosition};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the scheduler and templates may take to react to a change.
@@ -31,28 +31,30 @@ const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
 /// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
 pub const SUSPECTED: &str = "suspected: ";
 
-pub(crate) struct Lookout {
+pub(crate) struct FailureWatcher {
     /// Why instances seem not to become healthy, by the title of their group. A suspicion ends no run: a program that
     /// starts slowly may have only another port open, or answer 404, until its deadline.
-    suspicions: BTreeMap<String, Finding>,
+    suspicions: BTreeMap<String, RunFinding>,
     pub(super) history: History,
-    pub(super) seen: Seen,
+    pub(super) seen: RunObservations,
     /// Since when the scheduler has found no node, while nothing else has changed.
     blocked_since_ms: Option<f64>,
 }
 
-impl Lookout {
-    pub(crate) async fn start(scene: &Scene<'_>, head_start: Duration) -> Self {
-        let mut seen = Seen::default();
+impl FailureWatcher {
+    pub(crate) async fn start(scene: &StepContext<'_>, head_start: Duration) -> Self {
+        let mut seen = RunObservations::default();
         if let Some(application) = &scene.inputs.application {
             (seen.jobs, seen.mistakes) = (application.jobs.clone(), application.mistakes.clone());
             seen.mode = application.mode;
             seen.were_running = application.at_start == JobsAtStart::Running;
         }
         for mistake in &seen.mistakes {
-            scene
-                .recorder
-                .record(Kind::Note, None, format!("{SUSPECTED}{}", mistake.text));
+            scene.recorder.record(
+                TimelineEventKind::Note,
+                None,
+                format!("{SUSPECTED}{}", mistake.text),
+            );
             for job in mistake.jobs() {
                 scene.drop_job(job, &mistake.text, false, true);
             }
@@ -66,12 +68,12 @@ impl Lookout {
     }
 
     /// Returns what was suspected last, for a run that has not come to its end.
-    pub(crate) fn suspicions(&self) -> impl Iterator<Item = Finding> {
+    pub(crate) fn suspicions(&self) -> impl Iterator<Item = RunFinding> {
         self.suspicions.values().cloned()
     }
 
     /// Looks at what the containers of single instances have written, before a step replaces them.
-    async fn read_containers(&mut self, scene: &Scene<'_>) {
+    async fn read_containers(&mut self, scene: &StepContext<'_>) {
         self.seen.allocations = self.history.so_far();
         let (now, mut found) = (millis(scene.recorder.elapsed()), Vec::new());
         for group in self.seen.groups() {
@@ -94,7 +96,7 @@ impl Lookout {
     pub(crate) async fn play(
         &mut self,
         step: &Step,
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         position: StepPosition,
     ) -> Result<String, StepError> {
         if may_replace_containers(step) {
@@ -125,13 +127,15 @@ impl Lookout {
                     scene.drop_job(&job, why, true, true);
                 }
             } else if !hopeless.is_empty() {
-                scene.recorder.record(Kind::StepFailed, None, why);
-                return Err(FailureKind::GivenUp.error(why.to_owned()));
+                scene
+                    .recorder
+                    .record(TimelineEventKind::StepFailed, None, why);
+                return Err(StepFailureKind::GivenUp.error(why.to_owned()));
             }
         }
     }
 
-    async fn hopeless_jobs(&mut self, scene: &Scene<'_>) -> Vec<String> {
+    async fn hopeless_jobs(&mut self, scene: &StepContext<'_>) -> Vec<String> {
         let now = millis(scene.recorder.elapsed());
         let patience =
             millis(scene.allowed(REACTS_WITHIN) + scene.extra_time(REACTS_WITHIN, Instant::now()));
@@ -184,7 +188,7 @@ impl Lookout {
     }
 
     /// Returns the jobs that have failed, and of which Nomad will start nothing more.
-    async fn dead_jobs(&self, scene: &Scene<'_>) -> Vec<String> {
+    async fn dead_jobs(&self, scene: &StepContext<'_>) -> Vec<String> {
         let mut dead = Vec::new();
         for job in &self.seen.jobs {
             let mut all = self.seen.allocations.iter();
@@ -204,7 +208,7 @@ impl Lookout {
         dead
     }
 
-    fn report_stragglers(&self, scene: &Scene<'_>) {
+    fn report_stragglers(&self, scene: &StepContext<'_>) {
         let application = scene.inputs.application.as_ref();
         let Some(sender) = application.and_then(|application| application.stragglers.as_ref())
         else {
@@ -247,7 +251,7 @@ impl Lookout {
     }
 
     /// Prints each new suspicion at once.
-    fn update_suspicions(&mut self, scene: &Scene<'_>, patience_ms: f64) {
+    fn update_suspicions(&mut self, scene: &StepContext<'_>, patience_ms: f64) {
         hide_secrets(scene.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
         let groups = seen.groups();
@@ -279,12 +283,16 @@ impl Lookout {
             let Some(mut finding) = suspicion else {
                 continue;
             };
-            finding.kind = rehearse_nomad::finding::Kind::Doubt;
-            finding.subjects = vec![rehearse_nomad::finding::Subject::Job(alloc.job.clone())];
+            finding.kind = rehearse_nomad::finding::RunFindingKind::Doubt;
+            finding.subjects = vec![rehearse_nomad::finding::RunFindingSubject::Job(
+                alloc.job.clone(),
+            )];
             let finding = finding.after(SUSPECTED);
             let old = self.suspicions.get(&group.title());
             if old.is_none_or(|old| old.places != finding.places) {
-                scene.recorder.record(Kind::Note, None, &finding.text);
+                scene
+                    .recorder
+                    .record(TimelineEventKind::Note, None, &finding.text);
             }
             self.suspicions.insert(group.title(), finding);
         }
@@ -325,7 +333,7 @@ impl Lookout {
         if is_starting { Vec::new() } else { stuck }
     }
 
-    async fn inspect_late_instances(&mut self, scene: &Scene<'_>) {
+    async fn inspect_late_instances(&mut self, scene: &StepContext<'_>) {
         let (seen, mut inspections) = (&self.seen, Vec::new());
         for group in seen.groups() {
             for alloc in Vec::from_iter(group.unready(seen.end_ms).take(1)) {
@@ -357,7 +365,7 @@ fn may_replace_containers(step: &Step) -> bool {
 }
 
 /// After a fault, a job may run with fewer instances, and the step's own condition decides.
-fn waits_for_jobs(step: &Step, scene: &Scene<'_>) -> bool {
+fn waits_for_jobs(step: &Step, scene: &StepContext<'_>) -> bool {
     let is_before_faults = scene.ledger.ever_touched().is_empty();
     match step {
         Step::Expect { that, .. } => match that {
@@ -375,8 +383,8 @@ fn waits_for_jobs(step: &Step, scene: &Scene<'_>) -> bool {
 }
 
 /// Returns whether an instance fails whatever the other jobs do.
-fn is_beyond_help(alloc: &Allocation) -> bool {
-    let is_out_of_memory = alloc.events().any(TaskEvent::is_out_of_memory);
+fn is_beyond_help(alloc: &ReportedAllocation) -> bool {
+    let is_out_of_memory = alloc.events().any(ReportedTaskEvent::is_out_of_memory);
     // A template may fail because a service is not there yet, and so may a driver that gets its values.
     let is_invalid = alloc
         .start_errors()
@@ -387,7 +395,7 @@ fn is_beyond_help(alloc: &Allocation) -> bool {
 /// Returns whether an instance has failed although nothing else has changed since `settled_ms`.
 fn is_stuck(
     group: &Group<'_>,
-    alloc: &Allocation,
+    alloc: &ReportedAllocation,
     (settled_ms, now): (f64, f64),
     patience_ms: f64,
 ) -> bool {

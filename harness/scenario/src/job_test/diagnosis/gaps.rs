@@ -1,22 +1,22 @@
 //! Times in which a group had no instance, or in which an instance was replaced.
 
 use rehearse_nomad::client::cause;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use serde_json::Value;
 
 use super::instance::Instance;
-use super::requests::{Cause, Incident, LATE_MS, Weight};
-use super::{Diagnosis, Group, Seen, fixable, problem, seconds};
-use crate::job::adapt::Spot;
+use super::requests::{Incident, LATE_MS, RequestFailureCause, Weight};
+use super::{Diagnosis, Group, RunObservations, fixable, problem, seconds};
+use crate::job::adapt::JobSettingPath;
 use crate::job::adapt::json::{field_texts, group_and_tasks, list};
-use crate::job::observed::Symptom;
-use crate::job::{JobKind, OwnJob, Setting};
-use crate::report::allocations::Allocation;
-use crate::workload::Sent;
+use crate::job::observed::JobSymptom;
+use crate::job::{GroupSetting, JobKind, ScenarioJob};
+use crate::report::allocations::ReportedAllocation;
+use crate::workload::ServiceLoadResult;
 
 impl<'s> Group<'s> {
     /// Returns the allocations that ran, and were meant to, at a time.
-    pub(super) fn running_at(&self, at_ms: f64) -> impl Iterator<Item = &'s Allocation> {
+    pub(super) fn running_at(&self, at_ms: f64) -> impl Iterator<Item = &'s ReportedAllocation> {
         self.iter().filter(move |alloc| {
             let end = alloc.stop_ms.or(alloc.ended_ms());
             alloc.started_ms().is_some_and(|start| start <= at_ms)
@@ -25,11 +25,11 @@ impl<'s> Group<'s> {
     }
 
     fn starts_ms(&self) -> impl Iterator<Item = f64> {
-        self.iter().filter_map(Allocation::started_ms)
+        self.iter().filter_map(ReportedAllocation::started_ms)
     }
 
     /// Returns when another allocation, or this one again, first started after a time.
-    pub(super) fn next_start(&self, alloc: &Allocation, after_ms: f64) -> Option<f64> {
+    pub(super) fn next_start(&self, alloc: &ReportedAllocation, after_ms: f64) -> Option<f64> {
         let own = alloc.lives().map(|life| life.start.at_ms);
         self.starts_ms()
             .chain(own)
@@ -39,7 +39,7 @@ impl<'s> Group<'s> {
 }
 
 /// Returns the stops, starts and outages of a group.
-pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
+pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incident> {
     let mut found = Vec::new();
     for &alloc in group.allocations.iter().filter(|_| group.job.is_service()) {
         let instance = Instance { seen, group, alloc };
@@ -82,8 +82,8 @@ pub(super) fn incidents(seen: &Seen, group: &Group<'_>) -> Vec<Incident> {
 }
 
 /// Returns the ways in which a start can lose requests: those from a proxy, and those that are sent directly.
-fn start(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> [Incident; 2] {
-    let (name, place) = (&alloc.name, group.place(alloc, &Setting::Service));
+fn start(group: &Group<'_>, alloc: &ReportedAllocation, at_ms: f64) -> [Incident; 2] {
+    let (name, place) = (&alloc.name, group.place(alloc, &GroupSetting::Service));
     let time = (at_ms, alloc.healthy_ms.or(Some(at_ms + LATE_MS)));
     let text = format!(
         "`{name}` got requests before it was ready. Nomad lists a service ({place}) as soon as its task starts, whatever its check says"
@@ -95,13 +95,31 @@ fn start(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> [Incident; 2] {
     let remedy = format!("give its service ({place}) a `check` that passes only when requests do");
     let direct = problem(text).at(place).with_remedy(": ", remedy);
     [
-        Incident::new(group, Cause::Start, time, from_proxy, Weight::None).of(alloc),
-        Incident::new(group, Cause::EarlyCheck, time, direct, Weight::None).of(alloc),
+        Incident::new(
+            group,
+            RequestFailureCause::Start,
+            time,
+            from_proxy,
+            Weight::None,
+        )
+        .of(alloc),
+        Incident::new(
+            group,
+            RequestFailureCause::EarlyCheck,
+            time,
+            direct,
+            Weight::None,
+        )
+        .of(alloc),
     ]
 }
 
 /// Returns the times in which Nomad relied on a new instance that did not answer yet.
-pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> Vec<Incident> {
+pub(super) fn healthy_too_early(
+    seen: &RunObservations,
+    group: &Group<'_>,
+    sent: &ServiceLoadResult,
+) -> Vec<Incident> {
     let mut incidents = Vec::new();
     for alloc in &group.allocations {
         if let Some(started) = alloc.started_ms()
@@ -117,9 +135,15 @@ pub(super) fn healthy_too_early(seen: &Seen, group: &Group<'_>, sent: &Sent) -> 
                 seconds(healthy - started),
             );
             let remedy = "give its service a `check`, with `health_check = \"checks\"`";
-            let place = group.place(alloc, &Setting::HealthCheck);
+            let place = group.place(alloc, &GroupSetting::HealthCheck);
             let (time, why) = ((healthy, Some(ready)), fixable(text, remedy, place));
-            incidents.push(Incident::new(group, Cause::Outage, time, why, Weight::None));
+            incidents.push(Incident::new(
+                group,
+                RequestFailureCause::Outage,
+                time,
+                why,
+                Weight::None,
+            ));
         }
     }
     incidents
@@ -134,8 +158,11 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
     let has_moved = group
         .iter()
         .any(|other| other.node != alloc.node && other.created_ms > at_ms - seen.together_ms);
-    let finding = if is_hit && !has_moved && version.lines.has(group.name, &Setting::HostVolume) {
-        let place = group.place(alloc, &Setting::HostVolume);
+    let finding = if is_hit
+        && !has_moved
+        && version.lines.has(group.name, &GroupSetting::HostVolume)
+    {
+        let place = group.place(alloc, &GroupSetting::HostVolume);
         let text = format!(
             "{title} ran nowhere when {when}, because only that client has its host volume"
         );
@@ -149,7 +176,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         problem(text).naming(
             last.lines
                 .outline
-                .place(&Spot::new(added.unwrap_or_default(), "")),
+                .place(&JobSettingPath::new(added.unwrap_or_default(), "")),
         )
     } else if group.job.is_single(group.name) {
         only_instance(instance, when, is_hit, has_moved)
@@ -157,11 +184,11 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         let text = format!("{title} runs on only one client here, so none responded when {when}");
         problem(text).with_remedy(": ", "to test it on several, raise `--clients`")
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
-        let mut place = group.place(alloc, &Setting::Affinity);
-        let remedy = if version.lines.has(group.name, &Setting::Affinity) {
+        let mut place = group.place(alloc, &GroupSetting::Affinity);
+        let remedy = if version.lines.has(group.name, &GroupSetting::Affinity) {
             format!("replace the `affinity` ({place}) by a `spread`")
-        } else if version.lines.has(group.name, &Setting::Constraint) {
-            place = group.place(alloc, &Setting::Constraint);
+        } else if version.lines.has(group.name, &GroupSetting::Constraint) {
+            place = group.place(alloc, &GroupSetting::Constraint);
             format!("replace the `constraint` ({place}) by a `spread`")
         } else {
             format!("add a `spread` to the group ({place})")
@@ -172,13 +199,14 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         );
         problem(text).at(place).with_remedy(": ", remedy)
     } else {
-        let migrate = [group.name, ""].map(|owner| Spot::new(owner, "migrate.max_parallel"));
+        let migrate =
+            [group.name, ""].map(|owner| JobSettingPath::new(owner, "migrate.max_parallel"));
         let migrate = migrate
             .iter()
             .find(|spot| is_hit && version.lines.outline.has(spot));
         let place = match migrate {
             Some(spot) => version.lines.outline.place(spot),
-            None => last.lines.of(group.name, &Setting::MaxParallel),
+            None => last.lines.of(group.name, &GroupSetting::MaxParallel),
         };
         let text = format!("Nomad stopped all instances of {title} at once when {when}");
         fixable(text, "lower `max_parallel`", place)
@@ -196,26 +224,32 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
     } else {
         Weight::None
     };
-    Incident::new(group, Cause::Outage, (at_ms, end), finding, weight)
+    Incident::new(
+        group,
+        RequestFailureCause::Outage,
+        (at_ms, end),
+        finding,
+        weight,
+    )
 }
 
-fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: bool) -> Finding {
+fn only_instance(instance: &Instance<'_>, when: &str, is_hit: bool, has_moved: bool) -> RunFinding {
     let Instance { group, alloc, .. } = instance;
     let (title, lines) = (group.title(), &group.version(alloc).lines);
-    if is_hit && !has_moved && lines.has(group.name, &Setting::Constraint) {
+    if is_hit && !has_moved && lines.has(group.name, &GroupSetting::Constraint) {
         let text = format!(
             "{title} ran nowhere when {when}, because its `constraint` allows no other client"
         );
-        return problem(text).naming(group.place(alloc, &Setting::Constraint));
+        return problem(text).naming(group.place(alloc, &GroupSetting::Constraint));
     }
-    let place = group.place(alloc, &Setting::Count);
+    let place = group.place(alloc, &GroupSetting::Count);
     let text =
         format!("{title} has one instance (`count`, {place}), so none responded when {when}");
     let or = if is_hit { "" } else { ", or use a `canary`" };
     let mut volumes = list(group.written(alloc), "Tasks")
         .iter()
         .flat_map(crate::job::adapt::writable_volumes);
-    let remedy = if volumes.next().is_some() || lines.has(group.name, &Setting::HostVolume) {
+    let remedy = if volumes.next().is_some() || lines.has(group.name, &GroupSetting::HostVolume) {
         "it has a volume, so let its users retry".to_owned()
     } else {
         format!("if it keeps no data, run two or more{or}")
@@ -227,15 +261,18 @@ fn has_shutdown_delay(group_or_task: &Value) -> bool {
     group_or_task["ShutdownDelay"].as_u64().unwrap_or(0) > 0
 }
 
-fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
+fn stop(group: &Group<'_>, alloc: &ReportedAllocation, at_ms: f64) -> Incident {
     let written = group.version(alloc).group(group.name);
-    let (name, place) = (&alloc.name, group.place(alloc, &Setting::ShutdownDelay));
+    let (name, place) = (
+        &alloc.name,
+        group.place(alloc, &GroupSetting::ShutdownDelay),
+    );
     let tasks = list(written, "Tasks");
     let cut_short = alloc.tasks.iter().find_map(|(task, seen)| {
         let end = seen.lives().last()?.end?;
         (task != crate::job::adapt::NETWORK_TASK && end.is_sigkill()).then_some(task)
     });
-    let mut cause = Cause::DelayedStop;
+    let mut cause = RequestFailureCause::DelayedStop;
     let finding = if let Some(task) = cut_short
         && (has_shutdown_delay(written)
             || has_shutdown_delay(group.version(alloc).task(group.name, task)))
@@ -246,7 +283,7 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
             let place = group.version(alloc).lines.outline.place(&signal);
             fixable(killed, "give it a `kill_signal` that it can handle", place)
         } else {
-            let timeout = group.place(alloc, &Setting::KillTimeout(task.clone()));
+            let timeout = group.place(alloc, &GroupSetting::KillTimeout(task.clone()));
             let remedy = format!("raise its `kill_timeout` ({timeout}) or its `shutdown_delay`");
             let killed = problem(killed).at(timeout);
             killed.with_remedy(": ", remedy).naming(place)
@@ -260,7 +297,7 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
         let text = format!("`{name}` still got requests when it ended");
         fixable(text, "raise its `shutdown_delay`", place)
     } else {
-        cause = Cause::Stop;
+        cause = RequestFailureCause::Stop;
         let text =
             format!("`{name}` ended while it still got requests, as it will in every deployment");
         let remedy = "add `shutdown_delay = \"10s\"` to its group";
@@ -271,7 +308,7 @@ fn stop(group: &Group<'_>, alloc: &Allocation, at_ms: f64) -> Incident {
 }
 
 /// Returns why the scheduler finds no node for some jobs.
-pub(super) fn unplaced(seen: &Seen) -> impl Iterator<Item = Diagnosis> {
+pub(super) fn unplaced(seen: &RunObservations) -> impl Iterator<Item = Diagnosis> {
     seen.jobs.iter().filter_map(|job| {
         let mut evaluations = seen
             .evaluations
@@ -298,12 +335,12 @@ pub(super) fn unplaced(seen: &Seen) -> impl Iterator<Item = Diagnosis> {
         let finding = limiting_settings(job, group, &why)
             .after(start)
             .followed_by(format!("): {why}"));
-        Some(Diagnosis::new(&job.id, finding, true).showing(Symptom::Unplaced))
+        Some(Diagnosis::new(&job.id, finding, true).showing(JobSymptom::Unplaced))
     })
 }
 
 /// Returns the settings that ask for what the scheduler lacks. It names that only in a text.
-fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
+fn limiting_settings(job: &ScenarioJob, group: &str, why: &str) -> RunFinding {
     const SETTINGS: [(&str, &str); 10] = [
         ("node.unique", "constraint"),
         ("port", "static"),
@@ -317,9 +354,9 @@ fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
         ("", "count"),
     ];
     let lines = &job.last().lines;
-    let owners: Vec<Spot> = group_and_tasks(job.last().group(group))
+    let owners: Vec<JobSettingPath> = group_and_tasks(job.last().group(group))
         .map(|(spot, _)| spot)
-        .chain([Spot::default()])
+        .chain([JobSettingPath::default()])
         .collect();
     let (mut found, mut places) = (Vec::new(), Vec::new());
     for (_, setting) in SETTINGS.iter().filter(|(word, _)| why.contains(word)) {
@@ -329,7 +366,7 @@ fn limiting_settings(job: &OwnJob, group: &str, why: &str) -> Finding {
         }
     }
     if found.is_empty() {
-        let place = lines.of(group, &Setting::Count);
+        let place = lines.of(group, &GroupSetting::Count);
         return problem(place).at(place);
     }
     problem(found.join("; ")).at_all(places)

@@ -8,17 +8,17 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use futures::future::join_all;
 use rehearse_nomad::client::Api;
 use rehearse_nomad::client::types::AllocStub;
-use rehearse_nomad::directory::{Directory, Read};
+use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::poll;
-use rehearse_nomad::timeline::{Recorder, millis};
+use rehearse_nomad::timeline::{TimelineRecorder, millis};
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 use tokio::task::JoinSet;
 
 use super::data;
-use crate::job::{JobsAtStart, OwnJob};
-use crate::report::allocations::{Allocation, DETAILS, STARTED, TaskEvent};
-use crate::step::Scene;
+use crate::job::{JobsAtStart, ScenarioJob};
+use crate::report::allocations::{DETAILS, ReportedAllocation, ReportedTaskEvent, STARTED};
+use crate::step::StepContext;
 use crate::step::inputs::StepInputs;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -37,12 +37,12 @@ pub(crate) struct History {
 
 #[derive(Clone)]
 struct Reader {
-    agents: Directory,
-    recorder: Recorder,
+    agents: AgentDirectory,
+    recorder: TimelineRecorder,
     inputs: Arc<StepInputs>,
     /// The start of the run, in milliseconds since 1970; `None` if the agents' clocks run faster than this machine's.
     start_ms: Option<f64>,
-    seen: Arc<Mutex<BTreeMap<String, Allocation>>>,
+    seen: Arc<Mutex<BTreeMap<String, ReportedAllocation>>>,
     /// How long before the start of the recorder the run began.
     head_start: Duration,
     past: Arc<Past>,
@@ -57,7 +57,7 @@ struct Past {
 }
 
 impl History {
-    pub(crate) async fn start(scene: &Scene<'_>, head_start: Duration) -> Self {
+    pub(crate) async fn start(scene: &StepContext<'_>, head_start: Duration) -> Self {
         let now = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
@@ -101,12 +101,12 @@ impl History {
         Self { reader, tasks }
     }
 
-    pub(super) fn so_far(&self) -> Vec<Allocation> {
+    pub(super) fn so_far(&self) -> Vec<ReportedAllocation> {
         self.reader.lock().values().cloned().collect()
     }
 
     /// Returns the allocations by their names, and the oldest first.
-    pub(crate) async fn finish(mut self, scene: &Scene<'_>) -> Vec<Allocation> {
+    pub(crate) async fn finish(mut self, scene: &StepContext<'_>) -> Vec<ReportedAllocation> {
         self.tasks.shutdown().await;
         let reader = self.reader;
         reader.read_own_jobs().await;
@@ -130,7 +130,8 @@ impl History {
             }
         }
         join_all(others).await;
-        let mut all: Vec<Allocation> = std::mem::take(&mut *reader.lock()).into_values().collect();
+        let mut all: Vec<ReportedAllocation> =
+            std::mem::take(&mut *reader.lock()).into_values().collect();
         all.sort_by(|a, b| {
             a.name
                 .cmp(&b.name)
@@ -141,11 +142,11 @@ impl History {
 }
 
 impl Reader {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Allocation>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, ReportedAllocation>> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn own_jobs(&self) -> std::slice::Iter<'_, OwnJob> {
+    fn own_jobs(&self) -> std::slice::Iter<'_, ScenarioJob> {
         let application = self.inputs.application.as_ref();
         application.map(|all| all.jobs.iter()).unwrap_or_default()
     }
@@ -186,7 +187,7 @@ impl Reader {
         let prefix = &format!("{id}/");
         let read = |api: Api| async move { api.jobs_with_prefix(prefix).await };
         let children = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
-        let children = children.map(Read::into_value).unwrap_or_default();
+        let children = children.map(MaybeStale::into_value).unwrap_or_default();
         for child in &children[children.len().saturating_sub(most)..] {
             self.read_job(child, job).await;
         }
@@ -196,7 +197,7 @@ impl Reader {
     async fn read_job(&self, id: &str, job: &str) {
         let read = |api: Api| async move { api.job_allocations(id).await };
         let listed = self.agents.read_or_stale(ANSWER_WITHIN, read).await;
-        let listed = listed.map(Read::into_value).unwrap_or_default();
+        let listed = listed.map(MaybeStale::into_value).unwrap_or_default();
         let failed: Vec<_> = listed
             .iter()
             .flat_map(|alloc| self.update(alloc, job))
@@ -240,16 +241,18 @@ impl Reader {
         if !seen.contains_key(&stub.id) && (is_of_the_past || seen.len() >= MOST) {
             return Vec::new();
         }
-        let alloc = seen.entry(stub.id.clone()).or_insert_with(|| Allocation {
-            id: stub.id.clone(),
-            name: stub.name.clone(),
-            job: job.to_owned(),
-            group: stub.task_group.clone(),
-            node: stub.node_name.clone(),
-            version: stub.job_version,
-            created_ms: self.at_ms(stub.create_time),
-            ..Allocation::default()
-        });
+        let alloc = seen
+            .entry(stub.id.clone())
+            .or_insert_with(|| ReportedAllocation {
+                id: stub.id.clone(),
+                name: stub.name.clone(),
+                job: job.to_owned(),
+                group: stub.task_group.clone(),
+                node: stub.node_name.clone(),
+                version: stub.job_version,
+                created_ms: self.at_ms(stub.create_time),
+                ..ReportedAllocation::default()
+            });
         alloc.status.clone_from(&stub.client_status);
         // An allocation's last change is the one in question only if it is followed all the time.
         let is_followed = self.own_jobs().any(|own| own.id == job);
@@ -283,7 +286,7 @@ impl Reader {
                 {
                     let mut details = event.details.clone();
                     details.retain(|name, _| DETAILS.contains(&name.as_str()));
-                    task.events.push(TaskEvent {
+                    task.events.push(ReportedTaskEvent {
                         at_ms: self.at_ms(event.time),
                         kind: event.event_type.clone(),
                         message: event.display_message.trim().to_owned(),
@@ -300,8 +303,8 @@ impl Reader {
     }
 
     /// Lists what these allocations of the user's services have written, unless something was found before.
-    async fn read_files(&self, is_wanted: fn(&Allocation) -> bool) {
-        let unread: Vec<Allocation> = self
+    async fn read_files(&self, is_wanted: fn(&ReportedAllocation) -> bool) {
+        let unread: Vec<ReportedAllocation> = self
             .lock()
             .values()
             .filter(|alloc| alloc.files.is_empty() && is_wanted(alloc))

@@ -10,14 +10,14 @@ use rehearse_nomad::timeline::millis;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::job::adapt::Spot;
+use crate::job::adapt::JobSettingPath;
 use crate::job::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
-use crate::job::request::Question;
-use crate::job::{Endpoint, request_of};
-use crate::probe::http::{Port, Refusal};
+use crate::job::request::PortCheck;
+use crate::job::{ServiceEndpoint, request_of};
+use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::service::{place, shortened};
-use crate::report::allocations::Allocation;
-use crate::step::Scene;
+use crate::report::allocations::ReportedAllocation;
+use crate::step::StepContext;
 
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(5);
 /// Docker's name server listens in every container.
@@ -26,10 +26,10 @@ const DOCKER_DNS: [u8; 4] = [127, 0, 0, 11];
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Inspection {
     pub(super) at_ms: f64,
-    pub(super) answers: Vec<Answer>,
+    pub(super) answers: Vec<CheckResponse>,
     /// The ports that accept no TCP, and need not.
     #[serde(default)]
-    pub(super) closed: Vec<Answer>,
+    pub(super) closed: Vec<CheckResponse>,
     /// The open addresses in the network of each running task. They are read only if a port does not answer.
     pub(super) listeners: BTreeMap<String, Vec<SocketAddr>>,
     /// What Nomad or Consul say of checks that fail.
@@ -37,22 +37,22 @@ pub(super) struct Inspection {
 }
 
 impl Inspection {
-    pub(super) fn first_refused(&self) -> Option<&Answer> {
+    pub(super) fn first_refused(&self) -> Option<&CheckResponse> {
         self.answers.iter().find(|answer| answer.refusal.is_some())
     }
 }
 
 /// The answer to a check, or to a connection to the port of a service.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Answer {
+pub(super) struct CheckResponse {
     /// The block of the check or the service.
-    pub(super) spot: Spot,
+    pub(super) spot: JobSettingPath,
     /// For messages, e.g. ``its check `GET /health` ``.
     pub(super) subject: String,
     pub(super) label: String,
     /// The port on the client, and the one that the task is told to use.
     pub(super) ports: (u16, u16),
-    pub(super) refusal: Option<Refusal>,
+    pub(super) refusal: Option<HttpProbeFailure>,
     pub(super) took_ms: f64,
     /// The `timeout` and the `interval` of a check.
     pub(super) limits_ms: Option<(f64, f64)>,
@@ -61,7 +61,11 @@ pub(super) struct Answer {
     pub(super) is_optional: bool,
 }
 
-pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value) -> Inspection {
+pub(super) async fn inspect(
+    scene: &StepContext<'_>,
+    alloc: &ReportedAllocation,
+    group: &Value,
+) -> Inspection {
     let mut inspection = Inspection {
         at_ms: millis(scene.recorder.elapsed()),
         ..Inspection::default()
@@ -106,39 +110,42 @@ pub(super) async fn inspect(scene: &Scene<'_>, alloc: &Allocation, group: &Value
 
 /// Asks a check of a service. If that is null, only connects to the service.
 async fn ask(
-    scene: &Scene<'_>,
-    alloc: &Allocation,
+    scene: &StepContext<'_>,
+    alloc: &ReportedAllocation,
     group: &Value,
     [service, check]: [&Value; 2],
-    spot: Spot,
-) -> Option<Answer> {
+    spot: JobSettingPath,
+) -> Option<CheckResponse> {
     let label = text_or(check, "PortLabel", text(service, "PortLabel"));
     let at = place(&scene.agents, &alloc.id, label).await.ok()?.at?;
     let to = ports(group)
         .find(|port| port["Label"] == label)
         .and_then(|port| u16::try_from(port["To"].as_u64()?).ok());
     let (subject, question) = match request_of(check) {
-        Some(request) => (format!("its check `{request}`"), Question::Http(request)),
+        Some(request) => (format!("its check `{request}`"), PortCheck::Http(request)),
         None if check.is_null() => (
             format!("its service `{}`", text(service, "Name")),
-            Question::Open,
+            PortCheck::Open,
         ),
-        None => (format!("its {} check", text(check, "Type")), Question::Open),
+        None => (
+            format!("its {} check", text(check, "Type")),
+            PortCheck::Open,
+        ),
     };
     let limit = |name: &str| Some(millis(Duration::from_nanos(check[name].as_u64()?)));
     let began = Instant::now();
-    let refusal = Port::of(&scene.agents, at)
+    let refusal = TaskPort::of(&scene.agents, at)
         .ask(&question, ANSWER_WITHIN)
         .await
         .err();
     let application = scene.inputs.application.as_ref()?;
-    let is_own = |to: &Endpoint| to.service.job == alloc.job && to.service.port == label;
+    let is_own = |to: &ServiceEndpoint| to.service.job == alloc.job && to.service.port == label;
     let is_optional = check.is_null()
         && application
             .endpoints()
             .any(|to| is_own(to) && to.is_optional)
         && !application.requests().any(|(to, _)| is_own(to));
-    Some(Answer {
+    Some(CheckResponse {
         is_optional,
         spot,
         subject,
@@ -155,7 +162,11 @@ fn values(object: &Value) -> impl Iterator<Item = Value> {
     fields.map(|(_, value)| value.clone())
 }
 
-async fn failing_checks(scene: &Scene<'_>, alloc: &Allocation, only_scripts: bool) -> Vec<String> {
+async fn failing_checks(
+    scene: &StepContext<'_>,
+    alloc: &ReportedAllocation,
+    only_scripts: bool,
+) -> Vec<String> {
     let path = &format!("client/allocation/{}/checks", alloc.id);
     let of_nomad = scene.agents.ask(|api| async move {
         api.timeout(ANSWER_WITHIN)

@@ -1,28 +1,28 @@
 //! One allocation together with its job's file, and the facts about it that a failure shows.
 
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
 use super::inspect::Inspection;
-use super::{Group, Seen};
+use super::{Group, RunObservations};
 use crate::job::adapt::json::{tasks, text};
-use crate::job::adapt::{NETWORK_TASK, Outline, Spot};
-use crate::report::allocations::{Allocation, Task};
+use crate::job::adapt::{JobSettingPath, JobSourceMap, NETWORK_TASK};
+use crate::report::allocations::{ReportedAllocation, ReportedTask};
 
 /// How many lines of a task's output a message has. The page has more.
 const LAST_WORDS: usize = 3;
 
 pub(super) struct Instance<'s> {
-    pub(super) seen: &'s Seen,
+    pub(super) seen: &'s RunObservations,
     pub(super) group: &'s Group<'s>,
-    pub(super) alloc: &'s Allocation,
+    pub(super) alloc: &'s ReportedAllocation,
 }
 
 pub(super) struct InstanceTask<'s> {
     pub(super) name: &'s str,
-    pub(super) spot: Spot,
+    pub(super) spot: JobSettingPath,
     pub(super) written: &'s Value,
-    pub(super) seen: &'s Task,
+    pub(super) seen: &'s ReportedTask,
 }
 
 impl<'s> Instance<'s> {
@@ -44,11 +44,11 @@ impl<'s> Instance<'s> {
         self.group.task_title(self.alloc, task.name)
     }
 
-    pub(super) fn outline(&self) -> &'s Outline {
+    pub(super) fn outline(&self) -> &'s JobSourceMap {
         &self.group.version(self.alloc).lines.outline
     }
 
-    pub(super) fn place(&self, spot: &Spot) -> &'s str {
+    pub(super) fn place(&self, spot: &JobSettingPath) -> &'s str {
         self.outline().place(spot)
     }
 
@@ -57,7 +57,7 @@ impl<'s> Instance<'s> {
     }
 
     /// Ends a finding with the places at which a task has the first of these texts that occurs.
-    pub(super) fn naming_lines(&self, finding: Finding, texts: &[&str]) -> Finding {
+    pub(super) fn naming_lines(&self, finding: RunFinding, texts: &[&str]) -> RunFinding {
         for text in texts {
             let found: Vec<&str> = self
                 .tasks()
@@ -73,12 +73,12 @@ impl<'s> Instance<'s> {
     }
 
     /// Returns the last words of each task. With `with_facts`, all else that was seen comes first.
-    pub(super) fn details(&self, with_facts: bool) -> Vec<Finding> {
-        let job = Subject::Job(self.group.job.id.clone());
+    pub(super) fn details(&self, with_facts: bool) -> Vec<RunFinding> {
+        let job = RunFindingSubject::Job(self.group.job.id.clone());
         let mut details = Vec::new();
         if with_facts {
             for fact in self.facts() {
-                details.push(Kind::Seen.with(fact).about(job.clone()));
+                details.push(RunFindingKind::Seen.with(fact).about(job.clone()));
             }
         }
         for task in self.tasks() {
@@ -87,7 +87,7 @@ impl<'s> Instance<'s> {
             lines.truncate(super::output::cause(&lines).map_or(0, |at| at + 1));
             for line in &lines[lines.len().saturating_sub(LAST_WORDS)..] {
                 let text = format!("{}: {}", task.name, line.trim());
-                details.push(Kind::Output.with(text).about(job.clone()));
+                details.push(RunFindingKind::Output.with(text).about(job.clone()));
             }
         }
         details

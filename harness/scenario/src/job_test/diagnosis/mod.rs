@@ -24,51 +24,55 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-pub(crate) use self::failure_watcher::Lookout;
+pub(crate) use self::failure_watcher::FailureWatcher;
 pub use self::failure_watcher::SUSPECTED;
 use self::history::History;
-pub(crate) use self::observe::{Seen, observe};
+pub(crate) use self::observe::{RunObservations, observe};
 pub(crate) use self::untested::{states, suspects, take_untested};
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
-use crate::failure_kind::FailureKind;
+use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{list, text};
-use crate::job::adapt::{NETWORK_TASK, Spot};
-use crate::job::observed::{Symptom, signature};
-use crate::job::{OwnJob, Setting, Version};
-use crate::report::allocations::Allocation;
-use crate::workload::Sent;
-use crate::workload::load::Loss;
+use crate::job::adapt::{JobSettingPath, NETWORK_TASK};
+use crate::job::observed::{JobSymptom, signature};
+use crate::job::{GroupSetting, ScenarioJob, UserJobVersion};
+use crate::report::allocations::ReportedAllocation;
+use crate::workload::ServiceLoadResult;
+use crate::workload::load::AllowedRequestLoss;
 
 /// A problem or a warning, with what supports it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Diagnosis {
-    pub(crate) finding: Finding,
-    pub(crate) kind: FailureKind,
+    pub(crate) finding: RunFinding,
+    pub(crate) kind: StepFailureKind,
     /// What was seen of the instance, and what it has printed.
-    pub(crate) details: Vec<Finding>,
+    pub(crate) details: Vec<RunFinding>,
     /// What identifies it in another version of the job, if it can fail a run.
-    symptom: Option<Symptom>,
+    symptom: Option<JobSymptom>,
 }
 
 impl Diagnosis {
-    fn new(job: &str, mut finding: Finding, fails: bool) -> Self {
-        finding.kind = if fails { Kind::Problem } else { Kind::Warning };
+    fn new(job: &str, mut finding: RunFinding, fails: bool) -> Self {
+        finding.kind = if fails {
+            RunFindingKind::Problem
+        } else {
+            RunFindingKind::Warning
+        };
         Self::note(job, finding)
     }
 
     /// Keeps the kind of the finding.
-    fn note(job: &str, mut finding: Finding) -> Self {
+    fn note(job: &str, mut finding: RunFinding) -> Self {
         finding.subjects.clear();
         Self {
-            finding: finding.about(Subject::Job(job.to_owned())),
-            kind: FailureKind::MistakeInJob,
+            finding: finding.about(RunFindingSubject::Job(job.to_owned())),
+            kind: StepFailureKind::MistakeInJob,
             details: Vec::new(),
             symptom: None,
         }
     }
 
-    fn showing(self, symptom: Symptom) -> Self {
+    fn showing(self, symptom: JobSymptom) -> Self {
         Self {
             symptom: Some(symptom),
             ..self
@@ -76,29 +80,29 @@ impl Diagnosis {
     }
 
     pub(crate) fn fails(&self) -> bool {
-        self.finding.kind == Kind::Problem
+        self.finding.kind == RunFindingKind::Problem
     }
 }
 
-fn problem(text: impl Into<String>) -> Finding {
-    Kind::Problem.with(text)
+fn problem(text: impl Into<String>) -> RunFinding {
+    RunFindingKind::Problem.with(text)
 }
 
 /// Returns a problem that ends with its remedy, and with the place to change.
-fn fixable(text: impl Into<String>, remedy: &str, place: &str) -> Finding {
+fn fixable(text: impl Into<String>, remedy: &str, place: &str) -> RunFinding {
     problem(text).with_remedy(": ", remedy).naming(place)
 }
 
 /// A group of a job, and its allocations.
 struct Group<'s> {
-    job: &'s OwnJob,
+    job: &'s ScenarioJob,
     name: &'s str,
-    allocations: Vec<&'s Allocation>,
+    allocations: Vec<&'s ReportedAllocation>,
     /// The oldest job version among the allocations of all groups, because a new version may add a group.
     first_version: u64,
 }
 
-impl Seen {
+impl RunObservations {
     fn groups(&self) -> Vec<Group<'_>> {
         let mut groups: BTreeMap<_, Group<'_>> = BTreeMap::new();
         for alloc in &self.allocations {
@@ -136,7 +140,7 @@ impl Seen {
     }
 
     /// Returns when a fault struck the client of an allocation while it ran.
-    fn struck_ms(&self, alloc: &Allocation) -> Option<f64> {
+    fn struck_ms(&self, alloc: &ReportedAllocation) -> Option<f64> {
         for hit in &self.hits {
             if !hit.is_planned
                 && hit.node == alloc.node
@@ -151,7 +155,7 @@ impl Seen {
 }
 
 impl<'s> Group<'s> {
-    fn iter(&self) -> impl DoubleEndedIterator<Item = &'s Allocation> {
+    fn iter(&self) -> impl DoubleEndedIterator<Item = &'s ReportedAllocation> {
         self.allocations.iter().copied()
     }
 
@@ -160,12 +164,12 @@ impl<'s> Group<'s> {
         format!("`{}.{}`", self.job.id, self.name)
     }
 
-    fn is_updated(&self, alloc: &Allocation) -> bool {
+    fn is_updated(&self, alloc: &ReportedAllocation) -> bool {
         alloc.version > self.first_version
     }
 
     /// Returns the version of the job that an allocation runs.
-    fn version(&self, alloc: &Allocation) -> &'s Version {
+    fn version(&self, alloc: &ReportedAllocation) -> &'s UserJobVersion {
         if self.is_updated(alloc) {
             self.job.last()
         } else {
@@ -174,11 +178,11 @@ impl<'s> Group<'s> {
     }
 
     /// Returns the group in the API's format.
-    fn written(&self, alloc: &Allocation) -> &'s Value {
+    fn written(&self, alloc: &ReportedAllocation) -> &'s Value {
         self.version(alloc).group(self.name)
     }
 
-    fn runs_main_tasks(&self, alloc: &Allocation) -> bool {
+    fn runs_main_tasks(&self, alloc: &ReportedAllocation) -> bool {
         let mut main = list(self.written(alloc), "Tasks")
             .iter()
             .filter(|task| task["Lifecycle"].is_null());
@@ -186,7 +190,7 @@ impl<'s> Group<'s> {
     }
 
     /// Returns since when other jobs can rely on an instance.
-    fn ready_ms(&self, alloc: &Allocation, now_ms: f64) -> Option<f64> {
+    fn ready_ms(&self, alloc: &ReportedAllocation, now_ms: f64) -> Option<f64> {
         // Nomad's default for `min_healthy_time`.
         const STABLE_MS: f64 = 10_000.0;
         if !self.job.is_service() {
@@ -211,7 +215,7 @@ impl<'s> Group<'s> {
     }
 
     /// Returns the instances that Nomad still waits for, or that have failed and are not replaced yet.
-    fn unready(&self, now_ms: f64) -> impl Iterator<Item = &'s Allocation> {
+    fn unready(&self, now_ms: f64) -> impl Iterator<Item = &'s ReportedAllocation> {
         self.iter().filter(move |alloc| {
             let is_replaced =
                 alloc.status == "failed" && self.iter().any(|other| other.follows(alloc));
@@ -220,7 +224,7 @@ impl<'s> Group<'s> {
     }
 
     /// Returns the instance that best shows why a step has waited in vain.
-    fn troubled(&self, seen: &Seen) -> Option<&'s Allocation> {
+    fn troubled(&self, seen: &RunObservations) -> Option<&'s ReportedAllocation> {
         let given_up = self.iter().filter(|alloc| {
             // Without a deployment, nothing calls it unhealthy, and its replacement may not have failed yet.
             let never_started = alloc.status == "failed" && alloc.start_errors().next().is_some();
@@ -245,7 +249,7 @@ impl<'s> Group<'s> {
     }
 
     /// Returns whether a later allocation of the same name and version became healthy or completed.
-    fn has_recovered(&self, alloc: &Allocation) -> bool {
+    fn has_recovered(&self, alloc: &ReportedAllocation) -> bool {
         self.iter().any(|other| {
             other.follows(alloc)
                 && other.version == alloc.version
@@ -253,16 +257,16 @@ impl<'s> Group<'s> {
         })
     }
 
-    fn task_spot(&self, task: &str) -> Spot {
-        Spot::new(&format!("{}.{task}", self.name), "")
+    fn task_spot(&self, task: &str) -> JobSettingPath {
+        JobSettingPath::new(&format!("{}.{task}", self.name), "")
     }
 
-    fn place(&self, alloc: &Allocation, setting: &Setting) -> &'s str {
+    fn place(&self, alloc: &ReportedAllocation, setting: &GroupSetting) -> &'s str {
         self.version(alloc).lines.of(self.name, setting)
     }
 
     /// Returns the name of a task for messages.
-    fn task_title(&self, alloc: &Allocation, task: &str) -> String {
+    fn task_title(&self, alloc: &ReportedAllocation, task: &str) -> String {
         match alloc
             .tasks
             .keys()
@@ -281,7 +285,7 @@ fn seconds(ms: f64) -> String {
 }
 
 /// Returns the mistakes, the most important first.
-pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
+pub(crate) fn diagnose(seen: &RunObservations) -> Vec<Diagnosis> {
     let groups = seen.groups();
     let mut incidents = Vec::new();
     for group in &groups {
@@ -299,11 +303,11 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
         .iter()
         .filter_map(|group| unready::explain(seen, group));
     let (causes, symptoms): (Vec<_>, Vec<_>) =
-        unready.partition(|finding| finding.kind == FailureKind::CannotRun);
+        unready.partition(|finding| finding.kind == StepFailureKind::CannotRun);
     let mut findings = Vec::new();
     for mistake in &seen.mistakes {
         for job in mistake.jobs() {
-            let symptom = Symptom::Error(signature(&mistake.text));
+            let symptom = JobSymptom::Error(signature(&mistake.text));
             findings.push(Diagnosis::note(job, mistake.clone()).showing(symptom));
         }
     }
@@ -323,7 +327,7 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     findings.extend(lost);
     for group in &groups {
         if let Some(why) = crashes::failed_reload(group) {
-            let symptom = Symptom::FailedReload(group.name.to_owned());
+            let symptom = JobSymptom::FailedReload(group.name.to_owned());
             findings.push(Diagnosis::new(&group.job.id, why, true).showing(symptom));
         }
         findings.extend(crashes::killed_at_timeout(seen, group));
@@ -335,25 +339,25 @@ pub(crate) fn diagnose(seen: &Seen) -> Vec<Diagnosis> {
     findings.extend(seen.sent.iter().filter_map(pause));
     add_dropped_jobs(seen, &mut findings);
     findings.retain(|found| {
-        found.finding.kind == Kind::Doubt
+        found.finding.kind == RunFindingKind::Doubt
             || !found.finding.jobs().any(|job| seen.is_untestable(job))
     });
     findings
 }
 
-fn pause(sent: &Sent) -> Option<Diagnosis> {
+fn pause(sent: &ServiceLoadResult) -> Option<Diagnosis> {
     let service = &sent.to.service;
     let text = format!(
         "`{}` paused for {:.1} s",
         service.name,
         sent.gap_ms / 1000.0
     );
-    (sent.loss == Loss::Any && !sent.failures.is_empty())
-        .then(|| Diagnosis::note(&service.job, Kind::Pause.with(text)))
+    (sent.loss == AllowedRequestLoss::Any && !sent.failures.is_empty())
+        .then(|| Diagnosis::note(&service.job, RunFindingKind::Pause.with(text)))
 }
 
 /// Gives each job that has dropped out a cause, and tells those that need it.
-fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
+fn add_dropped_jobs(seen: &RunObservations, findings: &mut Vec<Diagnosis>) {
     for job in &seen.jobs {
         let id = &job.id;
         let is_own = |found: &Diagnosis| found.fails() && found.finding.is_about(id);
@@ -362,12 +366,12 @@ fn add_dropped_jobs(seen: &Seen, findings: &mut Vec<Diagnosis>) {
         {
             let mut found = Diagnosis::new(id, problem(&dropped.why).of_job(id), true);
             if dropped.timed {
-                found.kind = FailureKind::TooLate;
+                found.kind = StepFailureKind::TooLate;
             }
             let symptom = if dropped.has_waited {
-                Symptom::Wait
+                JobSymptom::Wait
             } else {
-                Symptom::Workload
+                JobSymptom::Workload
             };
             findings.push(found.showing(symptom));
         }

@@ -5,32 +5,32 @@ use std::time::Duration;
 
 use rehearse_nomad::client::Query;
 use rehearse_nomad::client::types::{Deployment, Evaluation};
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::timeline::{Kind, Timeline, millis};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::timeline::{Timeline, TimelineEventKind, millis};
 use serde::{Deserialize, Serialize};
 
-use super::Lookout;
+use super::FailureWatcher;
 use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::fault::Fault;
-use crate::job::request::Question;
-use crate::job::{Application, Endpoint, Mode, OwnJob};
-use crate::probe::http::{Port, Refusal};
+use crate::job::request::PortCheck;
+use crate::job::{JobTestMode, ScenarioJob, ScenarioJobs, ServiceEndpoint};
+use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::own_services::ask_all;
-use crate::probe::{Condition, Request, service};
-use crate::report::allocations::{Allocation, hide_secrets};
-use crate::step::{DroppedJob, Phase, Scene, Step};
-use crate::workload::Sent;
+use crate::probe::{Condition, HttpCheck, service};
+use crate::report::allocations::{ReportedAllocation, hide_secrets};
+use crate::step::{CheckPhase, DroppedJob, Step, StepContext};
+use crate::workload::ServiceLoadResult;
 
 /// Stops that begin within this time of each other count as one event.
 const TOGETHER: Duration = Duration::from_millis(500);
 
 /// What a run has seen.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Seen {
-    pub(super) jobs: Vec<OwnJob>,
-    pub(crate) allocations: Vec<Allocation>,
+pub(crate) struct RunObservations {
+    pub(super) jobs: Vec<ScenarioJob>,
+    pub(crate) allocations: Vec<ReportedAllocation>,
     pub(super) hits: Vec<Hit>,
-    pub(super) sent: Vec<Sent>,
+    pub(super) sent: Vec<ServiceLoadResult>,
     pub(super) deployments: Vec<Deployment>,
     /// Those of the jobs for which the failed step has waited.
     pub(super) evaluations: Vec<Evaluation>,
@@ -56,9 +56,9 @@ pub(crate) struct Seen {
     pub(crate) dropped: BTreeMap<String, DroppedJob>,
     /// What was wrong with some of them before the run, or why they cannot be tested.
     #[serde(default)]
-    pub(super) mistakes: Vec<rehearse_nomad::finding::Finding>,
+    pub(super) mistakes: Vec<rehearse_nomad::finding::RunFinding>,
     #[serde(default)]
-    pub(super) mode: Mode,
+    pub(super) mode: JobTestMode,
     /// Whether an earlier run has started the jobs.
     #[serde(default)]
     pub(super) were_running: bool,
@@ -82,16 +82,20 @@ pub(super) struct Hit {
 /// An instance that still answers one of the user's requests wrongly after a failed run.
 #[derive(Serialize, Deserialize)]
 pub(super) struct WrongAnswer {
-    pub(super) to: Endpoint,
+    pub(super) to: ServiceEndpoint,
     pub(super) alloc: String,
-    pub(super) request: Request,
-    pub(super) refusal: Refusal,
+    pub(super) request: HttpCheck,
+    pub(super) refusal: HttpProbeFailure,
     pub(super) passes_check: bool,
 }
 
 /// `failed` is the step at which the run has failed. What no server answers is left out.
-pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<&Step>) -> Seen {
-    let mut seen = Seen {
+pub(crate) async fn observe(
+    scene: &StepContext<'_>,
+    lookout: FailureWatcher,
+    failed: Option<&Step>,
+) -> RunObservations {
+    let mut seen = RunObservations {
         allocations: lookout.history.finish(scene).await,
         has_waited: failed.is_some_and(has_waited),
         end_ms: millis(scene.recorder.elapsed()),
@@ -101,7 +105,7 @@ pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<
         has_failed_check: matches!(
             failed,
             Some(Step::Check {
-                phase: Some(Phase::After),
+                phase: Some(CheckPhase::After),
                 ..
             })
         ),
@@ -116,10 +120,10 @@ pub(crate) async fn observe(scene: &Scene<'_>, lookout: Lookout, failed: Option<
 }
 
 async fn look_at_jobs(
-    scene: &Scene<'_>,
-    application: &Application,
+    scene: &StepContext<'_>,
+    application: &ScenarioJobs,
     failed: Option<&Step>,
-    seen: &mut Seen,
+    seen: &mut RunObservations,
 ) {
     seen.hits = hits(&scene.recorder.timeline());
     seen.sent = scene.losses.take();
@@ -147,14 +151,14 @@ async fn look_at_jobs(
     if has_failed {
         seen.read_outputs(scene).await;
     }
-    let has_crashed = seen.allocations.iter().any(Allocation::has_crashed);
+    let has_crashed = seen.allocations.iter().any(ReportedAllocation::has_crashed);
     let starts_baseline = !seen.were_running && seen.jobs.iter().any(|job| job.is_baseline);
     if has_failed || has_crashed || starts_baseline {
         seen.blocked = scene.target.blocked_egress().await;
     }
 }
 
-impl Seen {
+impl RunObservations {
     /// Returns whether a job was left out, because this cluster cannot test it.
     pub(super) fn is_untestable(&self, job: &str) -> bool {
         let mut own = self
@@ -163,7 +167,7 @@ impl Seen {
             .filter(|finding| finding.is_about(job))
             .peekable();
         own.peek().is_some()
-            && own.all(|finding| finding.kind == rehearse_nomad::finding::Kind::Doubt)
+            && own.all(|finding| finding.kind == rehearse_nomad::finding::RunFindingKind::Doubt)
     }
 
     /// Returns whether only the steps of such jobs have failed.
@@ -182,13 +186,13 @@ impl Seen {
     }
 
     /// Returns whether a group need not run while its client has a fault.
-    pub(super) fn may_be_away(&self, job: &OwnJob, group: &str) -> bool {
+    pub(super) fn may_be_away(&self, job: &ScenarioJob, group: &str) -> bool {
         self.mode.is_app()
             && !self.hits.is_empty()
             && job.is_single(group)
             && !job.has_canary(group)
     }
-    pub(super) async fn read_evaluations(&mut self, scene: &Scene<'_>, only: Option<&str>) {
+    pub(super) async fn read_evaluations(&mut self, scene: &StepContext<'_>, only: Option<&str>) {
         self.evaluations.clear();
         for job in &self.jobs {
             if only.is_none_or(|id| id == job.id) {
@@ -202,11 +206,11 @@ impl Seen {
     }
 
     /// Inspects one instance of each group that is in trouble, or that has a port without a check.
-    async fn inspect_instances(&mut self, scene: &Scene<'_>) {
+    async fn inspect_instances(&mut self, scene: &StepContext<'_>) {
         let mut inspections = Vec::new();
         for group in self.groups() {
             let is_suspect = self.has_waited_for(&group.job.id) || !self.wrong_answers.is_empty();
-            let is_unchecked = |to: &Endpoint| to.is_optional && to.group == group.name;
+            let is_unchecked = |to: &ServiceEndpoint| to.is_optional && to.group == group.name;
             if !is_suspect && !group.job.endpoints.iter().any(is_unchecked) {
                 continue;
             }
@@ -251,9 +255,9 @@ impl Seen {
             .collect();
     }
 
-    async fn read_outputs(&mut self, scene: &Scene<'_>) {
+    async fn read_outputs(&mut self, scene: &StepContext<'_>) {
         let mut reads = Vec::new();
-        for Allocation { id, tasks, .. } in &mut self.allocations {
+        for ReportedAllocation { id, tasks, .. } in &mut self.allocations {
             let id = &*id;
             for (name, task) in tasks {
                 if name != crate::job::adapt::NETWORK_TASK
@@ -292,13 +296,15 @@ fn has_waited(step: &Step) -> bool {
 
 pub(super) fn hits(timeline: &Timeline) -> Vec<Hit> {
     let planned = [Fault::Drain.name(), Fault::Ineligible.name()];
-    let hits = timeline.of(Kind::Injecting).filter_map(|event| {
-        Some(Hit {
-            node: event.agent.as_ref()?.to_string(),
-            at_ms: event.at_ms,
-            is_planned: planned.contains(&event.detail.as_str()),
-        })
-    });
+    let hits = timeline
+        .of(TimelineEventKind::Injecting)
+        .filter_map(|event| {
+            Some(Hit {
+                node: event.agent.as_ref()?.to_string(),
+                at_ms: event.at_ms,
+                is_planned: planned.contains(&event.detail.as_str()),
+            })
+        });
     hits.collect()
 }
 
@@ -313,19 +319,19 @@ fn awaited_job(step: &Step) -> Option<&str> {
 
 /// Finds the instance that gives a wrong answer. If the request goes to a proxy, one behind it gives the same.
 async fn wrong_answer(
-    agents: &Directory,
-    application: &Application,
-    asked: &Endpoint,
-    request: &Request,
+    agents: &AgentDirectory,
+    application: &ScenarioJobs,
+    asked: &ServiceEndpoint,
+    request: &HttpCheck,
 ) -> Option<WrongAnswer> {
     let (mut alloc, mut refusal) = first_wrong(agents, asked, request, None).await?;
     let mut to = asked;
     for other in application.endpoints() {
-        if other == asked || other.check == Question::Open {
+        if other == asked || other.check == PortCheck::Open {
             continue;
         }
-        let tls = matches!(&other.check, Question::Http(check) if check.tls);
-        let request = Request {
+        let tls = matches!(&other.check, PortCheck::Http(check) if check.tls);
+        let request = HttpCheck {
             tls,
             ..request.clone()
         };
@@ -339,7 +345,7 @@ async fn wrong_answer(
         .await
         .ok()?
         .at?;
-    let check = Port::of(agents, address)
+    let check = TaskPort::of(agents, address)
         .ask(&to.check, service::ANSWER_WITHIN)
         .await;
     Some(WrongAnswer {
@@ -353,11 +359,11 @@ async fn wrong_answer(
 
 /// Returns an allocation that answers a request wrongly, or in the same way as `like`.
 async fn first_wrong(
-    agents: &Directory,
-    to: &Endpoint,
-    request: &Request,
-    like: Option<&Refusal>,
-) -> Option<(String, Refusal)> {
+    agents: &AgentDirectory,
+    to: &ServiceEndpoint,
+    request: &HttpCheck,
+    like: Option<&HttpProbeFailure>,
+) -> Option<(String, HttpProbeFailure)> {
     let answers = ask_all(agents, to, request).await.ok()?.into_iter();
     let mut wrong = answers.filter_map(|(alloc, refusal)| Some((alloc.id, refusal?)));
     wrong.find(|(_, refusal)| {

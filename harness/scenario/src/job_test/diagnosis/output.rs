@@ -2,13 +2,13 @@
 
 use regex::regex;
 
-use crate::report::allocations::Task;
+use crate::report::allocations::ReportedTask;
 
 /// How many of the last lines of each output are kept.
 const KEPT: usize = 10;
 
 /// Returns that line of a task, whole.
-pub(super) fn message(task: &Task) -> Option<&str> {
+pub(super) fn message(task: &ReportedTask) -> Option<&str> {
     let lines = task.output.as_ref()?;
     Some(lines[cause(lines)?].trim())
 }

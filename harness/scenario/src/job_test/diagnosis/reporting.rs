@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::job::Application;
+use crate::job::ScenarioJobs;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{NETWORK_TASK, is_stand_in};
-use crate::report::allocations::Allocation;
+use crate::report::allocations::ReportedAllocation;
 use crate::report::{FullReport, Verdict};
 use crate::scenario::Scenario;
 use crate::step::Step;
 
 /// Names the jobs in the report. Returns whether its verdict needs no run: they have a mistake, or cannot be tested here.
 pub(crate) fn begin(
-    application: Option<&Application>,
-    mistakes: &[Finding],
+    application: Option<&ScenarioJobs>,
+    mistakes: &[RunFinding],
     report: &mut FullReport,
 ) -> bool {
     let mut mistakes = mistakes.to_vec();
@@ -35,32 +35,35 @@ pub(crate) fn begin(
         return false;
     };
     report.verdict = match first.kind {
-        Kind::Doubt => Verdict::Inconclusive,
+        RunFindingKind::Doubt => Verdict::Inconclusive,
         _ => Verdict::Failed,
     };
     report.reason = Some(first.text.clone());
-    first.kind = Kind::Cause;
+    first.kind = RunFindingKind::Cause;
     report.findings.extend(mistakes);
     true
 }
 
 /// Adds the line at each place of the cause, or of each job's cause.
 pub(crate) fn add_lines_of_cause(
-    findings: &mut Vec<Finding>,
-    application: Option<&Application>,
+    findings: &mut Vec<RunFinding>,
+    application: Option<&ScenarioJobs>,
     may_be_secret: fn(&str, &[&str]) -> bool,
 ) {
     let Some(application) = application else {
         return;
     };
-    let mut causes: Vec<Finding> = Vec::new();
+    let mut causes: Vec<RunFinding> = Vec::new();
     for finding in &*findings {
         let is_first = application.judges_each()
             && causes
                 .iter()
                 .all(|cause| cause.subjects != finding.subjects);
-        if finding.kind == Kind::Cause
-            || matches!(finding.kind, Kind::Problem | Kind::Doubt) && is_first
+        if finding.kind == RunFindingKind::Cause
+            || matches!(
+                finding.kind,
+                RunFindingKind::Problem | RunFindingKind::Doubt
+            ) && is_first
         {
             causes.push(finding.clone());
         }
@@ -73,7 +76,9 @@ pub(crate) fn add_lines_of_cause(
         let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
         if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(place)) {
             let line = above.pop().filter(|line| !may_be_secret(line, &above));
-            let mut line = Kind::Line.with(line.unwrap_or_default().trim()).at(place);
+            let mut line = RunFindingKind::Line
+                .with(line.unwrap_or_default().trim())
+                .at(place);
             line.subjects.clone_from(&cause.subjects);
             findings.push(line);
         }
@@ -83,9 +88,9 @@ pub(crate) fn add_lines_of_cause(
 /// Returns how much of the user's application a run has tested.
 pub(crate) fn tested(
     scenario: &Scenario,
-    application: &Application,
-    allocations: &[Allocation],
-) -> Vec<Finding> {
+    application: &ScenarioJobs,
+    allocations: &[ReportedAllocation],
+) -> Vec<RunFinding> {
     let mut started = BTreeSet::new();
     for alloc in allocations {
         for (name, task) in &alloc.tasks {
@@ -115,20 +120,20 @@ pub(crate) fn tested(
     }
     let has_http = application
         .endpoints()
-        .any(|endpoint| matches!(endpoint.check, crate::job::request::Question::Http(_)));
+        .any(|endpoint| matches!(endpoint.check, crate::job::request::PortCheck::Http(_)));
     let loads = scenario.steps.iter().filter_map(|step| match step {
         Step::Load(load) => Some(load.is_check),
         _ => None,
     });
     let requests = match loads.min() {
-        None if !application.requests.is_empty() => return vec![Kind::Tested.with(text)],
-        Some(false) => return vec![Kind::Tested.with(text)],
-        Some(true) if application.check.is_none() && has_http => Kind::OnlyChecks
+        None if !application.requests.is_empty() => return vec![RunFindingKind::Tested.with(text)],
+        Some(false) => return vec![RunFindingKind::Tested.with(text)],
+        Some(true) if application.check.is_none() && has_http => RunFindingKind::OnlyChecks
             .with("only health checks were asked")
             .with_remedy(" (", "add `--request URL`")
             .followed_by(")"),
-        Some(true) => Kind::NoRequests.with("only health checks were asked"),
-        None => Kind::NoRequests.with("no requests were sent"),
+        Some(true) => RunFindingKind::NoRequests.with("only health checks were asked"),
+        None => RunFindingKind::NoRequests.with("no requests were sent"),
     };
-    vec![Kind::Tested.with(text), requests]
+    vec![RunFindingKind::Tested.with(text), requests]
 }

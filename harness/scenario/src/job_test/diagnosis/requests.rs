@@ -2,33 +2,35 @@
 
 use std::collections::BTreeMap;
 
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 use super::instance::Instance;
 use super::observe::WrongAnswer;
-use super::{Diagnosis, Group, Seen, problem};
-use crate::failure_kind::FailureKind;
-pub(super) use crate::job::observed::Cause;
-use crate::job::observed::Symptom;
-use crate::job::request::Question;
-use crate::job::{Endpoint, Setting};
+use super::{Diagnosis, Group, RunObservations, problem};
+use crate::failure_kind::StepFailureKind;
+use crate::job::observed::JobSymptom;
+pub(super) use crate::job::observed::RequestFailureCause;
+use crate::job::request::PortCheck;
+use crate::job::{GroupSetting, ServiceEndpoint};
 use crate::plural::counted;
-use crate::probe::http::{GetError, Refusal};
-use crate::report::allocations::Allocation;
-use crate::workload::load::Loss;
-use crate::workload::{Failure, Sent};
+use crate::probe::http::{GetError, HttpProbeFailure};
+use crate::report::allocations::ReportedAllocation;
+use crate::workload::load::AllowedRequestLoss;
+use crate::workload::{FailedRequest, ServiceLoadResult};
 
 /// How much earlier than its event something may have happened.
 const EARLY_MS: f64 = 1_000.0;
 /// How long programs may take to start, and others to find them.
 pub(super) const LATE_MS: f64 = 15_000.0;
 
-impl Cause {
-    fn kind(self) -> FailureKind {
+impl RequestFailureCause {
+    fn kind(self) -> StepFailureKind {
         match self {
-            Self::EarlyCheck | Self::Start | Self::DelayedStop => FailureKind::TooLate,
-            Self::WrongAnswer(_) => FailureKind::WrongAnswer,
-            Self::Crash | Self::Restart | Self::Outage | Self::Stop => FailureKind::MistakeInJob,
+            Self::EarlyCheck | Self::Start | Self::DelayedStop => StepFailureKind::TooLate,
+            Self::WrongAnswer(_) => StepFailureKind::WrongAnswer,
+            Self::Crash | Self::Restart | Self::Outage | Self::Stop => {
+                StepFailureKind::MistakeInJob
+            }
         }
     }
 }
@@ -50,20 +52,20 @@ pub(super) struct Incident {
     alloc: Option<String>,
     /// Whether the job runs all the time. No request depends on a batch job.
     is_service: bool,
-    cause: Cause,
+    cause: RequestFailureCause,
     /// Its beginning, and its end if there was one.
     time: (f64, Option<f64>),
-    finding: Finding,
-    details: Vec<Finding>,
+    finding: RunFinding,
+    details: Vec<RunFinding>,
     weight: Weight,
 }
 
 impl Incident {
     pub(super) fn new(
         group: &Group<'_>,
-        cause: Cause,
+        cause: RequestFailureCause,
         time: (f64, Option<f64>),
-        finding: Finding,
+        finding: RunFinding,
         weight: Weight,
     ) -> Self {
         Self {
@@ -78,26 +80,29 @@ impl Incident {
         }
     }
 
-    pub(super) fn of(self, alloc: &Allocation) -> Self {
+    pub(super) fn of(self, alloc: &ReportedAllocation) -> Self {
         Self {
             alloc: Some(alloc.id.clone()),
             ..self
         }
     }
 
-    pub(super) fn with_details(self, details: Vec<Finding>) -> Self {
+    pub(super) fn with_details(self, details: Vec<RunFinding>) -> Self {
         Self { details, ..self }
     }
 
-    fn concerns(&self, to: &Endpoint) -> bool {
+    fn concerns(&self, to: &ServiceEndpoint) -> bool {
         (&self.group.0, &self.group.1) == (&to.service.job, &to.group)
     }
 
     /// Returns whether it can have made a request fail. A service that answers may depend on any other.
-    fn explains(&self, sent: &Sent, failure: &Failure) -> bool {
+    fn explains(&self, sent: &ServiceLoadResult, failure: &FailedRequest) -> bool {
         let (from, to) = self.time;
         // An instance that is healthy has started.
-        let late = if matches!(self.cause, Cause::EarlyCheck | Cause::Start) {
+        let late = if matches!(
+            self.cause,
+            RequestFailureCause::EarlyCheck | RequestFailureCause::Start
+        ) {
             0.0
         } else {
             LATE_MS
@@ -106,19 +111,38 @@ impl Incident {
             return false;
         }
         let refusal = failure.answer.as_ref().map(|(_, refusal)| refusal);
-        let status = refusal.and_then(Refusal::status);
-        let is_late = matches!(refusal, Some(Refusal::Error(GetError::TimedOut(_))));
+        let status = refusal.and_then(HttpProbeFailure::status);
+        let is_late = matches!(
+            refusal,
+            Some(HttpProbeFailure::Error(GetError::TimedOut(_)))
+        );
         let is_own = failure.answer.as_ref().map(|(alloc, _)| alloc) == self.alloc.as_ref();
         match (self.cause, self.concerns(&sent.to)) {
-            (Cause::WrongAnswer(wrong), _) => status == Some(wrong),
-            (Cause::Crash | Cause::Restart | Cause::Outage, true) => status.is_none(),
-            (Cause::Crash | Cause::Restart | Cause::Outage, false) => status.is_some() || is_late,
-            (Cause::EarlyCheck | Cause::Start, _) if from < sent.began_ms => false,
+            (RequestFailureCause::WrongAnswer(wrong), _) => status == Some(wrong),
+            (
+                RequestFailureCause::Crash
+                | RequestFailureCause::Restart
+                | RequestFailureCause::Outage,
+                true,
+            ) => status.is_none(),
+            (
+                RequestFailureCause::Crash
+                | RequestFailureCause::Restart
+                | RequestFailureCause::Outage,
+                false,
+            ) => status.is_some() || is_late,
+            (RequestFailureCause::EarlyCheck | RequestFailureCause::Start, _)
+                if from < sent.began_ms =>
+            {
+                false
+            }
             // Only a proxy sends requests to an instance that has not passed its check.
-            (Cause::Start, true) | (Cause::EarlyCheck, false) => false,
+            (RequestFailureCause::Start, true) | (RequestFailureCause::EarlyCheck, false) => false,
             // What a proxy answers before it knows its routes.
-            (Cause::EarlyCheck, true) => is_own && matches!(status, Some(404 | 503)),
-            (Cause::Stop | Cause::DelayedStop, true) => is_own && status.is_none(),
+            (RequestFailureCause::EarlyCheck, true) => is_own && matches!(status, Some(404 | 503)),
+            (RequestFailureCause::Stop | RequestFailureCause::DelayedStop, true) => {
+                is_own && status.is_none()
+            }
             // What a proxy answers if it cannot reach an instance.
             (_, false) => matches!(status, Some(502..=504)) || is_late,
         }
@@ -134,10 +158,12 @@ struct Total<'i> {
 
 impl Total<'_> {
     /// Returns the end of its message. The numbers are those of the measurements.
-    fn cost(&self, all: &[Sent]) -> String {
+    fn cost(&self, all: &[ServiceLoadResult]) -> String {
         let failed: usize = all.iter().map(|sent| sent.failures.len()).sum();
-        let are_excused = matches!(self.first.cause, Cause::Stop | Cause::DelayedStop)
-            && all.iter().all(|sent| sent.is_check && !sent.is_breach);
+        let are_excused = matches!(
+            self.first.cause,
+            RequestFailureCause::Stop | RequestFailureCause::DelayedStop
+        ) && all.iter().all(|sent| sent.is_check && !sent.is_breach);
         let lost = if are_excused { "lost to stops" } else { "lost" };
         match self.requests {
             0 => String::new(),
@@ -151,7 +177,7 @@ impl Total<'_> {
 }
 
 /// Returns the incidents that matter: those that have cost the most requests first.
-pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagnosis> {
+pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[ServiceLoadResult]) -> Vec<Diagnosis> {
     let mut totals: BTreeMap<_, Total<'_>> = BTreeMap::new();
     let mut add = |first: &'i Incident, weight: Weight, requests: usize| {
         let new = Total {
@@ -172,21 +198,29 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagno
         add(incident, incident.weight, 0);
     }
     let mut findings = Vec::new();
-    for sent in all.iter().filter(|sent| sent.loss != Loss::Any) {
+    for sent in all
+        .iter()
+        .filter(|sent| sent.loss != AllowedRequestLoss::Any)
+    {
         let mut unexplained = 0;
         for failure in &sent.failures {
             let possible = incidents
                 .iter()
                 .filter(|incident| incident.is_service && incident.explains(sent, failure));
             // Until Nomad notices a lost client, requests go there whatever else happens.
-            let possible = possible
-                .filter(|incident| sent.loss == Loss::Nothing || incident.cause < Cause::Stop);
+            let possible = possible.filter(|incident| {
+                sent.loss == AllowedRequestLoss::Nothing
+                    || incident.cause < RequestFailureCause::Stop
+            });
             let Some(incident) = possible.min_by_key(|incident| incident.cause) else {
                 unexplained += 1;
                 continue;
             };
-            let is_excused =
-                sent.is_check && matches!(incident.cause, Cause::Stop | Cause::DelayedStop);
+            let is_excused = sent.is_check
+                && matches!(
+                    incident.cause,
+                    RequestFailureCause::Stop | RequestFailureCause::DelayedStop
+                );
             let fails = sent.is_breach && !is_excused;
             let weight = if fails { Weight::Fails } else { Weight::Warns };
             add(incident, weight, 1);
@@ -208,14 +242,14 @@ pub(super) fn explain<'i>(incidents: &'i [Incident], all: &[Sent]) -> Vec<Diagno
         Diagnosis {
             details: first.details,
             kind: first.cause.kind(),
-            symptom: Some(Symptom::Incident(first.group.1.clone(), first.cause)),
+            symptom: Some(JobSymptom::Incident(first.group.1.clone(), first.cause)),
             ..Diagnosis::new(&first.group.0, finding, total.weight == Weight::Fails)
         }
     });
     explained.chain(findings).collect()
 }
 
-pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident> {
+pub(super) fn wrong_answer(seen: &RunObservations, answer: &WrongAnswer) -> Option<Incident> {
     let WrongAnswer {
         to,
         request,
@@ -234,22 +268,22 @@ pub(super) fn wrong_answer(seen: &Seen, answer: &WrongAnswer) -> Option<Incident
     {
         return None;
     }
-    let place = group.place(alloc, &Setting::Check(to.service.name.clone()));
+    let place = group.place(alloc, &GroupSetting::Check(to.service.name.clone()));
     let instance = Instance { seen, group, alloc };
     let mut details = instance.details(true);
     if answer.passes_check {
         let check = match &to.check {
-            Question::Http(check) => {
+            PortCheck::Http(check) => {
                 format!("its check `{}` ({place}) is green all the same", check.path)
             }
-            Question::Open | Question::Sample => format!("it has no HTTP check ({place})"),
+            PortCheck::Open | PortCheck::Sample => format!("it has no HTTP check ({place})"),
         };
         let text = format!("Nomad sees nothing wrong with `{}`: {check}", alloc.name);
-        let job = Subject::Job(group.job.id.clone());
-        details.push(Kind::Warning.with(text).about(job).at(place));
+        let job = RunFindingSubject::Job(group.job.id.clone());
+        details.push(RunFindingKind::Warning.with(text).about(job).at(place));
     }
     let text = format!("`{}` fails `{request}`: {refusal}", alloc.name);
-    let cause = Cause::WrongAnswer(refusal.status()?);
+    let cause = RequestFailureCause::WrongAnswer(refusal.status()?);
     let finding = problem(text);
     Some(Incident::new(group, cause, (0.0, None), finding, Weight::Fails).with_details(details))
 }
@@ -261,14 +295,14 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::job::{OwnJob, OwnService};
+    use crate::job::{OwnService, ScenarioJob};
 
     #[test]
     fn a_batch_job_is_not_blamed_for_failed_requests() {
         let [name, job, port] = ["web"; 3].map(str::to_owned);
-        let late = Refusal::Error(GetError::TimedOut(Duration::ZERO));
-        let sent = [Sent {
-            to: Endpoint::of_service(&OwnService {
+        let late = HttpProbeFailure::Error(GetError::TimedOut(Duration::ZERO));
+        let sent = [ServiceLoadResult {
+            to: ServiceEndpoint::of_service(&OwnService {
                 name,
                 job,
                 port,
@@ -276,10 +310,10 @@ mod tests {
             }),
             began_ms: 0.0,
             is_check: false,
-            loss: Loss::Nothing,
+            loss: AllowedRequestLoss::Nothing,
             is_breach: true,
             gap_ms: 0.0,
-            failures: vec![Failure {
+            failures: vec![FailedRequest {
                 sent_ms: 1.0,
                 ended_ms: 2.0,
                 answer: Some((String::new(), late)),
@@ -287,7 +321,7 @@ mod tests {
             ready_ms: BTreeMap::new(),
         }];
         for (kind, findings) in [("service", 1), ("batch", 0)] {
-            let job = &OwnJob::new(json!({ "ID": "other", "Type": kind }), None, &[], 1);
+            let job = &ScenarioJob::new(json!({ "ID": "other", "Type": kind }), None, &[], 1);
             let group = Group {
                 job,
                 name: "g",
@@ -296,7 +330,7 @@ mod tests {
             };
             let restart = Incident::new(
                 &group,
-                Cause::Restart,
+                RequestFailureCause::Restart,
                 (0.0, None),
                 problem(""),
                 Weight::None,

@@ -3,19 +3,19 @@
 use std::net::SocketAddr;
 
 use rehearse_hcl::nearest;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
-use super::inspect::{Answer, Inspection};
+use super::inspect::{CheckResponse, Inspection};
 use super::instance::Instance;
-use super::{Allocation, Diagnosis, Group, Seen, problem, seconds};
-use crate::failure_kind::FailureKind;
+use super::{Diagnosis, Group, ReportedAllocation, RunObservations, problem, seconds};
+use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{blocks, list, services, strings, text};
-use crate::job::adapt::{Spot, has_word, queries};
+use crate::job::adapt::{JobSettingPath, has_word, queries};
 use crate::job::healthy_deadline;
-use crate::job::observed::Symptom;
-use crate::probe::http::{GetError, Refusal};
+use crate::job::observed::JobSymptom;
+use crate::probe::http::{GetError, HttpProbeFailure};
 
 /// The ports of Nomad, Consul and its name server, which are open on every client.
 const AGENT_PORTS: [u16; 13] = [
@@ -23,12 +23,12 @@ const AGENT_PORTS: [u16; 13] = [
 ];
 
 /// Explains the instance of a group that has been in trouble for the longest time.
-pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+pub(super) fn explain(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let alloc = group
         .troubled(seen)
         .or_else(|| ended_although_healthy(seen, group))?;
     let instance = Instance { seen, group, alloc };
-    let replaces_crashed = |other: &Allocation| {
+    let replaces_crashed = |other: &ReportedAllocation| {
         let is_same = (&other.name, other.version) == (&alloc.name, alloc.version);
         is_same && other.id != alloc.id && other.lives().any(|life| life.has_crashed)
     };
@@ -37,7 +37,7 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
         .or_else(|| instance.missing_data())
         .or_else(|| instance.ended_by_leader())
     {
-        (why, FailureKind::CannotRun)
+        (why, StepFailureKind::CannotRun)
     } else if alloc.lives().any(|life| life.has_crashed) && !group.runs_main_tasks(alloc) {
         // `crashes` explains it.
         return None;
@@ -56,14 +56,17 @@ pub(super) fn explain(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
     Some(Diagnosis {
         kind,
         details: instance.details(kind.load_can_explain()),
-        symptom: Some(Symptom::Unready(group.name.to_owned(), kind)),
+        symptom: Some(JobSymptom::Unready(group.name.to_owned(), kind)),
         ..Diagnosis::new(&group.job.id, finding, true)
     })
 }
 
 /// Returns an instance of a service's newest version that its leader has ended. Nomad may call it healthy during its
 /// `shutdown_delay`, and replaces it at once, so a wait can pass.
-fn ended_although_healthy<'s>(seen: &Seen, group: &Group<'s>) -> Option<&'s Allocation> {
+fn ended_although_healthy<'s>(
+    seen: &RunObservations,
+    group: &Group<'s>,
+) -> Option<&'s ReportedAllocation> {
     let newest = group.iter().map(|alloc| alloc.version).max()?;
     group.iter().find(|alloc| {
         group.job.is_service()
@@ -74,7 +77,7 @@ fn ended_although_healthy<'s>(seen: &Seen, group: &Group<'s>) -> Option<&'s Allo
 }
 
 /// Says which ports without a check were not asked, and warns if the program listens on another one.
-pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> {
+pub(super) fn closed_ports(seen: &RunObservations, group: &Group<'_>) -> Option<Diagnosis> {
     let alloc = group
         .iter()
         .rfind(|alloc| seen.inspections.contains_key(&alloc.id))?;
@@ -97,13 +100,13 @@ pub(super) fn closed_ports(seen: &Seen, group: &Group<'_>) -> Option<Diagnosis> 
     );
     Some(Diagnosis::note(
         job,
-        rehearse_nomad::finding::Kind::NotTested.with(text),
+        rehearse_nomad::finding::RunFindingKind::NotTested.with(text),
     ))
 }
 
 impl Instance<'_> {
     /// Returns what seems to keep it from becoming healthy.
-    pub(super) fn suspicion(&self, patience_ms: f64) -> Option<Finding> {
+    pub(super) fn suspicion(&self, patience_ms: f64) -> Option<RunFinding> {
         const PRESTART_MS: f64 = 20_000.0;
         let age_ms = self.seen.end_ms - self.alloc.created_ms;
         // On a busy machine, a template also waits a moment for what exists.
@@ -130,7 +133,7 @@ impl Instance<'_> {
         Some(why)
     }
 
-    fn start_error(&self) -> Option<Finding> {
+    fn start_error(&self) -> Option<RunFinding> {
         self.tasks().find_map(|task| {
             let event = task.seen.start_error()?;
             let setting = match event.kind.as_str() {
@@ -157,7 +160,7 @@ impl Instance<'_> {
         })
     }
 
-    fn missing_data(&self) -> Option<Finding> {
+    fn missing_data(&self) -> Option<RunFinding> {
         let (task, event) = self
             .tasks()
             .find_map(|task| task.seen.missing_data().map(|event| (task, event)))?;
@@ -190,7 +193,7 @@ impl Instance<'_> {
         Some(waiting.followed_by(format!(" waits for {what}")))
     }
 
-    fn ended_by_leader(&self) -> Option<Finding> {
+    fn ended_by_leader(&self) -> Option<RunFinding> {
         if !self.alloc.has_event("Leader Task Dead") {
             return None;
         }
@@ -208,7 +211,7 @@ impl Instance<'_> {
         Some(problem(text).naming(self.place(&leader.spot.join("leader"))))
     }
 
-    fn waits_for_prestart(&self) -> Option<Finding> {
+    fn waits_for_prestart(&self) -> Option<RunFinding> {
         let waiting = self
             .tasks()
             .find(|task| task.written["Lifecycle"].is_null() && task.seen.lives().is_empty());
@@ -228,10 +231,10 @@ impl Instance<'_> {
         Some(problem(why).naming(self.place(&blocking.spot.join("lifecycle"))))
     }
 
-    fn not_healthy(&self) -> (Finding, FailureKind) {
+    fn not_healthy(&self) -> (RunFinding, StepFailureKind) {
         let name = &self.alloc.name;
         if let Some(why) = self.waits_for_prestart() {
-            return (why, FailureKind::CannotRun);
+            return (why, StepFailureKind::CannotRun);
         }
         if let Some(explained) = self.first_wrong_answer().or_else(|| self.given_up()) {
             return explained;
@@ -241,10 +244,10 @@ impl Instance<'_> {
                 .naming(self.place(&answer.spot)),
             None => problem(format!("`{name}` did not become healthy")),
         };
-        (why, FailureKind::TooLate)
+        (why, StepFailureKind::TooLate)
     }
 
-    fn first_wrong_answer(&self) -> Option<(Finding, FailureKind)> {
+    fn first_wrong_answer(&self) -> Option<(RunFinding, StepFailureKind)> {
         self.inspection()?.answers.iter().find_map(|answer| {
             let (why, kind) = self.wrong_answer(answer)?;
             let start = format!("`{}` fails {}: ", self.alloc.name, answer.subject);
@@ -252,7 +255,7 @@ impl Instance<'_> {
         })
     }
 
-    fn wrong_answer(&self, answer: &Answer) -> Option<(Finding, FailureKind)> {
+    fn wrong_answer(&self, answer: &CheckResponse) -> Option<(RunFinding, StepFailureKind)> {
         let place = |setting: &str| self.place(&answer.spot.join(setting));
         let Some(refusal) = &answer.refusal else {
             let (timeout_ms, _) = answer
@@ -262,32 +265,35 @@ impl Instance<'_> {
                 "the response takes {:.0} ms, and its `timeout` is {timeout_ms:.0} ms",
                 answer.took_ms
             );
-            return Some((problem(why).naming(place("timeout")), FailureKind::TooLate));
+            return Some((
+                problem(why).naming(place("timeout")),
+                StepFailureKind::TooLate,
+            ));
         };
         // A page of HTML says no more than its status.
         let answered = refusal.to_string();
         let refused = problem(answered.split(": <").next()?);
         Some(match (refusal, refusal.status()) {
-            (_, Some(500..)) => (refused.naming(place("path")), FailureKind::NoAnswer),
-            (_, Some(_)) => (refused.naming(place("path")), FailureKind::WrongAnswer),
-            (Refusal::Error(GetError::Connect(_)), _) => {
-                (self.wrong_address(answer)?, FailureKind::CannotRun)
+            (_, Some(500..)) => (refused.naming(place("path")), StepFailureKind::NoAnswer),
+            (_, Some(_)) => (refused.naming(place("path")), StepFailureKind::WrongAnswer),
+            (HttpProbeFailure::Error(GetError::Connect(_)), _) => {
+                (self.wrong_address(answer)?, StepFailureKind::CannotRun)
             }
-            (Refusal::Error(GetError::TimedOut(_)), _) => {
-                (refused.naming(place("timeout")), FailureKind::NoAnswer)
+            (HttpProbeFailure::Error(GetError::TimedOut(_)), _) => {
+                (refused.naming(place("timeout")), StepFailureKind::NoAnswer)
             }
             _ => (
                 refused.naming(self.place(&answer.spot)),
-                FailureKind::WrongAnswer,
+                StepFailureKind::WrongAnswer,
             ),
         })
     }
 
     /// Compares where a port leads with where the programs listen.
-    fn wrong_address(&self, answer: &Answer) -> Option<Finding> {
+    fn wrong_address(&self, answer: &CheckResponse) -> Option<RunFinding> {
         let inspection = self.inspection()?;
         let (label, (outer, inner)) = (&answer.label, answer.ports);
-        let port = self.place(&Spot::new(
+        let port = self.place(&JobSettingPath::new(
             self.group.name,
             &format!("network.port.{label}.to"),
         ));
@@ -354,7 +360,7 @@ impl Instance<'_> {
     }
 
     /// Names the setting by which Nomad has stopped waiting for the instance.
-    fn given_up(&self) -> Option<(Finding, FailureKind)> {
+    fn given_up(&self) -> Option<(RunFinding, StepFailureKind)> {
         let (name, written) = (&self.alloc.name, self.group.written(self.alloc));
         let checks: Vec<_> = services(written)
             .flat_map(|(spot, service)| {
@@ -388,9 +394,9 @@ impl Instance<'_> {
                     .naming(self.place(&spot.join("command")))
                     .followed_by(format!(" fails: {output}").trim_end_matches([':', ' ']));
                 let kind = if check["Type"] == "script" {
-                    FailureKind::WrongAnswer
+                    StepFailureKind::WrongAnswer
                 } else {
-                    FailureKind::GivenUp
+                    StepFailureKind::GivenUp
                 };
                 return Some((why, kind));
             }
@@ -398,7 +404,7 @@ impl Instance<'_> {
                 problem("it responds, but has not for its whole `min_healthy_time`")
                     .naming(self.update_place("min_healthy_time"))
             }
-            (Some(Answer { subject, spot, .. }), ..) => {
+            (Some(CheckResponse { subject, spot, .. }), ..) => {
                 let why = format!("it does not listen yet for TCP, which {subject} needs");
                 problem(why).naming(self.place(spot))
             }
@@ -410,12 +416,12 @@ impl Instance<'_> {
         );
         let why = problem(why).at(place).at_all(state.places);
         let is_overdue = self.alloc.has_event("Alloc Unhealthy");
-        is_overdue.then_some((why, FailureKind::GivenUp))
+        is_overdue.then_some((why, StepFailureKind::GivenUp))
     }
 
     fn update_place(&self, setting: &str) -> &str {
         let [of_group, of_job] =
-            [self.group.name, ""].map(|owner| Spot::new(owner, "update").join(setting));
+            [self.group.name, ""].map(|owner| JobSettingPath::new(owner, "update").join(setting));
         self.place(
             if self.outline().has(&of_job) && !self.outline().has(&of_group) {
                 &of_job

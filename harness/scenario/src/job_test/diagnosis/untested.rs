@@ -3,17 +3,20 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::finding::{Finding, Kind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 
 use super::instance::{Instance, InstanceTask};
-use super::{Diagnosis, Group, Seen, crashes, gaps};
-use crate::job::OwnJob;
-use crate::job::adapt::{Stage, Substitute, queries, runs_in_client_network};
-use crate::report::allocations::{Allocation, TaskEvent};
+use super::{Diagnosis, Group, RunObservations, crashes, gaps};
+use crate::job::ScenarioJob;
+use crate::job::adapt::{Substitute, TaskStartStage, queries, runs_in_client_network};
+use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent};
 
 /// Takes the failures that a substitute can explain out of the diagnoses. Returns what to report in their place: for
 /// each such job its first failure as a doubt, what was seen, and the substitutes.
-pub(crate) fn take_untested(seen: &Seen, diagnoses: &mut Vec<Diagnosis>) -> Vec<Finding> {
+pub(crate) fn take_untested(
+    seen: &RunObservations,
+    diagnoses: &mut Vec<Diagnosis>,
+) -> Vec<RunFinding> {
     let mut findings = Vec::new();
     for job in &seen.jobs {
         let is_own = |found: &Diagnosis| found.fails() && found.finding.is_about(&job.id);
@@ -25,7 +28,7 @@ pub(crate) fn take_untested(seen: &Seen, diagnoses: &mut Vec<Diagnosis>) -> Vec<
             continue;
         }
         diagnoses.retain(|found| !is_own(found));
-        first.finding.kind = Kind::Doubt;
+        first.finding.kind = RunFindingKind::Doubt;
         findings.push(first.finding);
         findings.extend(first.details);
         findings.extend(suspects);
@@ -34,14 +37,18 @@ pub(crate) fn take_untested(seen: &Seen, diagnoses: &mut Vec<Diagnosis>) -> Vec<
 }
 
 /// Describes the substitutes that may have kept a job from starting.
-pub(crate) fn suspects(seen: &Seen, job: &OwnJob) -> Vec<Finding> {
+pub(crate) fn suspects(seen: &RunObservations, job: &ScenarioJob) -> Vec<RunFinding> {
     let substitutes = suspected_substitutes(seen, job).into_iter();
     substitutes
-        .map(|substitute| substitute.finding.about(Subject::Job(job.id.clone())))
+        .map(|substitute| {
+            substitute
+                .finding
+                .about(RunFindingSubject::Job(job.id.clone()))
+        })
         .collect()
 }
 
-pub(super) fn suspected_substitutes(seen: &Seen, job: &OwnJob) -> Vec<Substitute> {
+pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -> Vec<Substitute> {
     if gaps::unplaced(seen).any(|found| found.finding.is_about(&job.id)) {
         return Vec::new();
     }
@@ -109,7 +116,10 @@ pub(super) fn blocked_egress(instance: &Instance<'_>) -> Vec<Substitute> {
 }
 
 /// Returns the jobs that it needs, and whose programs are gone. If two jobs need each other, neither excuses the other.
-fn missing_jobs<'s>(seen: &'s Seen, job: &'s OwnJob) -> impl Iterator<Item = &'s OwnJob> {
+fn missing_jobs<'s>(
+    seen: &'s RunObservations,
+    job: &'s ScenarioJob,
+) -> impl Iterator<Item = &'s ScenarioJob> {
     seen.jobs.iter().filter(|other| {
         let is_down = seen
             .dropped
@@ -129,24 +139,33 @@ fn suspects_of_task<'s>(
     substitutes: &'s [Substitute],
 ) -> Option<Vec<&'s Substitute>> {
     let stage = match task.seen.start_error().map(|event| event.kind.as_str()) {
-        _ if task.seen.events.iter().any(TaskEvent::is_out_of_memory) => Stage::Limits,
-        Some("Driver Failure") => Stage::Driver,
-        Some("Failed Artifact Download") => Stage::Program,
-        Some(_) => Stage::Templates,
-        None if task.seen.missing_data().is_some() => Stage::Templates,
-        None => Stage::Program,
+        _ if task
+            .seen
+            .events
+            .iter()
+            .any(ReportedTaskEvent::is_out_of_memory) =>
+        {
+            TaskStartStage::Limits
+        }
+        Some("Driver Failure") => TaskStartStage::Driver,
+        Some("Failed Artifact Download") => TaskStartStage::Program,
+        Some(_) => TaskStartStage::Templates,
+        None if task.seen.missing_data().is_some() => TaskStartStage::Templates,
+        None => TaskStartStage::Program,
     };
-    if stage == Stage::Templates && !queries::syntax_errors(task.written, &task.spot).is_empty() {
+    if stage == TaskStartStage::Templates
+        && !queries::syntax_errors(task.written, &task.spot).is_empty()
+    {
         return None;
     }
     let mut own = Vec::from_iter(substitutes);
     own.retain(|substitute| substitute.can_break(&task.spot.owner, stage));
     // A program may also fail because of what another task of its job has got.
-    (stage == Stage::Program || !own.is_empty()).then_some(own)
+    (stage == TaskStartStage::Program || !own.is_empty()).then_some(own)
 }
 
 /// Returns whether an instance has failed, and nothing shows that its group can work with its substitutes.
-fn has_never_worked(seen: &Seen, group: &Group<'_>, alloc: &Allocation) -> bool {
+fn has_never_worked(seen: &RunObservations, group: &Group<'_>, alloc: &ReportedAllocation) -> bool {
     let is_updated = group.is_updated(alloc);
     if seen.struck_ms(alloc).is_some() {
         return false;
@@ -169,7 +188,7 @@ fn has_never_worked(seen: &Seen, group: &Group<'_>, alloc: &Allocation) -> bool 
 }
 
 /// Returns what the table of `app` must know about each job, besides the cause of its failure.
-pub(crate) fn states(seen: &Seen, diagnoses: &[Diagnosis]) -> Vec<Finding> {
+pub(crate) fn states(seen: &RunObservations, diagnoses: &[Diagnosis]) -> Vec<RunFinding> {
     let mut findings = Vec::new();
     for job in seen.jobs.iter().filter(|_| seen.mode.is_app()) {
         let id = &job.id;
@@ -180,20 +199,21 @@ pub(crate) fn states(seen: &Seen, diagnoses: &[Diagnosis]) -> Vec<Finding> {
         if has_failed {
             let mut lives = own.iter().flat_map(|alloc| alloc.lives());
             if seen.has_waited_for(id) || lives.any(|life| life.has_crashed) {
-                findings.push(Kind::Down.listing(std::slice::from_ref(id)));
+                findings.push(RunFindingKind::Down.listing(std::slice::from_ref(id)));
             }
         } else if !seen.were_running
             && !seen.has_failed_for(id)
             && let Some(why) = why_unproven(job, &own)
         {
-            findings.push(Kind::Unproven.with(why).of_job(id));
+            findings.push(RunFindingKind::Unproven.with(why).of_job(id));
         }
     }
     findings
 }
 
-fn why_unproven(job: &OwnJob, allocations: &[&Allocation]) -> Option<&'static str> {
-    let is_running = |alloc: &&Allocation| matches!(alloc.status.as_str(), "pending" | "running");
+fn why_unproven(job: &ScenarioJob, allocations: &[&ReportedAllocation]) -> Option<&'static str> {
+    let is_running =
+        |alloc: &&ReportedAllocation| matches!(alloc.status.as_str(), "pending" | "running");
     if allocations.is_empty() {
         Some("it was only registered")
     } else if !job.is_service() && allocations.iter().any(is_running) {

@@ -1,17 +1,20 @@
 //! What a pull request shows at the lines of its files.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
 use super::outcome::{JobOutcomes, JobResult};
-use crate::job::Mode;
+use crate::job::JobTestMode;
 use crate::report::{FullReport, Verdict, distinct};
 
 /// Returns each annotation with its level. Only a job that has failed, and did not before, gets an error.
-pub fn annotations(outcomes: &JobOutcomes, reports: &[FullReport]) -> Vec<(&'static str, Finding)> {
+pub fn annotations(
+    outcomes: &JobOutcomes,
+    reports: &[FullReport],
+) -> Vec<(&'static str, RunFinding)> {
     let mut all = Vec::new();
     for outcome in &outcomes.jobs {
         let level = match outcomes.verdict_of(outcome) {
-            _ if outcomes.mode != Mode::JobTest => continue,
+            _ if outcomes.mode != JobTestMode::JobTest => continue,
             Verdict::Failed => "error",
             Verdict::Inconclusive => "warning",
             _ if outcome.is_untested_change() || outcome.is_skipped() => "warning",
@@ -24,7 +27,12 @@ pub fn annotations(outcomes: &JobOutcomes, reports: &[FullReport]) -> Vec<(&'sta
                 .map(|finding| (level, finding)),
         );
     }
-    for kind in [Kind::Cause, Kind::Problem, Kind::Doubt, Kind::Warning] {
+    for kind in [
+        RunFindingKind::Cause,
+        RunFindingKind::Problem,
+        RunFindingKind::Doubt,
+        RunFindingKind::Warning,
+    ] {
         for finding in distinct(kind, reports) {
             let level = match (
                 kind,
@@ -33,10 +41,10 @@ pub fn annotations(outcomes: &JobOutcomes, reports: &[FullReport]) -> Vec<(&'sta
                     .iter()
                     .find(|outcome| finding.is_about(&outcome.job)),
             ) {
-                (Kind::Warning, _) => "warning",
-                (Kind::Cause | Kind::Problem, None) => "error",
+                (RunFindingKind::Warning, _) => "warning",
+                (RunFindingKind::Cause | RunFindingKind::Problem, None) => "error",
                 (_, None) => continue,
-                (_, Some(outcome)) if outcome.is(Kind::NoWorse) => continue,
+                (_, Some(outcome)) if outcome.is(RunFindingKind::NoWorse) => continue,
                 (_, Some(outcome)) if outcome.result() == JobResult::Failed => "error",
                 (_, Some(_)) => "warning",
             };

@@ -10,14 +10,14 @@ mod trial;
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
-pub use self::outcome::{Change, JobOutcomes};
+pub use self::outcome::{ChangeSinceCommit, JobOutcomes};
 use rehearse_nomad::escape::{self, html as escaped};
-use rehearse_nomad::finding::{Finding, Kind, to_notes};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;
-use crate::job::Mode;
+use crate::job::JobTestMode;
 use crate::plural::counted;
 use crate::report::html::{escaped_with_code, tables};
 use crate::report::text::total_line;
@@ -25,19 +25,19 @@ use crate::report::{FullReport, RenderedJobTable, Verdict, assumptions, distinct
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
-pub struct AppTable<'r> {
+pub struct JobTestTable<'r> {
     reports: Vec<&'r FullReport>,
     outcomes: &'r JobOutcomes,
     /// Whether all planned runs have taken place.
     is_complete: bool,
     /// The worst first.
     rows: Vec<&'r JobOutcome>,
-    assumptions: Vec<&'r Finding>,
+    assumptions: Vec<&'r RunFinding>,
     /// All else that the user should read.
     remarks: Vec<String>,
 }
 
-impl<'r> AppTable<'r> {
+impl<'r> JobTestTable<'r> {
     /// Returns `None` if there are no jobs.
     pub fn new(outcomes: &'r JobOutcomes, reports: &'r [FullReport]) -> Option<Self> {
         if outcomes.jobs.is_empty() {
@@ -47,7 +47,7 @@ impl<'r> AppTable<'r> {
         rows.sort_by_key(|row| {
             (
                 std::cmp::Reverse(row.result()),
-                row.is(Kind::NoWorse),
+                row.is(RunFindingKind::NoWorse),
                 &row.job,
             )
         });
@@ -62,12 +62,16 @@ impl<'r> AppTable<'r> {
                 remarks.push(format!("{}: {}: {reason}", run.verdict, run.scenario));
             }
         }
-        for finding in [Kind::Doubt, Kind::Warning, Kind::NotTested]
-            .map(|kind| distinct(kind, reports.clone()))
-            .concat()
+        for finding in [
+            RunFindingKind::Doubt,
+            RunFindingKind::Warning,
+            RunFindingKind::NotTested,
+        ]
+        .map(|kind| distinct(kind, reports.clone()))
+        .concat()
         {
             // Each run finds the same mistake in another instance.
-            let is_same = |other: &&Finding| {
+            let is_same = |other: &&RunFinding| {
                 *other == finding
                     || !other.places.is_empty()
                         && (&other.places, &other.remedy) == (&finding.places, &finding.remedy)
@@ -79,7 +83,7 @@ impl<'r> AppTable<'r> {
         }
         remarks.dedup();
         Some(Self {
-            assumptions: distinct(Kind::Assumed, reports.clone()),
+            assumptions: distinct(RunFindingKind::Assumed, reports.clone()),
             reports,
             outcomes,
             is_complete,
@@ -102,7 +106,12 @@ impl<'r> AppTable<'r> {
             let rows = self.rows.iter().filter(|row| row.result() == result);
             format!("{} {result}", rows.count())
         });
-        match self.rows.iter().filter(|row| row.is(Kind::NoWorse)).count() {
+        match self
+            .rows
+            .iter()
+            .filter(|row| row.is(RunFindingKind::NoWorse))
+            .count()
+        {
             0 => counts.join(", "),
             same => format!("{} ({same} no worse than before)", counts.join(", ")),
         }
@@ -170,12 +179,12 @@ impl<'r> AppTable<'r> {
         let (_, result, subject) = self.headline();
         let is_simulated = self.reports.iter().any(|run| run.engine.simulated);
         let mark = if is_simulated { " (SIMULATED)" } else { "" };
-        (self.outcomes.mode == Mode::JobTest).then(|| format!("{result}: {subject}{mark}"))
+        (self.outcomes.mode == JobTestMode::JobTest).then(|| format!("{result}: {subject}{mark}"))
     }
 
     fn hints(&self) -> Vec<String> {
         let mut hints = Vec::new();
-        if self.outcomes.mode != Mode::JobTest {
+        if self.outcomes.mode != JobTestMode::JobTest {
             return hints;
         }
         let mut lacking = self.rows_with(Verdict::Inconclusive);
@@ -211,13 +220,13 @@ impl<'r> AppTable<'r> {
             objects.push(json!({
                 "job": row.job,
                 "result": row.result(),
-                "no_worse_than_before": row.is(Kind::NoWorse),
+                "no_worse_than_before": row.is(RunFindingKind::NoWorse),
                 "untested_change": row.is_untested_change(),
                 "engine_label": self.engine_label(),
                 "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
                 "untested": Vec::from_iter(row.untested.iter().map(|part| &part.finding)),
                 "reason": row.reason(),
-                "substitutes": Vec::from_iter(row.now.all(Kind::Substitute)),
+                "substitutes": Vec::from_iter(row.now.all(RunFindingKind::Substitute)),
             }));
         }
         objects
@@ -245,12 +254,12 @@ impl<'r> AppTable<'r> {
         let Some(tasks) = self
             .reports
             .iter()
-            .find_map(|run| run.all(Kind::Tested).next())
+            .find_map(|run| run.all(RunFindingKind::Tested).next())
         else {
             return Vec::new();
         };
         let mut text = tasks.text.clone();
-        if self.outcomes.mode == Mode::JobTest {
+        if self.outcomes.mode == JobTestMode::JobTest {
             // The start also counts old versions, and programs that exit at once.
             let trials = self.rows.iter().map(|row| &row.now);
             let started = trials
@@ -265,14 +274,16 @@ impl<'r> AppTable<'r> {
                 counted(self.rows.len(), "job")
             );
         }
-        let tasks = Kind::Tested.with(format!("on {}, {text}", self.engine_label()));
+        let tasks = RunFindingKind::Tested.with(format!("on {}, {text}", self.engine_label()));
         let last = self
             .reports
             .iter()
             .rfind(|run| run.tested().is_some())
             .into_iter();
-        let requests =
-            last.flat_map(|run| run.all(Kind::NoRequests).chain(run.all(Kind::OnlyChecks)));
+        let requests = last.flat_map(|run| {
+            run.all(RunFindingKind::NoRequests)
+                .chain(run.all(RunFindingKind::OnlyChecks))
+        });
         to_notes([&tasks].into_iter().chain(requests))
     }
 
@@ -281,7 +292,8 @@ impl<'r> AppTable<'r> {
         let (mut lines, mut assumed) = (Vec::new(), self.assumptions.clone());
         for row in &self.rows {
             if let Some(reason) = row.reason()
-                && (reason.kind != Kind::Assumed || self.outcomes.mode == Mode::JobTest)
+                && (reason.kind != RunFindingKind::Assumed
+                    || self.outcomes.mode == JobTestMode::JobTest)
             {
                 assumed.retain(|other| {
                     (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
@@ -329,7 +341,7 @@ impl<'r> AppTable<'r> {
             .iter()
             .filter(|row| row.result() == JobResult::NotTested)
         {
-            for found in row.now.all(Kind::Substitute) {
+            for found in row.now.all(RunFindingKind::Substitute) {
                 text += &format!(
                     "\n- {}",
                     escape::markdown(&format!("`{}`, {found}", row.job))

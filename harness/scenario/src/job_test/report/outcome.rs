@@ -3,12 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use rehearse_nomad::finding::{Finding, Kind, Place, Subject};
+use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 
 use super::trial::{Evidence, Trial};
-use crate::job::Mode;
-use crate::job::adapt::{JobDiff, Untested};
+use crate::job::JobTestMode;
+use crate::job::adapt::{JobDiff, UntestedChange};
 use crate::report::{FullReport, Verdict};
 
 /// The worst of several results counts, in this order.
@@ -44,29 +44,29 @@ impl fmt::Display for JobResult {
 
 /// What the change of `--since` has done to a job.
 #[derive(Clone, Default)]
-pub enum Change {
+pub enum ChangeSinceCommit {
     #[default]
     None,
     Diff(Arc<JobDiff>),
     /// The user leaves the job out. With the reason for which Nomad would reject it, if there is one.
-    Skipped(Option<Finding>),
+    Skipped(Option<RunFinding>),
     /// A source or an input of jobs has changed, which no run reads.
-    Unfollowed(Untested),
+    Unfollowed(UntestedChange),
 }
 
 #[derive(Clone, Default)]
 pub(super) struct JobOutcome {
     pub(super) job: String,
-    pub(super) file: Option<Place>,
-    pub(super) change: Change,
+    pub(super) file: Option<FileLocation>,
+    pub(super) change: ChangeSinceCommit,
     /// The parts of the change that have not run, and that no `--fact` confirms.
-    pub(super) untested: Vec<Untested>,
+    pub(super) untested: Vec<UntestedChange>,
     /// How many other parts have not run.
     pub(super) confirmed: usize,
     pub(super) now: Trial,
     /// Its version before that change.
     before: Trial,
-    pub(super) comparison: Option<Finding>,
+    pub(super) comparison: Option<RunFinding>,
 }
 
 impl JobOutcome {
@@ -76,19 +76,19 @@ impl JobOutcome {
                 JobResult::Passed
             }
             Evidence::Fails | Evidence::Rejected => JobResult::Failed,
-            Evidence::Excused if self.is(Kind::Worse) => JobResult::Failed,
+            Evidence::Excused if self.is(RunFindingKind::Worse) => JobResult::Failed,
             _ => JobResult::NotTested,
         }
     }
 
-    pub(super) fn is(&self, comparison: Kind) -> bool {
+    pub(super) fn is(&self, comparison: RunFindingKind) -> bool {
         self.comparison
             .as_ref()
             .is_some_and(|found| found.kind == comparison)
     }
 
     pub(super) fn is_skipped(&self) -> bool {
-        matches!(self.change, Change::Skipped(_))
+        matches!(self.change, ChangeSinceCommit::Skipped(_))
     }
 
     /// Returns whether a part of its change has not run, and the user has confirmed each such part.
@@ -99,22 +99,26 @@ impl JobOutcome {
     /// Returns whether it has changed, and the runs say neither that the change works nor that it breaks something.
     pub(super) fn is_untested_change(&self) -> bool {
         let is_open = self.result() == JobResult::NotTested && !self.is_confirmed();
-        !self.untested.is_empty() || matches!(self.change, Change::Diff(_)) && is_open
+        !self.untested.is_empty() || matches!(self.change, ChangeSinceCommit::Diff(_)) && is_open
     }
 
     /// Finds the parts of its change that the runs so far have not tested.
     fn judge_change(&mut self, facts: &[String], secrets: &RunSecrets) {
         let now = &self.now;
-        let has_failed_before = now.has_failed() && self.is(Kind::NoWorse);
+        let has_failed_before = now.has_failed() && self.is(RunFindingKind::NoWorse);
         let has_run = now.has_started && (now.evidence <= Evidence::Unproven || has_failed_before);
         let is_stuck = has_failed_before
             || now.evidence == Evidence::Excused && self.result() == JobResult::NotTested;
         let all = match &self.change {
-            Change::Diff(diff) if has_run => diff.untested(&self.job, &now.coverage, secrets),
-            Change::Diff(diff) if is_stuck => vec![diff.all_untested(&self.job)],
-            Change::Unfollowed(file) => vec![file.clone()],
+            ChangeSinceCommit::Diff(diff) if has_run => {
+                diff.untested(&self.job, &now.coverage, secrets)
+            }
+            ChangeSinceCommit::Diff(diff) if is_stuck => vec![diff.all_untested(&self.job)],
+            ChangeSinceCommit::Unfollowed(file) => vec![file.clone()],
             // Nothing can confirm a change that fails, or whose run has not come to its end.
-            Change::Diff(_) | Change::Skipped(_) | Change::None => Vec::new(),
+            ChangeSinceCommit::Diff(_)
+            | ChangeSinceCommit::Skipped(_)
+            | ChangeSinceCommit::None => Vec::new(),
         };
         let (confirmed, untested): (Vec<_>, Vec<_>) = all
             .into_iter()
@@ -123,7 +127,7 @@ impl JobOutcome {
         let has_run_all = has_run && self.confirmed == 0 && self.untested.is_empty();
         // What has not run has not changed either.
         if has_run_all
-            && matches!(self.change, Change::Diff(_))
+            && matches!(self.change, ChangeSinceCommit::Diff(_))
             && self.now.evidence == Evidence::Unproven
         {
             (self.now.evidence, self.now.reason) = (Evidence::Works, None);
@@ -134,7 +138,7 @@ impl JobOutcome {
 #[derive(Clone, Default)]
 pub struct JobOutcomes {
     pub(super) jobs: Vec<JobOutcome>,
-    pub mode: Mode,
+    pub mode: JobTestMode,
     /// `--fail-on untested`.
     pub fails_on_untested: bool,
     /// The values of `--fact`.
@@ -168,10 +172,10 @@ impl JobOutcomes {
     }
 
     /// Adds a job that has not run yet.
-    pub fn add_job(&mut self, job: &str, file: &str, change: Change) {
+    pub fn add_job(&mut self, job: &str, file: &str, change: ChangeSinceCommit) {
         let (facts, secrets) = (self.facts.clone(), self.secrets.clone());
         let outcome = self.entry(job);
-        (outcome.file, outcome.change) = (Place::parse(file), change);
+        (outcome.file, outcome.change) = (FileLocation::parse(file), change);
         outcome.judge_change(&facts, &secrets);
     }
 
@@ -191,7 +195,7 @@ impl JobOutcomes {
     }
 
     /// Decides the job whose file this finding rejects.
-    pub fn reject(&mut self, reason: &Finding) {
+    pub fn reject(&mut self, reason: &RunFinding) {
         for outcome in self
             .jobs
             .iter_mut()
@@ -202,7 +206,7 @@ impl JobOutcomes {
     }
 
     /// Records what the check of its file says of the old version of a job that it rejects now.
-    pub fn record_old_check(&mut self, job: &str, rejection: Option<Finding>) {
+    pub fn record_old_check(&mut self, job: &str, rejection: Option<RunFinding>) {
         let not_run = Trial {
             evidence: Evidence::NotRun,
             ..Trial::default()
@@ -219,8 +223,8 @@ impl JobOutcomes {
         for outcome in &mut self.jobs {
             if let Some(trial) = Trial::of(&outcome.job, &run) {
                 let stored = trial
-                    .all(Kind::NoWorse)
-                    .chain(trial.all(Kind::Worse))
+                    .all(RunFindingKind::NoWorse)
+                    .chain(trial.all(RunFindingKind::Worse))
                     .next()
                     .cloned();
                 outcome.comparison = outcome.comparison.take().or(stored);
@@ -263,14 +267,15 @@ impl JobOutcomes {
     }
 
     /// Compares each job with its old version, and returns the findings. `old` has the runs for [`Self::to_compare`].
-    pub fn compare(&mut self, old: &Self) -> Vec<Finding> {
+    pub fn compare(&mut self, old: &Self) -> Vec<RunFinding> {
         for outcome in &mut self.jobs {
             if outcome.now.scenario_to_compare(&outcome.before).is_some() {
                 let same = old.jobs.iter().find(|other| other.job == outcome.job);
                 outcome.before = same.map(|same| same.now.clone()).unwrap_or_default();
             }
             let found = outcome.now.compared_with(&outcome.before);
-            outcome.comparison = found.map(|found| found.about(Subject::Job(outcome.job.clone())));
+            outcome.comparison =
+                found.map(|found| found.about(RunFindingSubject::Job(outcome.job.clone())));
             outcome.judge_change(&self.facts, &self.secrets);
         }
         self.jobs
@@ -286,7 +291,7 @@ impl JobOutcomes {
         let is_accepted = outcome.is_confirmed() && outcome.result() == JobResult::NotTested;
         if self.fails_on_untested && outcome.is_untested_change() {
             Verdict::Inconclusive
-        } else if outcome.is(Kind::NoWorse)
+        } else if outcome.is(RunFindingKind::NoWorse)
             || outcome.is_skipped()
             || lacks_only_lines
             || is_accepted

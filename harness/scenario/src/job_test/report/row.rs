@@ -1,8 +1,8 @@
 //! How the outcome of one job is shown.
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use super::outcome::{Change, JobOutcome, JobResult};
+use super::outcome::{ChangeSinceCommit, JobOutcome, JobResult};
 use super::trial::Evidence;
 use crate::plural::counted;
 use crate::report::FullReport;
@@ -29,7 +29,7 @@ impl JobOutcome {
     }
 
     /// Returns why it has not passed.
-    pub(super) fn reason(&self) -> Option<&Finding> {
+    pub(super) fn reason(&self) -> Option<&RunFinding> {
         self.now.reason.as_ref().or(self.about_change().next())
     }
 
@@ -40,14 +40,15 @@ impl JobOutcome {
         } else if self.is_confirmed() {
             Some("confirmed by `--fact`")
         } else {
-            self.is(Kind::NoWorse).then_some("no worse than before")
+            self.is(RunFindingKind::NoWorse)
+                .then_some("no worse than before")
         }
     }
 
     /// Returns a finding for each part of its change that no run has tested.
-    pub(super) fn about_change(&self) -> impl Iterator<Item = &Finding> {
+    pub(super) fn about_change(&self) -> impl Iterator<Item = &RunFinding> {
         let rejection = match &self.change {
-            Change::Skipped(rejection) => rejection.as_ref(),
+            ChangeSinceCommit::Skipped(rejection) => rejection.as_ref(),
             _ => None,
         };
         let untested = self.untested.iter().map(|part| &part.finding);
@@ -59,7 +60,11 @@ impl JobOutcome {
         let places = self.about_change().filter_map(|part| part.places.first());
         let mut details = Vec::from_iter(places.take(1).map(ToString::to_string));
         match (now.evidence, &now.reason) {
-            _ if matches!(self.change, Change::Skipped(_) | Change::Unfollowed(_)) => {
+            _ if matches!(
+                self.change,
+                ChangeSinceCommit::Skipped(_) | ChangeSinceCommit::Unfollowed(_)
+            ) =>
+            {
                 return details;
             }
             (Evidence::Works | Evidence::Unproven, _) => {}
@@ -71,17 +76,21 @@ impl JobOutcome {
         }
         // The pause of a stand-in would mean nothing.
         match now.stand_ins().count() {
-            0 => details.extend(now.all(Kind::Pause).next().map(|pause| pause.text.clone())),
+            0 => details.extend(
+                now.all(RunFindingKind::Pause)
+                    .next()
+                    .map(|pause| pause.text.clone()),
+            ),
             count => details.push(format!("with {}", counted(count, "stand-in"))),
         }
         if now
             .reason
             .as_ref()
-            .is_some_and(|reason| reason.kind == Kind::Unproven)
+            .is_some_and(|reason| reason.kind == RunFindingKind::Unproven)
         {
             details.push("no program ran to its end".to_owned());
         }
-        if now.all(Kind::Warning).next().is_some() {
+        if now.all(RunFindingKind::Warning).next().is_some() {
             details.push("see the warnings".to_owned());
         }
         details
@@ -94,14 +103,18 @@ impl JobOutcome {
         };
         let mut findings = self.now.findings.clone();
         if self.result() == JobResult::Failed {
-            findings.retain(|found| found.kind != Kind::Substitute);
+            findings.retain(|found| found.kind != RunFindingKind::Substitute);
         }
         // Its programs have run, so nothing else is the cause.
         if self.now.reason.is_none() {
             findings.clear();
         }
         let mut lines = details_of_job(&findings, Some(&self.job));
-        let problems = self.now.runs.iter().flat_map(|run| run.all(Kind::Problem));
+        let problems = self
+            .now
+            .runs
+            .iter()
+            .flat_map(|run| run.all(RunFindingKind::Problem));
         let others =
             problems.filter(|other| *other != reason && other.jobs().all(|job| job == self.job));
         lines.extend(
@@ -114,7 +127,7 @@ impl JobOutcome {
     }
 
     /// Returns why it has not passed, each with its file as the last place.
-    pub(super) fn annotations(&self) -> Vec<Finding> {
+    pub(super) fn annotations(&self) -> Vec<RunFinding> {
         // If it has not started, the reason says more than the changed line.
         let has_own_reason = !self.now.has_started && self.now.reason.is_some();
         let mut all = Vec::from_iter(self.about_change().filter(|_| !has_own_reason).cloned());
@@ -127,10 +140,10 @@ impl JobOutcome {
         all
     }
 
-    fn annotation(&self) -> Finding {
+    fn annotation(&self) -> RunFinding {
         let mut finding = match &self.now.reason {
             Some(reason) => reason.clone(),
-            None => Kind::Doubt
+            None => RunFindingKind::Doubt
                 .with(self.details().join("; "))
                 .of_job(&self.job),
         };

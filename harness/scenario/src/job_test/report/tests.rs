@@ -1,15 +1,15 @@
 use std::sync::Arc;
 
 use Verdict::{Failed, Inconclusive, Passed};
-use rehearse_nomad::finding::Subject;
+use rehearse_nomad::finding::RunFindingSubject;
 
 use super::*;
-use crate::job::adapt::{Fact, JobDiff, JobFile, JobSettings, Outline, TaskRun};
-use crate::job::observed::{Cause, Observed, Symptom};
+use crate::job::adapt::{Assumption, JobDiff, JobSettings, JobSourceMap, ParsedJobFile, TaskRun};
+use crate::job::observed::{JobSymptom, ObservedJob, RequestFailureCause};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
 
-fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<Finding>) -> FullReport {
+fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -> FullReport {
     let mut report = FullReport::from(Report::not_started(
         &Scenario::new(scenario, ""),
         1,
@@ -17,18 +17,18 @@ fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<Finding>) -> F
         None,
     ));
     (report.verdict, report.reason, report.not_run) = (verdict, None, false);
-    report.findings = vec![Kind::Jobs.listing(&[job.to_owned()])];
+    report.findings = vec![RunFindingKind::Jobs.listing(&[job.to_owned()])];
     for finding in findings {
         report
             .findings
-            .push(finding.about(Subject::Job(job.to_owned())));
+            .push(finding.about(RunFindingSubject::Job(job.to_owned())));
     }
     report
 }
 
 /// Returns the runs of the job `web`, if it ends in this way.
 fn runs(ending: &str) -> Vec<FullReport> {
-    let cause = Kind::Cause.with("why").at("web.hcl:3");
+    let cause = RunFindingKind::Cause.with("why").at("web.hcl:3");
     let start = |verdict, findings| vec![run("web", JOB_START, verdict, findings)];
     let rollout = |findings| {
         vec![
@@ -36,9 +36,9 @@ fn runs(ending: &str) -> Vec<FullReport> {
             run("web", "job-rollout", Failed, findings),
         ]
     };
-    let mut observed = Observed {
+    let mut observed = ObservedJob {
         substitutes: ["directory".to_owned()].into(),
-        ..Observed::default()
+        ..ObservedJob::default()
     };
     let (ending, error) = ending.split_once(": ").unwrap_or((ending, "no key"));
     observed.errors.insert(error.to_owned());
@@ -68,20 +68,26 @@ fn runs(ending: &str) -> Vec<FullReport> {
             (observed.first_stand_ins, observed.last_stand_ins) = (1, 1);
             start(
                 Passed,
-                vec![Fact::Program("a".to_owned()).finding("web.hcl:1")],
+                vec![Assumption::Program("a".to_owned()).finding("web.hcl:1")],
             )
         }
-        "registered" => start(Passed, vec![Kind::Unproven.with("only registered")]),
+        "registered" => start(
+            Passed,
+            vec![RunFindingKind::Unproven.with("only registered")],
+        ),
         "directory" | "secret" => {
             observed.suspects.insert(ending.to_owned());
-            start(Inconclusive, vec![cause, Kind::Substitute.with(ending)])
+            start(
+                Inconclusive,
+                vec![cause, RunFindingKind::Substitute.with(ending)],
+            )
         }
         "busy" => start(Inconclusive, vec![cause]),
         "broken" => start(Failed, vec![cause]),
         "loses requests" | "loses data" => {
             observed.symptoms.insert(match ending {
-                "loses data" => Symptom::LostData("g".to_owned()),
-                _ => Symptom::Incident("g".to_owned(), Cause::Stop),
+                "loses data" => JobSymptom::LostData("g".to_owned()),
+                _ => JobSymptom::Incident("g".to_owned(), RequestFailureCause::Stop),
             });
             rollout(vec![cause])
         }
@@ -90,7 +96,7 @@ fn runs(ending: &str) -> Vec<FullReport> {
             observed.was_updated_and_healthy = ending == "crashes later";
             observed.has_next = observed.was_updated_and_healthy;
             observed.fails_where_old_started = ending == "crashes at once";
-            rollout(vec![cause, Kind::Down.with("web")])
+            rollout(vec![cause, RunFindingKind::Down.with("web")])
         }
         other => panic!("{other}"),
     };
@@ -101,18 +107,18 @@ fn runs(ending: &str) -> Vec<FullReport> {
 }
 
 /// Returns a change to the task `g.changed`.
-fn diff() -> Change {
+fn diff() -> ChangeSinceCommit {
     let [old, new] = ["a", "b"].map(|user| {
         let text = format!(
             "job \"web\" {{\n group \"g\" {{\n task \"changed\" {{ user = \"{user}\" }}\n }}\n}}\n"
         );
-        JobFile::read(&text, |_| Default::default())
+        ParsedJobFile::read(&text, |_| Default::default())
     });
-    let outline = Outline::read("web.hcl", &new.prepared.text, new.blocks(), &|line| {
+    let outline = JobSourceMap::read("web.hcl", &new.prepared.text, new.blocks(), &|line| {
         format!("web.hcl:{line}")
     });
     let [old, new] = [old, new].map(|file| JobSettings::of(&file, &file, &|text| text));
-    Change::Diff(Arc::new(
+    ChangeSinceCommit::Diff(Arc::new(
         JobDiff::between(Some(&old), &new).with_outline(outline),
     ))
 }
@@ -120,12 +126,16 @@ fn diff() -> Change {
 /// Returns the outcome of `web` before it is compared. It is a changed job if it has an old version.
 fn outcomes(old: Option<&str>, new: &str) -> JobOutcomes {
     let mut outcomes = JobOutcomes {
-        mode: Mode::JobTest,
+        mode: JobTestMode::JobTest,
         ..JobOutcomes::default()
     };
-    outcomes.add_job("web", "web.hcl", old.map_or(Change::None, |_| diff()));
+    outcomes.add_job(
+        "web",
+        "web.hcl",
+        old.map_or(ChangeSinceCommit::None, |_| diff()),
+    );
     if new == "rejected" {
-        outcomes.reject(&Kind::Problem.with("a typo").of_job("web"));
+        outcomes.reject(&RunFindingKind::Problem.with("a typo").of_job("web"));
     }
     if let Some(mut start) = old.and_then(|old| runs(old).into_iter().next()) {
         start.observed.get_mut("web").unwrap().is_baseline = true;
@@ -248,7 +258,7 @@ fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected
     let verdict = verdicts[usize::from(jobs.fails_on_untested)];
     assert_eq!(jobs.worst().unwrap_or(Passed), verdict, "{case}");
 
-    let table = AppTable::new(jobs, reports).unwrap();
+    let table = JobTestTable::new(jobs, reports).unwrap();
     let text = table.text(reports, |_, rows| rows.concat().join("|"));
     assert!(
         text.starts_with(headline) && text.contains(&format!("web|{result}|")),
@@ -317,7 +327,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             .into_iter()
             .flat_map(|part| part.finding.subjects)
         {
-            if let Subject::Fact(fact) = subject {
+            if let RunFindingSubject::Fact(fact) = subject {
                 jobs.facts.push(fact);
             }
         }
@@ -337,11 +347,14 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
 
 #[test]
 fn advice_does_not_make_a_rejection_another_one() {
-    let error = Kind::Problem.with("a typo").of_job("web");
+    let error = RunFindingKind::Problem.with("a typo").of_job("web");
     let mut jobs = outcomes(Some("rejected"), "no cluster");
     jobs.reject(&error.clone().with_remedy("; ", "set a variable"));
     jobs.record_old_check("web", Some(error));
-    assert_eq!(jobs.compare(&JobOutcomes::default())[0].kind, Kind::NoWorse);
+    assert_eq!(
+        jobs.compare(&JobOutcomes::default())[0].kind,
+        RunFindingKind::NoWorse
+    );
 }
 
 #[test]
@@ -371,7 +384,7 @@ fn the_headline_is_not_green_while_a_run_is_missing() {
     let (jobs, mut reports) = (outcomes(None, "works"), runs("works"));
     reports.push(Report::not_started(&Scenario::new("leader-failover", ""), 1, "", None).into());
     assert_eq!(
-        AppTable::new(&jobs, &reports).unwrap().headline().0,
+        JobTestTable::new(&jobs, &reports).unwrap().headline().0,
         Inconclusive
     );
 }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use rehearse_nomad::finding::{Finding, Kind};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use crate::job::adapt::{Coverage, STAND_INS, TASK_WORKS};
-use crate::job::observed::{Observed, Symptom, signature};
+use crate::job::adapt::{JobCoverage, STAND_INS, TASK_WORKS};
+use crate::job::observed::{JobSymptom, ObservedJob, signature};
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;
 
@@ -34,25 +34,25 @@ pub(super) enum Evidence {
 pub(super) struct Trial {
     pub(super) evidence: Evidence,
     /// Why it has not passed, if that is known.
-    pub(super) reason: Option<Finding>,
+    pub(super) reason: Option<RunFinding>,
     /// The runs that it has passed, or else the one that it has not.
     pub(super) runs: Vec<Arc<FullReport>>,
     /// What these runs have found about it.
-    pub(super) findings: Vec<Finding>,
-    pub(super) observed: Observed,
+    pub(super) findings: Vec<RunFinding>,
+    pub(super) observed: ObservedJob,
     /// Whether this version has come up in any run.
     pub(super) has_started: bool,
     /// How much of it these runs have tested.
-    pub(super) coverage: Coverage,
+    pub(super) coverage: JobCoverage,
 }
 
 impl Trial {
-    pub(super) fn rejected(reason: Finding) -> Self {
+    pub(super) fn rejected(reason: RunFinding) -> Self {
         let remedy = reason.remedy.as_deref().unwrap_or_default();
         let error = reason.text.strip_suffix(remedy).unwrap_or(&reason.text);
-        let observed = Observed {
+        let observed = ObservedJob {
             errors: [signature(error.trim_end_matches([' ', ';', ':']))].into(),
-            ..Observed::default()
+            ..ObservedJob::default()
         };
         Self {
             evidence: Evidence::Rejected,
@@ -79,7 +79,7 @@ impl Trial {
         if run.not_run {
             trial.evidence = Evidence::NotRun;
         } else if run.has_passed(job) {
-            let unproven = trial.all(Kind::Unproven).find(|_| is_start);
+            let unproven = trial.all(RunFindingKind::Unproven).find(|_| is_start);
             let reason = unproven.or(trial.stand_ins().next()).cloned();
             trial.evidence = if reason.is_some() {
                 Evidence::Unproven
@@ -87,20 +87,20 @@ impl Trial {
                 Evidence::Works
             };
             // A job that is not tested is not assumed to work.
-            trial.reason = reason.map(|reason| Finding {
+            trial.reason = reason.map(|reason| RunFinding {
                 text: reason.text.replacen(TASK_WORKS, "", 1),
                 ..reason
             });
             trial.has_started = !(is_start && trial.observed.has_next);
         } else {
             let of_run = run
-                .all(Kind::Cause)
+                .all(RunFindingKind::Cause)
                 .find(|cause| run.jobs() == [job] && cause.jobs().next().is_none());
             trial.reason = run.cause_in(job).or(of_run).cloned();
             trial.evidence = match trial.reason.as_ref().map(|cause| cause.kind) {
                 Some(_) if run.blames_substitute(job) => Evidence::Excused,
-                None | Some(Kind::Doubt) => Evidence::Inconclusive,
-                Some(Kind::Problem) if !run.blames_job() => Evidence::Fails,
+                None | Some(RunFindingKind::Doubt) => Evidence::Inconclusive,
+                Some(RunFindingKind::Problem) if !run.blames_job() => Evidence::Fails,
                 Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
                 Some(_) => Evidence::Inconclusive,
             };
@@ -142,12 +142,12 @@ impl Trial {
         }
     }
 
-    pub(super) fn all(&self, kind: Kind) -> impl Iterator<Item = &Finding> {
+    pub(super) fn all(&self, kind: RunFindingKind) -> impl Iterator<Item = &RunFinding> {
         self.findings.iter().filter(move |found| found.kind == kind)
     }
 
-    pub(super) fn stand_ins(&self) -> impl Iterator<Item = &Finding> {
-        self.all(Kind::Assumed)
+    pub(super) fn stand_ins(&self) -> impl Iterator<Item = &RunFinding> {
+        self.all(RunFindingKind::Assumed)
             .filter(|found| assumptions::topic(found) == Some(STAND_INS))
     }
 
@@ -163,7 +163,7 @@ impl Trial {
     /// Returns whether it has stopped, and has not only lost requests or data.
     fn is_down(&self) -> bool {
         let only_starts = self.runs.iter().all(|run| run.scenario == JOB_START);
-        self.has_failed() && (only_starts || self.all(Kind::Down).next().is_some())
+        self.has_failed() && (only_starts || self.all(RunFindingKind::Down).next().is_some())
     }
 
     /// Returns the scenario that the old version must run for a comparison; `None` if its start shows enough.
@@ -192,12 +192,18 @@ impl Trial {
     }
 
     /// Returns how it compares with the version before a change; `None` if the runs do not show that.
-    pub(super) fn compared_with(&self, old: &Self) -> Option<Finding> {
-        let no_worse = Kind::NoWorse.with(match old.evidence {
+    pub(super) fn compared_with(&self, old: &Self) -> Option<RunFinding> {
+        let no_worse = RunFindingKind::NoWorse.with(match old.evidence {
             Evidence::Fails | Evidence::Rejected => "it failed, too",
             _ => "it was not tested either",
         });
-        let differs = |text: &str| Some(Kind::Note.with(text).after(Kind::Worse.prefix()));
+        let differs = |text: &str| {
+            Some(
+                RunFindingKind::Note
+                    .with(text)
+                    .after(RunFindingKind::Worse.prefix()),
+            )
+        };
         if self.evidence == Evidence::Unproven {
             let has_new_stand_in = self.observed.last_stand_ins > old.observed.first_stand_ins;
             let was_open = old.evidence == Evidence::Unproven || old.has_failed();
@@ -212,9 +218,9 @@ impl Trial {
                     differs("it started, and needed no such substitute")
                 }
                 Evidence::Works if self.has_started && !self.observed.fails_where_old_started => {
-                    Some(Kind::Worse.with("it passed this run"))
+                    Some(RunFindingKind::Worse.with("it passed this run"))
                 }
-                _ => Some(Kind::Worse.with("it started")),
+                _ => Some(RunFindingKind::Worse.with("it started")),
             };
         }
         if self.has_started && !old.has_started {
@@ -236,12 +242,12 @@ impl Trial {
     }
 
     /// Returns what is the same for the same mistake in another version.
-    fn symptoms(&self) -> BTreeSet<Symptom> {
-        let Observed {
+    fn symptoms(&self) -> BTreeSet<JobSymptom> {
+        let ObservedJob {
             errors, symptoms, ..
         } = &self.observed;
         if self.is_down() && !errors.is_empty() {
-            errors.iter().cloned().map(Symptom::Error).collect()
+            errors.iter().cloned().map(JobSymptom::Error).collect()
         } else {
             symptoms.clone()
         }

@@ -4,7 +4,7 @@ use rehearse_jobspec::constraint::{matches_datacenter, meets_constraint};
 use rehearse_jobspec::types::{self, Constraint};
 use serde_json::Value;
 
-use super::objects::{Alloc, Group, Job, Lifecycle, Node};
+use super::objects::{Alloc, Group, Lifecycle, SettledProbeJob, SettledProbeNode};
 use super::view::View;
 
 /// A resource, and where the API has its amount.
@@ -31,12 +31,12 @@ const MEMORY: Dimension = Dimension {
 pub(super) const DIMENSIONS: [Dimension; 2] = [CPU, MEMORY];
 
 impl Dimension {
-    fn reserved(&self, node: &Node) -> i64 {
+    fn reserved(&self, node: &SettledProbeNode) -> i64 {
         amount(&node.reserved_resources, self.in_node_or_allocation)
     }
 
     /// Is negative if the node is overbooked.
-    pub fn free(&self, view: &View, node: &Node) -> i64 {
+    pub fn free(&self, view: &View, node: &SettledProbeNode) -> i64 {
         let booked: i64 = booked_on(view, node)
             .map(|alloc| self.taken_by(alloc))
             .sum();
@@ -84,14 +84,20 @@ fn peak<'t>(tasks: impl Iterator<Item = (Option<&'t Lifecycle>, i64)>) -> i64 {
     sidecars + init.max(main).max(cleanup)
 }
 
-pub(super) fn booked_on<'v>(view: &'v View, node: &'v Node) -> impl Iterator<Item = &'v Alloc> {
+pub(super) fn booked_on<'v>(
+    view: &'v View,
+    node: &'v SettledProbeNode,
+) -> impl Iterator<Item = &'v Alloc> {
     let allocations = view.allocations.iter();
     allocations.filter(|alloc| {
         alloc.node_id == node.info.id && alloc.is_live() && !alloc.is_told_to_stop()
     })
 }
 
-fn constraints<'j>(job: &'j Job, group: &'j Group) -> impl Iterator<Item = &'j Constraint> {
+fn constraints<'j>(
+    job: &'j SettledProbeJob,
+    group: &'j Group,
+) -> impl Iterator<Item = &'j Constraint> {
     let of_tasks = group.tasks.iter().flat_map(|task| &task.constraints);
     job.constraints
         .iter()
@@ -100,7 +106,11 @@ fn constraints<'j>(job: &'j Job, group: &'j Group) -> impl Iterator<Item = &'j C
 }
 
 /// Returns the first requirement of a group that a node does not meet.
-pub(super) fn unmet_constraint(job: &Job, group: &Group, node: &Node) -> Option<String> {
+pub(super) fn unmet_constraint(
+    job: &SettledProbeJob,
+    group: &Group,
+    node: &SettledProbeNode,
+) -> Option<String> {
     let node = &node.info;
     if !job
         .datacenters
@@ -132,7 +142,12 @@ pub(super) fn unmet_constraint(job: &Job, group: &Group, node: &Node) -> Option<
 }
 
 /// Returns how many allocations on a node count for the group's `distinct_hosts`.
-pub(super) fn collisions(view: &View, job: &Job, group: &Group, node: &Node) -> usize {
+pub(super) fn collisions(
+    view: &View,
+    job: &SettledProbeJob,
+    group: &Group,
+    node: &SettledProbeNode,
+) -> usize {
     let (in_job, in_group) = (
         has_distinct_hosts(&job.constraints),
         has_distinct_hosts(&group.constraints),
@@ -151,7 +166,12 @@ fn has_distinct_hosts(constraints: &[Constraint]) -> bool {
 }
 
 /// Returns whether a node could get an allocation of the group, if it were empty.
-pub(super) fn is_feasible(view: &View, job: &Job, group: &Group, node: &Node) -> bool {
+pub(super) fn is_feasible(
+    view: &View,
+    job: &SettledProbeJob,
+    group: &Group,
+    node: &SettledProbeNode,
+) -> bool {
     let info = &node.info;
     view.takes_work(node)
         && group.tasks.iter().all(|task| {
@@ -163,7 +183,12 @@ pub(super) fn is_feasible(view: &View, job: &Job, group: &Group, node: &Node) ->
 }
 
 /// Returns whether a node could get one more allocation of the group now.
-pub(super) fn has_room(view: &View, job: &Job, group: &Group, node: &Node) -> bool {
+pub(super) fn has_room(
+    view: &View,
+    job: &SettledProbeJob,
+    group: &Group,
+    node: &SettledProbeNode,
+) -> bool {
     is_feasible(view, job, group, node)
         && collisions(view, job, group, node) == 0
         && DIMENSIONS
@@ -172,7 +197,7 @@ pub(super) fn has_room(view: &View, job: &Job, group: &Group, node: &Node) -> bo
 }
 
 /// Returns whether Nomad may be right to reject a node with room: for ports, disk, cores, devices or volumes.
-pub(super) fn has_unmodelled_reason(view: &View, job: &Job, group: &Group) -> bool {
+pub(super) fn has_unmodelled_reason(view: &View, job: &SettledProbeJob, group: &Group) -> bool {
     // Without a blocked evaluation, only the newest one can still be right.
     let evaluations = Vec::from_iter(view.evaluations_of(job));
     let current = if view.is_blocked(job) {
@@ -197,6 +222,6 @@ pub(super) fn has_unmodelled_reason(view: &View, job: &Job, group: &Group) -> bo
         || has_distinct_property(job, group)
 }
 
-pub(super) fn has_distinct_property(job: &Job, group: &Group) -> bool {
+pub(super) fn has_distinct_property(job: &SettledProbeJob, group: &Group) -> bool {
     constraints(job, group).any(|constraint| constraint.operand == "distinct_property")
 }

@@ -4,8 +4,8 @@ use rehearse_nomad::client::types::DeploymentState;
 use semver::Version;
 
 use super::feasibility::{CPU, booked_on};
-use super::objects::{Alloc, Group, Job, Presence, Registration, Scheduler};
-use super::rules::Rule;
+use super::objects::{Alloc, Group, Presence, Registration, Scheduler, SettledProbeJob};
+use super::rules::SchedulerRule;
 use super::view::View;
 
 pub(crate) struct KnownBug {
@@ -14,8 +14,8 @@ pub(crate) struct KnownBug {
     /// The first affected version, as far as it is known.
     since: Version,
     pub(super) fix: Fix,
-    rules: &'static [Rule],
-    shows_in: fn(&View, &Job) -> bool,
+    rules: &'static [SchedulerRule],
+    shows_in: fn(&View, &SettledProbeJob) -> bool,
 }
 
 pub(super) enum Fix {
@@ -42,7 +42,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "an allocation that is updated in place as it starts never becomes healthy",
         since: ALWAYS,
         fix: Fix::Unknown("bug-updated-while-starting", None),
-        rules: &[Rule::Deployment],
+        rules: &[SchedulerRule::Deployment],
         shows_in: |view, job| {
             view.allocations_of(job)
                 .any(|alloc| alloc.is_wrongly_unhealthy() && is_updated_in_place(view, job, alloc))
@@ -57,7 +57,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "`auto_promote` hangs after a healthy canary is replaced",
         since: ALWAYS,
         fix: Fix::Unknown("bug-auto-promote-hangs", None),
-        rules: &[Rule::Deployment],
+        rules: &[SchedulerRule::Deployment],
         shows_in: |view, job| {
             with_canaries(view, job).any(|(group, state)| {
                 let healthy = view.allocations_in(job, group).filter(|alloc| {
@@ -75,21 +75,25 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: NOT_REPLACED,
         since: ALWAYS,
         fix: Fix::Unknown("bug-failed-not-replaced", None),
-        rules: &[Rule::Count, Rule::Deployment],
+        rules: &[SchedulerRule::Count, SchedulerRule::Deployment],
         shows_in: has_unmarked_failure,
     },
     KnownBug {
         title: "a deployment waits for canaries that are never placed, once the old allocations are gone",
         since: ALWAYS,
         fix: Fix::Unknown("bug-canaries-never-placed", None),
-        rules: &[Rule::Count, Rule::Deployment],
+        rules: &[SchedulerRule::Count, SchedulerRule::Deployment],
         shows_in: lacks_canaries_and_old_allocations,
     },
     KnownBug {
         title: "before a promotion, an old allocation that is disconnected is never replaced",
         since: ALWAYS,
         fix: Fix::Unknown("bug-disconnected-before-promotion", Some(16644)),
-        rules: &[Rule::Count, Rule::Deployment, Rule::Blocked],
+        rules: &[
+            SchedulerRule::Count,
+            SchedulerRule::Deployment,
+            SchedulerRule::Blocked,
+        ],
         shows_in: |view, job| {
             unreplaced_before_promotion(view, job).any(|(_, alloc)| view.is_unknown(alloc))
         },
@@ -98,7 +102,11 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "before a promotion, an old allocation that ends and finds no node at first is never replaced",
         since: ALWAYS,
         fix: Fix::Unknown("bug-lost-before-promotion", Some(8671)),
-        rules: &[Rule::Count, Rule::Deployment, Rule::Blocked],
+        rules: &[
+            SchedulerRule::Count,
+            SchedulerRule::Deployment,
+            SchedulerRule::Blocked,
+        ],
         shows_in: |view, job| {
             unreplaced_before_promotion(view, job)
                 .any(|(group, alloc)| !alloc.is_live() && view.has_failed_to_place(job, group))
@@ -108,7 +116,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "the services of a purged job stay registered on a disconnected node",
         since: ALWAYS,
         fix: Fix::Unknown("bug-purged-service-stays", None),
-        rules: &[Rule::Services],
+        rules: &[SchedulerRule::Services],
         shows_in: |view, job| {
             registered(view, job).any(|(service, status)| {
                 let node = view
@@ -128,7 +136,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "a system job does not return to a node on which it has run",
         since: Version::new(1, 11, 2),
         fix: Fix::In(Version::new(1, 11, 3), 27499),
-        rules: &[Rule::Count],
+        rules: &[SchedulerRule::Count],
         shows_in: |view, job| {
             job.scheduler == Scheduler::System
                 && view
@@ -140,7 +148,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "a job's status depends on the jobs whose IDs begin with its ID",
         since: Version::new(1, 9, 6),
         fix: Fix::In(Version::new(1, 11, 3), 27516),
-        rules: &[Rule::Status],
+        rules: &[SchedulerRule::Status],
         shows_in: |view, job| {
             job.status == "pending"
                 && view
@@ -155,7 +163,11 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "a reconnect does not cancel the follow-up evaluation, which delays a later reschedule",
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 10, 2), 25923),
-        rules: &[Rule::Count, Rule::Deployment, Rule::Timers],
+        rules: &[
+            SchedulerRule::Count,
+            SchedulerRule::Deployment,
+            SchedulerRule::Timers,
+        ],
         shows_in: |view, job| {
             view.allocations_of(job).any(|alloc| {
                 !alloc.is_told_to_stop()
@@ -168,7 +180,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "the resources of poststart tasks are not counted",
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 9, 2), 24297),
-        rules: &[Rule::Capacity],
+        rules: &[SchedulerRule::Capacity],
         shows_in: |view, _| {
             let overbooked = view.nodes.iter().filter(|node| CPU.free(view, node) < 0);
             let allocations = overbooked.flat_map(|node| booked_on(view, node));
@@ -181,14 +193,14 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "a system job with constraints reports a placement failure although it runs",
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 10, 2), 25850),
-        rules: &[Rule::Placement],
+        rules: &[SchedulerRule::Placement],
         shows_in: |_, job| job.scheduler == Scheduler::System,
     },
     KnownBug {
         title: "a plan overwrites the health count of a system job's deployment",
         since: SYSTEM_DEPLOYMENTS,
         fix: Fix::In(Version::new(1, 11, 3), 27497),
-        rules: &[Rule::Deployment],
+        rules: &[SchedulerRule::Deployment],
         shows_in: |view, job| {
             job.scheduler == Scheduler::System && counts_too_few_healthy(view, job)
         },
@@ -197,14 +209,14 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
         title: "service registrations follow the node's status, so those of a lost allocation can stay",
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 10, 4), 26424),
-        rules: &[Rule::Services],
+        rules: &[SchedulerRule::Services],
         shows_in: |view, job| registered(view, job).any(|(_, status)| status == Some("lost")),
     },
     KnownBug {
         title: "service registrations outlive their allocation",
         since: ALWAYS,
         fix: Fix::In(Version::new(1, 8, 0), 20590),
-        rules: &[Rule::Services],
+        rules: &[SchedulerRule::Services],
         shows_in: |view, job| {
             registered(view, job)
                 .any(|(_, status)| matches!(status, None | Some("complete" | "failed")))
@@ -215,7 +227,7 @@ pub(super) static KNOWN_BUGS: &[KnownBug] = &[
 /// Returns a job's service registrations, each with the client status of its allocation, if that still exists.
 fn registered<'v>(
     view: &'v View,
-    job: &'v Job,
+    job: &'v SettledProbeJob,
 ) -> impl Iterator<Item = (&'v Registration, Option<&'v str>)> {
     view.registrations_of(job).map(|service| {
         let alloc = view
@@ -226,14 +238,14 @@ fn registered<'v>(
     })
 }
 
-fn is_updated_in_place(view: &View, job: &Job, alloc: &Alloc) -> bool {
+fn is_updated_in_place(view: &View, job: &SettledProbeJob, alloc: &Alloc) -> bool {
     alloc.job_version == job.version
         && view
             .deployment_of(job)
             .is_some_and(|deployment| alloc.create_index < deployment.create_index)
 }
 
-fn counts_too_few_healthy(view: &View, job: &Job) -> bool {
+fn counts_too_few_healthy(view: &View, job: &SettledProbeJob) -> bool {
     let healthy = view.allocations_of(job).filter(|alloc| {
         alloc.is_running() && alloc.job_version == job.version && alloc.health() == Some(true)
     });
@@ -249,7 +261,7 @@ fn counts_too_few_healthy(view: &View, job: &Job) -> bool {
 /// Returns the groups of a service whose running deployment has not promoted their canaries.
 fn with_canaries<'v>(
     view: &'v View,
-    job: &'v Job,
+    job: &'v SettledProbeJob,
 ) -> impl Iterator<Item = (&'v Group, &'v DeploymentState)> {
     let deployment = view
         .deployment_of(job)
@@ -260,7 +272,7 @@ fn with_canaries<'v>(
     })
 }
 
-fn lacks_canaries_and_old_allocations(view: &View, job: &Job) -> bool {
+fn lacks_canaries_and_old_allocations(view: &View, job: &SettledProbeJob) -> bool {
     with_canaries(view, job).any(|(group, state)| {
         let mut running = view
             .allocations_in(job, group)
@@ -270,7 +282,7 @@ fn lacks_canaries_and_old_allocations(view: &View, job: &Job) -> bool {
     })
 }
 
-fn is_replaced(view: &View, job: &Job, alloc: &Alloc) -> bool {
+fn is_replaced(view: &View, job: &SettledProbeJob, alloc: &Alloc) -> bool {
     !alloc.next_allocation.is_empty()
         || view.allocations_of(job).any(|other| {
             view.runs(other) && other.name == alloc.name && other.is_canary() == alloc.is_canary()
@@ -280,7 +292,7 @@ fn is_replaced(view: &View, job: &Job, alloc: &Alloc) -> bool {
 /// Returns the old allocations that should have been replaced.
 fn unreplaced_before_promotion<'v>(
     view: &'v View,
-    job: &'v Job,
+    job: &'v SettledProbeJob,
 ) -> impl Iterator<Item = (&'v Group, &'v Alloc)> {
     let all = with_canaries(view, job).flat_map(|(group, _)| {
         view.allocations_in(job, group)
@@ -294,7 +306,7 @@ fn unreplaced_before_promotion<'v>(
 }
 
 /// During a deployment, the scheduler replaces only what the deployment has marked, and that marks only what is unhealthy.
-fn has_unmarked_failure(view: &View, job: &Job) -> bool {
+fn has_unmarked_failure(view: &View, job: &SettledProbeJob) -> bool {
     let Some(deployment) = view
         .deployment_of(job)
         .filter(|_| job.scheduler == Scheduler::Service)
@@ -315,9 +327,9 @@ fn has_unmarked_failure(view: &View, job: &Job) -> bool {
 /// Returns the bug of this version that a violation looks like.
 pub(super) fn identify(
     version: &Version,
-    rule: Rule,
+    rule: SchedulerRule,
     view: &View,
-    job: &Job,
+    job: &SettledProbeJob,
 ) -> Option<&'static KnownBug> {
     KNOWN_BUGS.iter().find(|bug| {
         let is_affected =

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use rehearse_nomad::client::{Api, Query};
 
-use super::objects::{Alloc, Job};
+use super::objects::{Alloc, SettledProbeJob};
 use super::view::View;
 use crate::job::JobName;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 
@@ -39,14 +39,14 @@ impl LastSeen {
     }
 
     /// Forgets the jobs that a view of all jobs lacks, so that a long soak does not collect them.
-    pub fn keep_only(&mut self, jobs: &[Job]) {
-        let names = BTreeSet::from_iter(jobs.iter().map(Job::name));
+    pub fn keep_only(&mut self, jobs: &[SettledProbeJob]) {
+        let names = BTreeSet::from_iter(jobs.iter().map(SettledProbeJob::name));
         self.0.retain(|name, _| names.contains(name));
     }
 }
 
 /// Records all allocations before a step collects garbage. One request is quick enough to keep the step's timing.
-pub(crate) async fn remember_allocations(scene: &Scene<'_>) {
+pub(crate) async fn remember_allocations(scene: &StepContext<'_>) {
     let agents = scene.in_all_namespaces(&scene.untouched());
     let read = |api: Api| async move {
         api.get_pages::<Alloc>("allocations", &Query::default())

@@ -21,46 +21,46 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::known::KnownBug;
 pub(crate) use self::last_seen::remember_allocations;
-use self::objects::Job;
+use self::objects::SettledProbeJob;
 use self::read::Selection;
 pub use self::read::read_health;
-pub(crate) use self::rules::Rule;
+pub(crate) use self::rules::SchedulerRule;
 use self::view::View;
 pub(crate) use self::violation::{Violation, Violations};
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::directory::Directory;
-use rehearse_nomad::poll::{self, Look};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::{Capability, Target};
 
 use self::wanted::{State, Wait, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
-use super::health::Checks;
+use super::health::AllocationCheckStatus;
 use super::look::answer;
 use super::{AnyProbe, Probe};
-use crate::grammar::{Arg, Type, Word};
+use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword};
 use crate::lists::first_few;
 use crate::need::ClusterNeed;
 use crate::plural::counted;
-use crate::step::{Lifetime, Scene, fresh};
+use crate::step::{JobLifetime, StepContext, fresh};
 
 /// Longer than the 200 ms for which clients batch their updates, and the 250 ms of the deployment watcher.
 const MOMENT: Duration = Duration::from_millis(600);
 /// Longer than the shortest reschedule delay, which is 5 s.
 const STALLED_AFTER: Duration = Duration::from_secs(9);
 
-pub(super) const WORD: Word<AnyProbe> = Word {
+pub(super) const WORD: Keyword<AnyProbe> = Keyword {
     name: "settled",
     about: "on real Nomad, each allocation that the jobs want works or rightly waits, and nothing changes for a moment. \
             A group that has never run fails, and any other wait is a warning: see [the rules](scheduler-soak.md#the-rules)",
     args: &[
-        Arg::optional(
+        ArgumentSyntax::optional(
             "job",
-            Type::Job,
+            ArgumentType::Job,
             "only this job; default: all jobs, and on a live cluster those of the run's namespace",
         ),
-        Arg::optional(
+        ArgumentSyntax::optional(
             "keep_going",
-            Type::Flag,
+            ArgumentType::Flag,
             "`true`: if a job breaks a rule, the step fails but the run continues, and later `settled` checks \
              skip that job. To save time, the step also stops waiting once the cluster is stuck: no client, drain or \
              evaluation has work left, and nothing has changed for 9 s",
@@ -68,7 +68,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
     ],
     takes: &[],
     build: |args| {
-        AnyProbe::Settled(Settled {
+        AnyProbe::Settled(SettledProbe {
             job: args.opt_text("job"),
             keep_going: args.is_on("keep_going"),
             must_be_whole: false,
@@ -77,7 +77,7 @@ pub(super) const WORD: Word<AnyProbe> = Word {
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Settled {
+pub(crate) struct SettledProbe {
     job: Option<String>,
     pub(crate) keep_going: bool,
     /// Whether an allocation that rightly waits is not enough.
@@ -96,7 +96,7 @@ struct Judged {
     unknown: Option<String>,
 }
 
-impl fmt::Display for Settled {
+impl fmt::Display for SettledProbe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.job {
             Some(job) => write!(f, "`{job}` settled"),
@@ -105,12 +105,16 @@ impl fmt::Display for Settled {
     }
 }
 
-impl Settled {
-    async fn read(&self, scene: &Scene<'_>, agents: &Directory) -> Result<View, ApiError> {
+impl SettledProbe {
+    async fn read(
+        &self,
+        scene: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> Result<View, ApiError> {
         let must_exist = scene
             .registered_jobs()
             .into_iter()
-            .filter(|job| job.lifetime == Lifetime::Lasting);
+            .filter(|job| job.lifetime == JobLifetime::Lasting);
         let faulty = scene.clients_out_of_contact().into_iter();
         let mut selection = Selection {
             only: self.job.as_ref().map(|id| scene.job_name(id)),
@@ -135,13 +139,19 @@ impl Settled {
     }
 
     /// A soak draws jobs that fit nowhere, so all its waits are intended. Every release has saved one with `keep_going`.
-    fn is_of_soak(&self, scene: &Scene<'_>) -> bool {
+    fn is_of_soak(&self, scene: &StepContext<'_>) -> bool {
         let jobs = scene.registered_jobs();
         self.keep_going && !jobs.is_empty() && jobs.iter().all(|job| job.is_sample)
     }
 
     /// Adds a job's first broken rule to `judged`, or else its waits.
-    fn judge(&self, scene: &Scene<'_>, view: &View, job: &Job, judged: &mut Judged) {
+    fn judge(
+        &self,
+        scene: &StepContext<'_>,
+        view: &View,
+        job: &SettledProbeJob,
+        judged: &mut Judged,
+    ) {
         let wanted = Wanted::of(view, job);
         for state in wanted.states() {
             if let State::Unknown(why) = state {
@@ -162,7 +172,7 @@ impl Settled {
             && !scene.may_have_shown_wait(&job.root())
         {
             let text = format!("the group `{group}` has never run an allocation");
-            let violation = Violation::new(scene, view, job, Rule::Count, text);
+            let violation = Violation::new(scene, view, job, SchedulerRule::Count, text);
             judged.violations.push(violation);
             return;
         }
@@ -181,19 +191,19 @@ impl Settled {
     }
 
     /// A job that the run has stopped may be gone. Of any other, nobody can tell then how it has ended.
-    fn names_unknown_job(&self, scene: &Scene<'_>, view: &View) -> bool {
+    fn names_unknown_job(&self, scene: &StepContext<'_>, view: &View) -> bool {
         let Some(id) = &self.job else { return false };
         let mut submitted = scene.registered_jobs().into_iter();
         view.registered_jobs() == 0
             && !submitted
-                .any(|job| job.lifetime == Lifetime::Stopped && job.name == scene.job_name(id))
+                .any(|job| job.lifetime == JobLifetime::Stopped && job.name == scene.job_name(id))
     }
 
     /// Returns whether the state stays the same for some time. That also shows that `view` is consistent.
     async fn stays(
         &self,
-        scene: &Scene<'_>,
-        agents: &Directory,
+        scene: &StepContext<'_>,
+        agents: &AgentDirectory,
         view: &View,
         time: Duration,
     ) -> Result<bool, ApiError> {
@@ -208,7 +218,7 @@ impl Settled {
 }
 
 /// Returns what is unsettled about the nodes themselves.
-fn unsettled_node(scene: &Scene<'_>, view: &View) -> Option<String> {
+fn unsettled_node(scene: &StepContext<'_>, view: &View) -> Option<String> {
     let clients = scene
         .agents
         .clients()
@@ -229,8 +239,8 @@ fn unsettled_node(scene: &Scene<'_>, view: &View) -> Option<String> {
 }
 
 #[async_trait]
-impl Probe for Settled {
-    async fn look(&self, scene: &Scene<'_>, agents: &Directory) -> Look<String> {
+impl Probe for SettledProbe {
+    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
         let view = self
             .read(scene, agents)
             .await
@@ -265,23 +275,25 @@ impl Probe for Settled {
                 && !before.is_empty()
                 && answer!(self.stays(scene, agents, &view, STALLED_AFTER).await)
             {
-                return Look::Never(seen);
+                return PollOutcome::Never(seen);
             }
             // A view costs two requests for each job.
             poll::rest(MOMENT).await;
-            return Look::NotYet(seen);
+            return PollOutcome::NotYet(seen);
         }
         if let Some(why) = unknown {
-            return Look::Silent(why);
+            return PollOutcome::Silent(why);
         }
         if self.must_be_whole && !waits.is_empty() {
-            return Look::NotYet(unexpected_waits.join("; "));
+            return PollOutcome::NotYet(unexpected_waits.join("; "));
         }
         if self.names_unknown_job(scene, &view) {
-            return Look::NotYet("the job is not registered".to_owned());
+            return PollOutcome::NotYet("the job is not registered".to_owned());
         }
         if !answer!(self.stays(scene, agents, &view, MOMENT).await) {
-            return Look::NotYet("no rule is broken, but the state keeps changing".to_owned());
+            return PollOutcome::NotYet(
+                "no rule is broken, but the state keeps changing".to_owned(),
+            );
         }
         scene.violations().accepted_waits = unexpected_waits;
         let mut seen = vec![format!(
@@ -292,14 +304,14 @@ impl Probe for Settled {
         if view
             .checks
             .values()
-            .any(|checks| *checks == Checks::OutOfReach)
+            .any(|checks| *checks == AllocationCheckStatus::OutOfReach)
         {
             seen.push("checks in Consul were not read".to_owned());
         }
-        Look::Done(seen.join("; "))
+        PollOutcome::Done(seen.join("; "))
     }
 
-    async fn evidence(&self, scene: &Scene<'_>, agents: &Directory) -> Grounds {
+    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
         Ok(of_heartbeats(scene, agents.clients().collect()).await)
     }
 
@@ -324,7 +336,7 @@ pub fn wait_until_whole<'a>(
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
     Box::pin(async move {
-        let scene = Scene::without_run(target).in_namespace(&job.namespace);
+        let scene = StepContext::without_run(target).in_namespace(&job.namespace);
         // Any agent may have been restarted, so each is entered once.
         for agent in target.agents() {
             let fault = crate::step::ActiveFault {
@@ -338,7 +350,7 @@ pub fn wait_until_whole<'a>(
         }
         let (agents, probe) = (
             scene.untouched(),
-            Settled {
+            SettledProbe {
                 job: Some(job.id.clone()),
                 keep_going: false,
                 must_be_whole: true,

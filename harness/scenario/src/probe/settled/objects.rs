@@ -3,13 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_jobspec::types::Constraint;
+use rehearse_nomad::client::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::job::JobName;
-use rehearse_nomad::client::types::{AllocStub, Node as NodeInfo, UpdateStrategy};
-
-use crate::probe::health::{self, Checks, Health};
+use crate::probe::health::{self, AllocationCheckStatus, AllocationHealth};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) enum Presence {
@@ -23,7 +22,7 @@ pub(super) enum Presence {
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub(super) struct Job {
+pub(super) struct SettledProbeJob {
     #[serde(rename = "ID")]
     pub id: String,
     #[serde(rename = "ParentID")]
@@ -116,7 +115,7 @@ pub(super) struct Check {
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
-pub(super) struct Node {
+pub(super) struct SettledProbeNode {
     #[serde(flatten)]
     pub info: NodeInfo,
     pub node_resources: Value,
@@ -191,12 +190,12 @@ impl Alloc {
         JobName::new(&self.namespace, &self.job_id)
     }
 
-    pub fn group_in<'a>(&'a self, job: &'a Job) -> Option<&'a Group> {
+    pub fn group_in<'a>(&'a self, job: &'a SettledProbeJob) -> Option<&'a Group> {
         let mut groups = self.own_group.iter().chain(&job.task_groups);
         groups.find(|group| group.name == self.task_group)
     }
 
-    pub fn judge(&self, job: &Job, checks: &Checks) -> Health {
+    pub fn judge(&self, job: &SettledProbeJob, checks: &AllocationCheckStatus) -> AllocationHealth {
         let tasks = self.group_in(job).map_or(&[][..], |group| &group.tasks);
         let is_main = |name: &str| {
             tasks
@@ -296,7 +295,7 @@ impl Alloc {
     }
 }
 
-impl Job {
+impl SettledProbeJob {
     /// Returns whether it has no allocations of its own, but only launches other jobs.
     pub fn is_parent(&self) -> bool {
         self.parent_id.is_empty() && (self.periodic.is_some() || self.parameterized_job.is_some())

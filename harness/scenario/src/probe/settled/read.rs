@@ -3,20 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use rehearse_nomad::client::cause::Eval;
+use rehearse_nomad::client::cause::TimedEvaluation;
 use rehearse_nomad::client::{Api, ApiError, Query, segment};
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::feasibility::has_distinct_property;
-use super::objects::{Alloc, Group, Job, Node, Presence, Registration, Scheduler, Service};
+use super::objects::{
+    Alloc, Group, Presence, Registration, Scheduler, Service, SettledProbeJob, SettledProbeNode,
+};
 use super::view::{Fit, View};
 use crate::job::adapt::json::{list, text};
 use crate::job::{InNamespace, JobName};
-use crate::probe::health::{Checks, Health};
+use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 const AT_ONCE: usize = 8;
 
@@ -32,7 +34,7 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    fn has(&self, job: &Job) -> bool {
+    fn has(&self, job: &SettledProbeJob) -> bool {
         let root = job.root();
         let is_named = self
             .only
@@ -44,7 +46,7 @@ impl Selection {
 
 impl View {
     /// Nomad has no read across tables, so the result is consistent only if a second one equals it.
-    pub async fn read(agents: &Directory, selection: &Selection) -> Result<Self, ApiError> {
+    pub async fn read(agents: &AgentDirectory, selection: &Selection) -> Result<Self, ApiError> {
         let mut companions = agents.companions().iter();
         let consul = companions.find(|companion| companion.product == Product::Consul);
         let read = |api: Api| async move {
@@ -76,7 +78,7 @@ impl View {
             } else {
                 Presence::Purged
             };
-            let job = Job::absent(name, presence);
+            let job = SettledProbeJob::absent(name, presence);
             if selection.has(&job) {
                 self.jobs.push(job);
             }
@@ -92,7 +94,7 @@ impl View {
             #[serde(rename = "DeploymentID")]
             deployment_id: String,
             #[serde(rename = "Job")]
-            job: Job,
+            job: SettledProbeJob,
         }
         let mut paths = Vec::new();
         for job in &self.jobs {
@@ -187,7 +189,7 @@ async fn read_tables(api: &Api, selection: &Selection) -> Result<View, ApiError>
     view.add_absent_jobs(selection);
     view.jobs
         .retain(|job| ["*", &job.namespace].contains(&api.namespace()));
-    let names = BTreeSet::from_iter(view.jobs.iter().map(Job::name));
+    let names = BTreeSet::from_iter(view.jobs.iter().map(SettledProbeJob::name));
     view.allocations
         .retain(|alloc| alloc.is_live() || names.contains(&alloc.job()));
     view.registrations
@@ -198,12 +200,14 @@ async fn read_tables(api: &Api, selection: &Selection) -> Result<View, ApiError>
     let paths = names
         .iter()
         .map(|name| in_namespace("job", name, "/evaluations"));
-    view.evaluations = get_each::<Vec<Eval>>(api, paths.collect()).await?.concat();
+    view.evaluations = get_each::<Vec<TimedEvaluation>>(api, paths.collect())
+        .await?
+        .concat();
     view.evaluations.sort_by_key(|eval| eval.info.create_index);
     Ok(view)
 }
 
-async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<Job>, ApiError> {
+async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<SettledProbeJob>, ApiError> {
     #[derive(Deserialize)]
     struct Stub {
         #[serde(rename = "ID")]
@@ -220,11 +224,11 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<Job>, ApiErro
             parent_id,
             summary,
         } = item;
-        let job = Job {
+        let job = SettledProbeJob {
             id,
             parent_id,
             namespace,
-            ..Job::default()
+            ..SettledProbeJob::default()
         };
         if selection.has(&job) {
             paths.push(in_namespace("job", &job.name(), ""));
@@ -233,10 +237,11 @@ async fn read_jobs(api: &Api, selection: &Selection) -> Result<Vec<Job>, ApiErro
     }
     let mut jobs = Vec::new();
     for whole in get_each::<Value>(api, paths).await? {
-        let job = Job::deserialize(&whole).map_err(|error| ApiError::Client(Box::new(error)))?;
+        let job = SettledProbeJob::deserialize(&whole)
+            .map_err(|error| ApiError::Client(Box::new(error)))?;
         let groups_with_ended =
             groups_with_ended(&summaries.remove(&job.name()).unwrap_or_default());
-        jobs.push(Job {
+        jobs.push(SettledProbeJob {
             groups_with_ended,
             whole,
             ..job
@@ -258,12 +263,12 @@ fn groups_with_ended(summary: &Value) -> BTreeSet<String> {
     groups
 }
 
-async fn read_nodes(api: &Api) -> Result<Vec<Node>, ApiError> {
+async fn read_nodes(api: &Api) -> Result<Vec<SettledProbeNode>, ApiError> {
     let listed = api.nodes().await?;
     let paths = listed
         .iter()
         .map(|stub| (format!("node/{}", segment(&stub.id)), Query::default()));
-    let mut nodes: Vec<Node> = get_each(api, paths.collect()).await?;
+    let mut nodes: Vec<SettledProbeNode> = get_each(api, paths.collect()).await?;
     for node in &mut nodes {
         // On a live cluster, only the list has the agents' names.
         if let Some(stub) = listed.iter().find(|stub| stub.id == node.info.id) {
@@ -322,26 +327,31 @@ pub async fn read_health(
     api: &Api,
     consul: Option<&Companion>,
     alloc_id: &str,
-) -> Result<Health, ApiError> {
+) -> Result<AllocationHealth, ApiError> {
     #[derive(Deserialize)]
     struct Whole {
         #[serde(flatten)]
         alloc: Alloc,
         #[serde(rename = "Job", default)]
-        job: Job,
+        job: SettledProbeJob,
     }
     let path = format!("allocation/{}", segment(alloc_id));
     let Whole { alloc, job } = api.get(&path, &Query::default()).await?.value;
 
     let checks = match alloc.group_in(&job) {
         Some(group) if alloc.is_running() => checks_of(api, consul, group, &alloc).await,
-        _ => Checks::Pass,
+        _ => AllocationCheckStatus::Pass,
     };
     Ok(alloc.judge(&job, &checks))
 }
 
 /// Returns the current results of the checks that a deployment would wait for.
-async fn checks_of(api: &Api, consul: Option<&Companion>, group: &Group, alloc: &Alloc) -> Checks {
+async fn checks_of(
+    api: &Api,
+    consul: Option<&Companion>,
+    group: &Group,
+    alloc: &Alloc,
+) -> AllocationCheckStatus {
     let services = Vec::from_iter(
         group
             .services_of(alloc)
@@ -352,12 +362,12 @@ async fn checks_of(api: &Api, consul: Option<&Companion>, group: &Group, alloc: 
         (None, _) => Ok(None),
         (Some(service), _) if service.provider == "nomad" => failure_in_nomad(api, alloc).await,
         (Some(_), Some(consul)) => failure_in_consul(consul, &services, alloc).await,
-        (Some(_), None) => return Checks::OutOfReach,
+        (Some(_), None) => return AllocationCheckStatus::OutOfReach,
     };
     match found {
-        Ok(None) => Checks::Pass,
-        Ok(Some(why)) => Checks::Fail(why),
-        Err(error) => Checks::Unknown(error.to_string()),
+        Ok(None) => AllocationCheckStatus::Pass,
+        Ok(Some(why)) => AllocationCheckStatus::Fail(why),
+        Err(error) => AllocationCheckStatus::Unknown(error.to_string()),
     }
 }
 
@@ -415,10 +425,10 @@ async fn failure_in_consul(
 /// `beside` them stand for the allocations that it has.
 async fn plan(
     api: &Api,
-    job: &Job,
+    job: &SettledProbeJob,
     group: &Group,
-    nodes: &[&Node],
-    beside: &[&Node],
+    nodes: &[&SettledProbeNode],
+    beside: &[&SettledProbeNode],
 ) -> Result<Fit, ApiError> {
     let ids = Vec::from_iter(nodes.iter().chain(beside).map(|node| node.info.id.as_str()));
     let mut constraints = list(&job.whole, "Constraints").to_vec();

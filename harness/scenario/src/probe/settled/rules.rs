@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::feasibility::{DIMENSIONS, booked_on, collisions, is_feasible, unmet_constraint};
-use super::objects::{Alloc, Group, Job, Presence};
+use super::objects::{Alloc, Group, Presence, SettledProbeJob};
 use super::view::View;
 use super::wanted::Wanted;
 use crate::lists::tally;
@@ -11,7 +11,7 @@ use crate::probe::deployment::in_words;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Rule {
+pub(crate) enum SchedulerRule {
     Clients,
     Drain,
     Evaluations,
@@ -29,7 +29,7 @@ pub(crate) enum Rule {
     Placement,
 }
 
-impl Rule {
+impl SchedulerRule {
     /// Returns whether it is broken by an allocation that does not work or is missing, for which Nomad may have a reason.
     pub(super) fn can_have_reasons(self) -> bool {
         matches!(
@@ -45,54 +45,58 @@ impl Rule {
     }
 }
 
-impl std::fmt::Display for Rule {
+impl std::fmt::Display for SchedulerRule {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         self.serialize(f)
     }
 }
 
 /// Causes come before their effects, because only the first broken rule of a job is reported.
-pub(super) const RULES: [Rule; 15] = [
-    Rule::Clients,
-    Rule::Drain,
-    Rule::Evaluations,
-    Rule::Names,
-    Rule::Health,
-    Rule::Blocked,
-    Rule::Deployment,
-    Rule::Count,
-    Rule::Version,
-    Rule::Constraints,
-    Rule::Capacity,
-    Rule::Services,
-    Rule::Status,
-    Rule::Timers,
-    Rule::Placement,
+pub(super) const RULES: [SchedulerRule; 15] = [
+    SchedulerRule::Clients,
+    SchedulerRule::Drain,
+    SchedulerRule::Evaluations,
+    SchedulerRule::Names,
+    SchedulerRule::Health,
+    SchedulerRule::Blocked,
+    SchedulerRule::Deployment,
+    SchedulerRule::Count,
+    SchedulerRule::Version,
+    SchedulerRule::Constraints,
+    SchedulerRule::Capacity,
+    SchedulerRule::Services,
+    SchedulerRule::Status,
+    SchedulerRule::Timers,
+    SchedulerRule::Placement,
 ];
 
-pub(super) fn first_broken(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<(Rule, String)> {
+pub(super) fn first_broken(
+    view: &View,
+    job: &SettledProbeJob,
+    wanted: &Wanted<'_>,
+) -> Option<(SchedulerRule, String)> {
     RULES.into_iter().find_map(|rule| {
         let of_job = match rule {
-            Rule::Clients => clients(view, job),
-            Rule::Drain => drain(view, job),
-            Rule::Evaluations => evaluations(view, job),
-            Rule::Names => names(view, job),
-            Rule::Deployment => deployment(view, job, wanted),
-            Rule::Count => unwanted(view, job),
-            Rule::Constraints => constraints(view, job, wanted),
-            Rule::Capacity => capacity(view, job),
-            Rule::Services => services(view, job),
-            Rule::Status => status(view, job),
-            Rule::Timers => timers(view, job),
-            Rule::Placement => placement(view, job, wanted),
-            Rule::Health | Rule::Blocked | Rule::Version => None,
+            SchedulerRule::Clients => clients(view, job),
+            SchedulerRule::Drain => drain(view, job),
+            SchedulerRule::Evaluations => evaluations(view, job),
+            SchedulerRule::Names => names(view, job),
+            SchedulerRule::Deployment => deployment(view, job, wanted),
+            SchedulerRule::Count => unwanted(view, job),
+            SchedulerRule::Constraints => constraints(view, job, wanted),
+            SchedulerRule::Capacity => capacity(view, job),
+            SchedulerRule::Services => services(view, job),
+            SchedulerRule::Status => status(view, job),
+            SchedulerRule::Timers => timers(view, job),
+            SchedulerRule::Placement => placement(view, job, wanted),
+            SchedulerRule::Health | SchedulerRule::Blocked | SchedulerRule::Version => None,
         };
         Some((rule, of_job.or_else(|| wanted.broken(rule))?))
     })
 }
 
 /// Returns whether a client, the drainer or a scheduler still owes the job a reaction.
-pub(super) fn is_in_progress(view: &View, job: &Job) -> bool {
+pub(super) fn is_in_progress(view: &View, job: &SettledProbeJob) -> bool {
     let is_deploying = view
         .deployment_of(job)
         .is_some_and(|deployment| deployment.status == "running");
@@ -105,7 +109,7 @@ pub(super) fn is_in_progress(view: &View, job: &Job) -> bool {
     awaits_health || checks.iter().any(|check| check(view, job).is_some())
 }
 
-fn clients(view: &View, job: &Job) -> Option<String> {
+fn clients(view: &View, job: &SettledProbeJob) -> Option<String> {
     view.allocations_of(job)
         .filter(|alloc| alloc.is_live())
         .find_map(|alloc| {
@@ -123,7 +127,7 @@ fn clients(view: &View, job: &Job) -> Option<String> {
         })
 }
 
-fn drain(view: &View, job: &Job) -> Option<String> {
+fn drain(view: &View, job: &SettledProbeJob) -> Option<String> {
     let alloc = view.allocations_of(job).find(|alloc| {
         alloc.is_running() && view.node_of(alloc).is_some_and(|node| node.info.drain)
     })?;
@@ -133,13 +137,13 @@ fn drain(view: &View, job: &Job) -> Option<String> {
     ))
 }
 
-fn evaluations(view: &View, job: &Job) -> Option<String> {
+fn evaluations(view: &View, job: &SettledProbeJob) -> Option<String> {
     let mut all = view.evaluations_of(job);
     let has_work = all.any(|eval| eval.info.status == "pending" && !eval.is_delayed());
     has_work.then(|| "the scheduler has work left".to_owned())
 }
 
-fn names(view: &View, job: &Job) -> Option<String> {
+fn names(view: &View, job: &SettledProbeJob) -> Option<String> {
     // A canary has the name of the allocation that it will replace, and a system job has one name on all nodes.
     let running = view
         .allocations_of(job)
@@ -156,7 +160,7 @@ fn names(view: &View, job: &Job) -> Option<String> {
 }
 
 /// A deployment may stand still only while an allocation waits.
-fn deployment(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<String> {
+fn deployment(view: &View, job: &SettledProbeJob, wanted: &Wanted<'_>) -> Option<String> {
     let deployment = view.deployment_of(job)?;
     let is_right = match deployment.status.as_str() {
         "successful" | "cancelled" => true,
@@ -166,7 +170,7 @@ fn deployment(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<String> {
     (!is_right).then(|| in_words(deployment))
 }
 
-fn unwanted(view: &View, job: &Job) -> Option<String> {
+fn unwanted(view: &View, job: &SettledProbeJob) -> Option<String> {
     let groups = job.wanted_groups();
     let alloc = view.allocations_of(job).find(|alloc| {
         alloc.is_running() && groups.iter().all(|group| group.name != alloc.task_group)
@@ -179,7 +183,10 @@ fn unwanted(view: &View, job: &Job) -> Option<String> {
 }
 
 /// Returns the running allocations of a job's current version, with their groups.
-fn current<'v>(view: &'v View, job: &'v Job) -> impl Iterator<Item = (&'v Group, &'v Alloc)> {
+fn current<'v>(
+    view: &'v View,
+    job: &'v SettledProbeJob,
+) -> impl Iterator<Item = (&'v Group, &'v Alloc)> {
     let all = job.wanted_groups().iter().flat_map(move |group| {
         view.allocations_in(job, group)
             .map(move |alloc| (group, alloc))
@@ -187,7 +194,7 @@ fn current<'v>(view: &'v View, job: &'v Job) -> impl Iterator<Item = (&'v Group,
     all.filter(|(_, alloc)| alloc.is_running() && alloc.job_version == job.version)
 }
 
-fn constraints(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<String> {
+fn constraints(view: &View, job: &SettledProbeJob, wanted: &Wanted<'_>) -> Option<String> {
     current(view, job).find_map(|(group, alloc)| {
         let node = view.node_of(alloc)?;
         // An older version may not have had the constraint.
@@ -205,7 +212,7 @@ fn constraints(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<String> {
 }
 
 /// An overbooked node counts against the job with the largest allocation there.
-fn capacity(view: &View, job: &Job) -> Option<String> {
+fn capacity(view: &View, job: &SettledProbeJob) -> Option<String> {
     for node in &view.nodes {
         for resource in &DIMENSIONS {
             let excess = -resource.free(view, node);
@@ -221,7 +228,7 @@ fn capacity(view: &View, job: &Job) -> Option<String> {
     None
 }
 
-fn services(view: &View, job: &Job) -> Option<String> {
+fn services(view: &View, job: &SettledProbeJob) -> Option<String> {
     let own = view.registrations_of(job);
     let registered = tally(own.map(|registration| &registration.alloc_id));
     for id in registered.keys() {
@@ -249,7 +256,7 @@ fn services(view: &View, job: &Job) -> Option<String> {
     })
 }
 
-fn status(view: &View, job: &Job) -> Option<String> {
+fn status(view: &View, job: &SettledProbeJob) -> Option<String> {
     let runs = view.allocations_of(job).any(|alloc| alloc.is_running());
     let has_work = view
         .evaluations_of(job)
@@ -268,7 +275,7 @@ fn status(view: &View, job: &Job) -> Option<String> {
 }
 
 /// An allocation with a follow-up evaluation is not rescheduled before that is due.
-fn timers(view: &View, job: &Job) -> Option<String> {
+fn timers(view: &View, job: &SettledProbeJob) -> Option<String> {
     let mut running = view.allocations_of(job).filter(|alloc| view.runs(alloc));
     let alloc = running.find(|alloc| {
         view.evaluations_of(job)
@@ -281,7 +288,7 @@ fn timers(view: &View, job: &Job) -> Option<String> {
 }
 
 /// A placement failure makes `nomad job run` exit with 2, so it needs a true reason, as a blocked evaluation does.
-fn placement(view: &View, job: &Job, wanted: &Wanted<'_>) -> Option<String> {
+fn placement(view: &View, job: &SettledProbeJob, wanted: &Wanted<'_>) -> Option<String> {
     let eval = &view.evaluations_of(job).last()?.info;
     if eval.triggered_by != "job-register" {
         return None;

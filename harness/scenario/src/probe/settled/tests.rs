@@ -4,13 +4,13 @@ use serde_json::{Value, json};
 
 use super::known::{Fix, KNOWN_BUGS, KnownBug};
 use super::last_seen::LastSeen;
-use super::objects::{Job, Presence, Scheduler};
-use super::rules::{self, RULES, Rule, is_in_progress};
+use super::objects::{Presence, Scheduler, SettledProbeJob};
+use super::rules::{self, RULES, SchedulerRule, is_in_progress};
 use super::view::{Fit, View};
 use super::wanted::{State, Wanted};
-use crate::probe::health::Checks;
+use crate::probe::health::AllocationCheckStatus;
 
-fn first_broken(view: &View, job: &Job) -> Option<(Rule, String)> {
+fn first_broken(view: &View, job: &SettledProbeJob) -> Option<(SchedulerRule, String)> {
     rules::first_broken(view, job, &Wanted::of(view, job))
 }
 
@@ -105,7 +105,8 @@ const SECOND_GROUP: Change = |view| {
     let group = json!({ "Name": "gpu", "Count": 1, "Tasks": [{ "Driver": "none" }] });
     view.jobs[0].task_groups.push(parsed(group));
 };
-const PURGED: Change = |view| view.jobs[0] = Job::absent(view.jobs[0].name(), Presence::Purged);
+const PURGED: Change =
+    |view| view.jobs[0] = SettledProbeJob::absent(view.jobs[0].name(), Presence::Purged);
 const NOTHING_RUNS: Change = |view| view.allocations.clear();
 const BATCH: Change = |view| view.jobs[0].scheduler = Scheduler::Batch;
 const DEPLOYING: Change = |view| view.deployments[0].item.status = "running".into();
@@ -135,50 +136,58 @@ const UNPLACED: Change = |view| {
     eval.failed_tg_allocs = parsed(json!({ "a": {} }));
 };
 
-const PLANTED: &[(Rule, &[Change])] = &[
-    (Rule::Clients, &[FAULT]),
-    (Rule::Clients, &[UNKNOWN]),
+const PLANTED: &[(SchedulerRule, &[Change])] = &[
+    (SchedulerRule::Clients, &[FAULT]),
+    (SchedulerRule::Clients, &[UNKNOWN]),
     (
-        Rule::Clients,
+        SchedulerRule::Clients,
         &[|view| view.allocations[0].stub.desired_status = "stop".into()],
     ),
-    (Rule::Drain, &[|view| view.nodes[0].info.drain = true]),
-    (Rule::Evaluations, &[PENDING]),
-    (Rule::Names, &[SAME_NAME]),
-    (Rule::Blocked, &[FAIL, BLOCK]),
-    (Rule::Deployment, &[DEPLOYING]),
     (
-        Rule::Deployment,
+        SchedulerRule::Drain,
+        &[|view| view.nodes[0].info.drain = true],
+    ),
+    (SchedulerRule::Evaluations, &[PENDING]),
+    (SchedulerRule::Names, &[SAME_NAME]),
+    (SchedulerRule::Blocked, &[FAIL, BLOCK]),
+    (SchedulerRule::Deployment, &[DEPLOYING]),
+    (
+        SchedulerRule::Deployment,
         &[|view| view.deployments[0].item.status = "failed".into()],
     ),
-    (Rule::Deployment, &[CANARY, AUTO_PROMOTE]),
+    (SchedulerRule::Deployment, &[CANARY, AUTO_PROMOTE]),
     (
-        Rule::Health,
-        &[|view| drop(view.checks.insert("a1".into(), Checks::Fail("503".into())))],
+        SchedulerRule::Health,
+        &[|view| {
+            drop(
+                view.checks
+                    .insert("a1".into(), AllocationCheckStatus::Fail("503".into())),
+            )
+        }],
     ),
     (
-        Rule::Health,
+        SchedulerRule::Health,
         &[|view| {
             view.allocations[1].stub.task_states = parsed(json!({ "main": { "State": "pending" } }))
         }],
     ),
     (
-        Rule::Health,
+        SchedulerRule::Health,
         &[FAIL, |view| view.jobs[0].scheduler = Scheduler::Sysbatch],
     ),
     // A wait excuses only the allocations that it explains.
-    (Rule::Count, &[SECOND_GROUP, FAIL]),
-    (Rule::Version, &[SECOND_GROUP, OLD]),
-    (Rule::Count, &[CANARY, LOST]),
+    (SchedulerRule::Count, &[SECOND_GROUP, FAIL]),
+    (SchedulerRule::Version, &[SECOND_GROUP, OLD]),
+    (SchedulerRule::Count, &[CANARY, LOST]),
     (
-        Rule::Count,
+        SchedulerRule::Count,
         &[FAIL, |view| {
             view.deployments[0].item.status = "paused".into()
         }],
     ),
     // An old allocation has the tasks of its own version.
     (
-        Rule::Health,
+        SchedulerRule::Health,
         &[CANARY, |view| {
             view.allocations[1].own_group =
                 parsed(json!({ "Name": "a", "Tasks": [{ "Name": "former" }] }));
@@ -187,31 +196,31 @@ const PLANTED: &[(Rule, &[Change])] = &[
         }],
     ),
     (
-        Rule::Count,
+        SchedulerRule::Count,
         &[CANARY, FAULT, UNKNOWN, SMALL, |view| {
             view.allocations[1].stub.job_version = 1;
             view.allocations[1].deployment_id = Some("earlier".into());
         }],
     ),
-    (Rule::Count, &[CANARY, FAULT, UNKNOWN, SMALL]),
+    (SchedulerRule::Count, &[CANARY, FAULT, UNKNOWN, SMALL]),
     (
-        Rule::Count,
+        SchedulerRule::Count,
         &[CANARY, |view| {
             view.allocations[0].stub.client_status = "lost".into()
         }],
     ),
     (
-        Rule::Count,
+        SchedulerRule::Count,
         &[FAIL, INELIGIBLE, |view| {
             view.jobs[0].task_groups[0].reschedule_policy.unlimited = false
         }],
     ),
-    (Rule::Count, &[BATCH, COMPLETE, KILL]),
-    (Rule::Count, &[BATCH, COMPLETE, FINISH, OLD]),
-    (Rule::Count, &[PURGED]),
-    (Rule::Services, &[PURGED, NOTHING_RUNS]),
+    (SchedulerRule::Count, &[BATCH, COMPLETE, KILL]),
+    (SchedulerRule::Count, &[BATCH, COMPLETE, FINISH, OLD]),
+    (SchedulerRule::Count, &[PURGED]),
+    (SchedulerRule::Services, &[PURGED, NOTHING_RUNS]),
     (
-        Rule::Status,
+        SchedulerRule::Status,
         &[PURGED, NOTHING_RUNS, |view| {
             view.registrations.clear();
             view.jobs[0].presence = Presence::Missing;
@@ -219,25 +228,28 @@ const PLANTED: &[(Rule, &[Change])] = &[
     ),
     // The same ID in another namespace is another job.
     (
-        Rule::Count,
+        SchedulerRule::Count,
         &[|view| view.allocations[1].namespace = "shop".into(), SMALL],
     ),
-    (Rule::Count, &[FAIL]),
-    (Rule::Count, &[COMPLETE]),
-    (Rule::Count, &[FAIL, SYSTEM]),
-    (Rule::Count, &[FAIL, BATCH]),
-    (Rule::Count, &[FAULT, UNKNOWN, SMALL]),
-    (Rule::Timers, &[PENDING, FOLLOW_UP]),
-    (Rule::Count, &[|view| view.jobs[0].task_groups[0].count = 1]),
-    (Rule::Count, &[|view| view.jobs[0].stop = true]),
-    (Rule::Version, &[OLD]),
-    (Rule::Placement, &[UNPLACED]),
+    (SchedulerRule::Count, &[FAIL]),
+    (SchedulerRule::Count, &[COMPLETE]),
+    (SchedulerRule::Count, &[FAIL, SYSTEM]),
+    (SchedulerRule::Count, &[FAIL, BATCH]),
+    (SchedulerRule::Count, &[FAULT, UNKNOWN, SMALL]),
+    (SchedulerRule::Timers, &[PENDING, FOLLOW_UP]),
     (
-        Rule::Constraints,
+        SchedulerRule::Count,
+        &[|view| view.jobs[0].task_groups[0].count = 1],
+    ),
+    (SchedulerRule::Count, &[|view| view.jobs[0].stop = true]),
+    (SchedulerRule::Version, &[OLD]),
+    (SchedulerRule::Placement, &[UNPLACED]),
+    (
+        SchedulerRule::Constraints,
         &[|view| view.jobs[0].datacenters = vec!["dc2".into()]],
     ),
     (
-        Rule::Constraints,
+        SchedulerRule::Constraints,
         &[|view| {
             view.jobs[0].constraints = parsed(
                 json!([{ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": "n0" }]),
@@ -245,22 +257,31 @@ const PLANTED: &[(Rule, &[Change])] = &[
         }],
     ),
     (
-        Rule::Constraints,
+        SchedulerRule::Constraints,
         &[|view| {
             view.jobs[0].constraints = parsed(json!([{ "Operand": "distinct_hosts" }]));
             view.allocations[1].stub.node_id = "n0".into();
         }],
     ),
-    (Rule::Capacity, &[|view| add_task(view, "poststart")]),
-    (Rule::Services, &[|view| view.registrations.truncate(1)]),
     (
-        Rule::Services,
+        SchedulerRule::Capacity,
+        &[|view| add_task(view, "poststart")],
+    ),
+    (
+        SchedulerRule::Services,
+        &[|view| view.registrations.truncate(1)],
+    ),
+    (
+        SchedulerRule::Services,
         &[|view| {
             view.registrations
                 .push(parsed(json!({ "JobID": "web", "AllocID": "gone" })))
         }],
     ),
-    (Rule::Status, &[|view| view.jobs[0].status = "dead".into()]),
+    (
+        SchedulerRule::Status,
+        &[|view| view.jobs[0].status = "dead".into()],
+    ),
 ];
 
 #[test]
@@ -275,7 +296,10 @@ fn each_rule_finds_its_planted_violations() {
         );
         assert_eq!(
             is_in_progress(&view, &view.jobs[0]),
-            matches!(rule, Rule::Clients | Rule::Drain | Rule::Evaluations),
+            matches!(
+                rule,
+                SchedulerRule::Clients | SchedulerRule::Drain | SchedulerRule::Evaluations
+            ),
             "case {case}"
         );
     }
@@ -389,7 +413,7 @@ fn finished_work_that_garbage_collection_has_removed_is_named() {
     view.allocations.pop();
     last_seen.exchange_with(&mut view);
     let (rule, text) = first_broken(&view, &view.jobs[0]).expect("Nomad would run it again");
-    assert_eq!(rule, Rule::Count);
+    assert_eq!(rule, SchedulerRule::Count);
     assert!(text.contains("`web.a[1]` was last seen complete"), "{text}");
 }
 
@@ -398,7 +422,7 @@ fn an_allocation_whose_checks_cannot_be_read_neither_works_nor_is_broken() {
     let view = changed(&[|view| {
         drop(
             view.checks
-                .insert("a1".into(), Checks::Unknown("EOF".into())),
+                .insert("a1".into(), AllocationCheckStatus::Unknown("EOF".into())),
         )
     }]);
     assert_eq!(first_broken(&view, &view.jobs[0]), None);

@@ -2,33 +2,33 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::client::cause::{self, Eval, Reason};
+use rehearse_nomad::client::cause::{self, AllocationFailureReason, TimedEvaluation};
 use rehearse_nomad::client::types::Deployment;
 use serde::Deserialize;
 
-use super::objects::{Alloc, Group, Job, Node, Presence, Registration};
+use super::objects::{Alloc, Group, Presence, Registration, SettledProbeJob, SettledProbeNode};
 use crate::job::{InNamespace, JobName};
-use crate::probe::health::{Checks, Health};
+use crate::probe::health::{AllocationCheckStatus, AllocationHealth};
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 pub(super) struct View {
     /// The jobs to judge. Deployments, evaluations and registrations are only theirs.
-    pub jobs: Vec<Job>,
-    pub nodes: Vec<Node>,
+    pub jobs: Vec<SettledProbeJob>,
+    pub nodes: Vec<SettledProbeNode>,
     /// Also the live ones of all other jobs, because they take resources.
     pub allocations: Vec<Alloc>,
     /// The allocations that the servers no longer list, as they were last seen. No rule counts them.
     #[serde(skip)]
     pub removed: Vec<Alloc>,
     pub deployments: Vec<InNamespace<Deployment>>,
-    pub evaluations: Vec<Eval>,
+    pub evaluations: Vec<TimedEvaluation>,
     pub registrations: Vec<Registration>,
     /// The names of the clients whose allocations do not count.
     pub faulty: BTreeSet<String>,
     /// By the ID of a running allocation.
     #[serde(skip)]
-    pub checks: BTreeMap<String, Checks>,
+    pub checks: BTreeMap<String, AllocationCheckStatus>,
     /// By a system job, its group and the ID of a node that lacks it. The nodes that are not listed are filtered.
     #[serde(skip)]
     pub fits: BTreeMap<(JobName, String, String), Fit>,
@@ -50,7 +50,10 @@ impl View {
     }
 
     /// Leaves out the ended allocations of a purged job with the same ID.
-    pub fn allocations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Alloc> + Clone {
+    pub fn allocations_of<'v>(
+        &'v self,
+        job: &'v SettledProbeJob,
+    ) -> impl Iterator<Item = &'v Alloc> + Clone {
         self.allocations.iter().filter(|alloc| {
             job.owns(&alloc.namespace, &alloc.job_id)
                 && (alloc.is_live() || alloc.create_index >= job.create_index)
@@ -59,20 +62,20 @@ impl View {
 
     pub fn allocations_in<'v>(
         &'v self,
-        job: &'v Job,
+        job: &'v SettledProbeJob,
         group: &'v Group,
     ) -> impl Iterator<Item = &'v Alloc> + Clone {
         self.allocations_of(job)
             .filter(|alloc| alloc.task_group == group.name)
     }
 
-    pub fn removed_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Alloc> {
+    pub fn removed_of<'v>(&'v self, job: &'v SettledProbeJob) -> impl Iterator<Item = &'v Alloc> {
         let removed = self.removed.iter();
         removed.filter(|alloc| job.owns(&alloc.namespace, &alloc.job_id))
     }
 
     /// Returns whether a task of a group has ever started. If none of its allocations was seen, the job's summary tells.
-    pub fn has_run(&self, job: &Job, group: &str) -> bool {
+    pub fn has_run(&self, job: &SettledProbeJob, group: &str) -> bool {
         let known = self.allocations_of(job).chain(self.removed_of(job));
         let known = Vec::from_iter(known.filter(|alloc| alloc.task_group == group));
         if known.is_empty() {
@@ -82,7 +85,7 @@ impl View {
     }
 
     /// Returns what Nomad says about a job's allocations that do not work and were not replaced, or are missing.
-    pub fn reasons(&self, job: &Job) -> Vec<Reason> {
+    pub fn reasons(&self, job: &SettledProbeJob) -> Vec<AllocationFailureReason> {
         let last = self
             .allocations_of(job)
             .filter(|alloc| alloc.next_allocation.is_empty());
@@ -90,20 +93,26 @@ impl View {
         cause::explain(&allocations, &Vec::from_iter(self.evaluations_of(job)))
     }
 
-    pub fn evaluations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Eval> {
+    pub fn evaluations_of<'v>(
+        &'v self,
+        job: &'v SettledProbeJob,
+    ) -> impl Iterator<Item = &'v TimedEvaluation> {
         self.evaluations
             .iter()
             .filter(|eval| job.owns(&eval.namespace, &eval.info.job_id))
     }
 
-    pub fn registrations_of<'v>(&'v self, job: &'v Job) -> impl Iterator<Item = &'v Registration> {
+    pub fn registrations_of<'v>(
+        &'v self,
+        job: &'v SettledProbeJob,
+    ) -> impl Iterator<Item = &'v Registration> {
         self.registrations
             .iter()
             .filter(|service| job.owns(&service.namespace, &service.job_id))
     }
 
     /// Returns the latest deployment of a job's current version.
-    pub fn deployment_of(&self, job: &Job) -> Option<&Deployment> {
+    pub fn deployment_of(&self, job: &SettledProbeJob) -> Option<&Deployment> {
         let own = self.deployments.iter().filter(|listed| {
             job.presence == Presence::Registered
                 && job.owns(&listed.namespace, &listed.item.job_id)
@@ -125,7 +134,7 @@ impl View {
 
     /// Returns whether an allocation belongs to the deployment of its job's current version. The version alone does not
     /// tell, because Nomad gives the current one to an allocation that it marks as unknown.
-    pub fn is_of_deployment(&self, job: &Job, alloc: &Alloc) -> bool {
+    pub fn is_of_deployment(&self, job: &SettledProbeJob, alloc: &Alloc) -> bool {
         self.deployment_of(job)
             .is_some_and(|deployment| match &alloc.deployment_id {
                 Some(id) => *id == deployment.id,
@@ -138,22 +147,27 @@ impl View {
         alloc.is_running() && !self.is_unknown(alloc)
     }
 
-    pub fn health(&self, job: &Job, alloc: &Alloc) -> Health {
-        alloc.judge(job, self.checks.get(&alloc.id).unwrap_or(&Checks::Pass))
+    pub fn health(&self, job: &SettledProbeJob, alloc: &Alloc) -> AllocationHealth {
+        alloc.judge(
+            job,
+            self.checks
+                .get(&alloc.id)
+                .unwrap_or(&AllocationCheckStatus::Pass),
+        )
     }
 
-    pub fn is_blocked(&self, job: &Job) -> bool {
+    pub fn is_blocked(&self, job: &SettledProbeJob) -> bool {
         self.evaluations_of(job)
             .any(|eval| eval.info.status == "blocked")
     }
 
-    pub fn has_failed_to_place(&self, job: &Job, group: &Group) -> bool {
+    pub fn has_failed_to_place(&self, job: &SettledProbeJob, group: &Group) -> bool {
         self.evaluations_of(job)
             .any(|eval| eval.info.failed_tg_allocs.contains_key(&group.name))
     }
 
     /// Returns whether the deployment of a system job has failed for a true reason.
-    pub fn has_failed_rightly(&self, job: &Job) -> bool {
+    pub fn has_failed_rightly(&self, job: &SettledProbeJob) -> bool {
         job.is_per_node()
             && self
                 .deployment_of(job)
@@ -161,11 +175,11 @@ impl View {
             && !self.allocations_of(job).any(Alloc::is_wrongly_unhealthy)
     }
 
-    pub fn node_of(&self, alloc: &Alloc) -> Option<&Node> {
+    pub fn node_of(&self, alloc: &Alloc) -> Option<&SettledProbeNode> {
         self.nodes.iter().find(|node| node.info.id == alloc.node_id)
     }
 
-    pub fn takes_work(&self, node: &Node) -> bool {
+    pub fn takes_work(&self, node: &SettledProbeNode) -> bool {
         let info = &node.info;
         info.status == "ready"
             && info.scheduling_eligibility == "eligible"
@@ -175,9 +189,9 @@ impl View {
     /// Returns the nodes that take work, but do not run the current version of a system job's group.
     pub fn uncovered<'v>(
         &'v self,
-        job: &'v Job,
+        job: &'v SettledProbeJob,
         group: &'v Group,
-    ) -> impl Iterator<Item = &'v Node> + use<'v> {
+    ) -> impl Iterator<Item = &'v SettledProbeNode> + use<'v> {
         let current = self
             .allocations_in(job, group)
             .filter(|alloc| self.runs(alloc) && alloc.job_version == job.version);
@@ -187,7 +201,7 @@ impl View {
         })
     }
 
-    pub fn fit(&self, job: &Job, group: &Group, node: &Node) -> Fit {
+    pub fn fit(&self, job: &SettledProbeJob, group: &Group, node: &SettledProbeNode) -> Fit {
         let key = (job.name(), group.name.clone(), node.info.id.clone());
         self.fits.get(&key).copied().unwrap_or(Fit::Filtered)
     }

@@ -3,25 +3,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use rehearse_nomad::client::cause::Eval;
+use rehearse_nomad::client::cause::TimedEvaluation;
 use rehearse_nomad::client::types::Evaluation;
 use serde::{Deserialize, Serialize};
 
 use super::last_seen::LastSeen;
-use super::objects::{Alloc, Job};
+use super::objects::{Alloc, SettledProbeJob};
 use super::view::View;
 use super::wanted::Wanted;
-use super::{Rule, known, rules};
+use super::{SchedulerRule, known, rules};
 use crate::job::JobName;
 use crate::lists::joined_if_any;
 use crate::probe::evaluation_details;
 use crate::probe::evidence::instant_of;
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// A job that breaks a rule, with the evidence, which a later garbage collection would remove.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Violation {
-    pub rule: Rule,
+    pub rule: SchedulerRule,
     /// The ID under which the job was submitted, followed by `@` and its namespace unless that is the default one.
     pub job: String,
     #[serde(skip)]
@@ -108,9 +108,9 @@ impl Violations {
 impl Violation {
     /// Returns the first rule that a job breaks.
     pub(super) fn find(
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         view: &View,
-        job: &Job,
+        job: &SettledProbeJob,
         wanted: &Wanted<'_>,
     ) -> Option<Self> {
         let (rule, text) = rules::first_broken(view, job, wanted)?;
@@ -128,10 +128,10 @@ impl Violation {
     }
 
     pub(super) fn new(
-        scene: &Scene<'_>,
+        scene: &StepContext<'_>,
         view: &View,
-        job: &Job,
-        rule: Rule,
+        job: &SettledProbeJob,
+        rule: SchedulerRule,
         mut text: String,
     ) -> Self {
         if rule.can_have_reasons() {
@@ -169,7 +169,7 @@ impl Violation {
 }
 
 /// Describes the last allocations that the servers have removed, and all that they list.
-fn history(view: &View, job: &Job) -> Vec<String> {
+fn history(view: &View, job: &SettledProbeJob) -> Vec<String> {
     const REMOVED_MAX: usize = 20;
     let removed = Vec::from_iter(view.removed_of(job));
     let mut lines = Vec::new();
@@ -191,7 +191,7 @@ fn describe(eval: &Evaluation) -> String {
     text
 }
 
-fn created_ms(scene: &Scene<'_>, eval: &Eval) -> f64 {
+fn created_ms(scene: &StepContext<'_>, eval: &TimedEvaluation) -> f64 {
     let created = instant_of(eval.created());
     created.map_or(0.0, |created| scene.recorder.at_ms(created))
 }

@@ -6,17 +6,17 @@ use std::fmt;
 use rehearse_nomad::client::types::{Deployment, DeploymentState};
 
 use super::feasibility::{has_room, has_unmodelled_reason};
-use super::objects::{Alloc, Group, Job, Scheduler};
-use super::rules::Rule;
+use super::objects::{Alloc, Group, Scheduler, SettledProbeJob};
+use super::rules::SchedulerRule;
 use super::view::{Fit, View};
 use crate::probe::deployment::{in_words, lacks_healthy_canaries};
-use crate::probe::health::Health;
+use crate::probe::health::AllocationHealth;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum State {
     Works,
     Waits(Wait),
-    Broken(Rule, String),
+    Broken(SchedulerRule, String),
     /// Whether it works could not be found out, for this reason.
     Unknown(String),
 }
@@ -49,7 +49,7 @@ impl fmt::Display for Wait {
 pub(super) struct Wanted<'v>(BTreeMap<&'v str, Vec<State>>);
 
 impl<'v> Wanted<'v> {
-    pub fn of(view: &'v View, job: &'v Job) -> Self {
+    pub fn of(view: &'v View, job: &'v SettledProbeJob) -> Self {
         let mut rollouts = Vec::new();
         for group in job.wanted_groups() {
             let mut rollout = Rollout::new(view, job, group);
@@ -84,7 +84,7 @@ impl<'v> Wanted<'v> {
     }
 
     /// Returns the groups that wait, although they have never run an allocation.
-    pub fn never_run(&self, view: &View, job: &Job) -> Vec<&'v str> {
+    pub fn never_run(&self, view: &View, job: &SettledProbeJob) -> Vec<&'v str> {
         let groups = self.0.keys().copied();
         Vec::from_iter(groups.filter(|group| self.waits_in(group) && !view.has_run(job, group)))
     }
@@ -95,7 +95,7 @@ impl<'v> Wanted<'v> {
     }
 
     /// Returns how the first allocation breaks this rule.
-    pub fn broken(&self, rule: Rule) -> Option<String> {
+    pub fn broken(&self, rule: SchedulerRule) -> Option<String> {
         self.states().find_map(|state| match state {
             State::Broken(broken, text) if *broken == rule => Some(text.clone()),
             _ => None,
@@ -115,7 +115,7 @@ impl State {
 /// One group, while it is being judged.
 struct Rollout<'v> {
     view: &'v View,
-    job: &'v Job,
+    job: &'v SettledProbeJob,
     group: &'v Group,
     /// The oldest first.
     allocations: Vec<&'v Alloc>,
@@ -126,7 +126,7 @@ struct Rollout<'v> {
 }
 
 impl<'v> Rollout<'v> {
-    fn new(view: &'v View, job: &'v Job, group: &'v Group) -> Self {
+    fn new(view: &'v View, job: &'v SettledProbeJob, group: &'v Group) -> Self {
         Self {
             view,
             job,
@@ -188,9 +188,9 @@ impl<'v> Rollout<'v> {
     fn health(&self, alloc: &Alloc) -> State {
         let about = |why| format!("`{}` on `{}` {why}", alloc.name, alloc.node_name);
         match self.view.health(self.job, alloc) {
-            Health::Works => State::Works,
-            Health::Fails(why) => State::Broken(Rule::Health, about(why)),
-            Health::Unknown(why) => State::Unknown(about(why)),
+            AllocationHealth::Works => State::Works,
+            AllocationHealth::Fails(why) => State::Broken(SchedulerRule::Health, about(why)),
+            AllocationHealth::Unknown(why) => State::Unknown(about(why)),
         }
     }
 
@@ -208,10 +208,10 @@ impl<'v> Rollout<'v> {
     }
 
     /// Returns the state of an allocation that the scheduler could place, but has not.
-    fn unplaced(&self, rule: Rule, text: String) -> State {
+    fn unplaced(&self, rule: SchedulerRule, text: String) -> State {
         if self.view.is_blocked(self.job) && self.view.has_failed_to_place(self.job, self.group) {
             let text = format!("an evaluation is blocked, although a node has room: {text}");
-            return State::Broken(Rule::Blocked, text);
+            return State::Broken(SchedulerRule::Blocked, text);
         }
         State::Broken(rule, text)
     }
@@ -225,7 +225,8 @@ impl<'v> Rollout<'v> {
         } else {
             let (name, old, new) = (&alloc.name, alloc.job_version, self.job.version);
             let text = format!("`{name}` runs version {old}, not {new}");
-            self.behind.push(self.unplaced(Rule::Version, text));
+            self.behind
+                .push(self.unplaced(SchedulerRule::Version, text));
         }
     }
 
@@ -292,7 +293,7 @@ impl<'v> Rollout<'v> {
         let has_failed = last.is_some_and(|last| last.client_status == "failed");
         if has_failed && !policy.unlimited && policy.attempts == 0 {
             text += ", and its `reschedule` block allows no attempt";
-            return self.states.push(State::Broken(Rule::Count, text));
+            return self.states.push(State::Broken(SchedulerRule::Count, text));
         }
         // Nomad does not always keep a blocked evaluation. Whether it tries again shows once there is room.
         let may_have_given_up = has_failed && !policy.unlimited && !self.view.is_blocked(self.job);
@@ -302,7 +303,7 @@ impl<'v> Rollout<'v> {
         // A higher count takes effect after the promotion, but what has run before must be replaced at once.
         let is_added = last.is_none() && has_others && self.canaries().is_some();
         let is_paused = self.has_status("paused") && last.is_none();
-        let state = self.unplaced(Rule::Count, text);
+        let state = self.unplaced(SchedulerRule::Count, text);
         if is_paused {
             self.states.push(State::Waits(Wait::Resumption));
         } else if is_added {
@@ -326,7 +327,7 @@ impl<'v> Rollout<'v> {
             for canary in &running {
                 self.states.push(match self.health(canary) {
                     State::Works if !canary.is_healthy() => {
-                        State::Broken(Rule::Deployment, in_words(deployment))
+                        State::Broken(SchedulerRule::Deployment, in_words(deployment))
                     }
                     state => state,
                 });
@@ -350,7 +351,7 @@ impl<'v> Rollout<'v> {
             let (name, actual, count) = (&self.group.name, running.len(), self.group.count);
             let text =
                 format!("the group `{name}` has {actual} allocations, and a count of {count}");
-            self.behind.push(State::Broken(Rule::Count, text));
+            self.behind.push(State::Broken(SchedulerRule::Count, text));
         }
     }
 
@@ -406,16 +407,16 @@ impl<'v> Rollout<'v> {
                 }) =>
                 {
                     self.states.push(State::Broken(
-                        Rule::Count,
+                        SchedulerRule::Count,
                         format!("{text}, where it has failed"),
                     ));
                 }
                 _ if runs_old_version
                     || !self.has_status("successful") && self.deployment.is_some() =>
                 {
-                    self.behind.push(self.unplaced(Rule::Count, text));
+                    self.behind.push(self.unplaced(SchedulerRule::Count, text));
                 }
-                _ => self.states.push(self.unplaced(Rule::Count, text)),
+                _ => self.states.push(self.unplaced(SchedulerRule::Count, text)),
             }
         }
         if self.states.is_empty() && self.behind.is_empty() && self.group.count > 0 {

@@ -6,13 +6,13 @@ use super::format_ms;
 use super::lanes::{dot_at, lane};
 use super::scale::Scale;
 use super::tables::{folded, section, table, table_row};
-use crate::report::allocations::Allocation;
+use crate::report::allocations::ReportedAllocation;
 
-pub(super) fn lanes(scale: Scale, all: &[Allocation]) -> String {
+pub(super) fn lanes(scale: Scale, all: &[ReportedAllocation]) -> String {
     all.iter().map(|alloc| row(scale, alloc)).collect()
 }
 
-fn row(scale: Scale, alloc: &Allocation) -> String {
+fn row(scale: Scale, alloc: &ReportedAllocation) -> String {
     let end = alloc.ended_ms().unwrap_or(scale.end_ms);
     let stop = alloc.stop_ms.unwrap_or(end).min(end);
     let mut inside = String::new();
@@ -63,7 +63,7 @@ fn row(scale: Scale, alloc: &Allocation) -> String {
     )
 }
 
-pub(super) fn outputs(all: &[Allocation]) -> String {
+pub(super) fn outputs(all: &[ReportedAllocation]) -> String {
     let mut inside = String::new();
     for alloc in all {
         for (name, task) in &alloc.tasks {
@@ -86,7 +86,7 @@ pub(super) fn outputs(all: &[Allocation]) -> String {
     section("Last output of the tasks", &inside)
 }
 
-pub(super) fn events(all: &[Allocation]) -> String {
+pub(super) fn events(all: &[ReportedAllocation]) -> String {
     let mut rows = Vec::new();
     for alloc in all {
         for (name, task) in &alloc.tasks {

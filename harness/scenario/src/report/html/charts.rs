@@ -1,12 +1,12 @@
 //! Draws the two charts of a workload: the numbers of successful and failed requests, and how long they took.
 
-use rehearse_nomad::timeline::{Series, Slice};
+use rehearse_nomad::timeline::{RequestBucket, RequestSeries};
 
 use super::lanes::lane;
 use super::scale::Scale;
 use super::{escaped_with_code, format_ms};
 
-pub(super) fn lanes(scale: Scale, series: &Series) -> String {
+pub(super) fn lanes(scale: Scale, series: &RequestSeries) -> String {
     counts(scale, series) + &latencies(scale, series)
 }
 
@@ -18,7 +18,7 @@ fn svg(inside: &str) -> String {
 }
 
 /// Returns the left and right edge of a slice, on a scale from 0 to 1000.
-fn edges(scale: Scale, series: &Series, slice: &Slice) -> (f64, f64) {
+fn edges(scale: Scale, series: &RequestSeries, slice: &RequestBucket) -> (f64, f64) {
     let left = scale.position(slice.from_ms);
     let right = scale.position(slice.from_ms + series.slice_ms);
     (left * 10.0, right * 10.0)
@@ -28,7 +28,7 @@ fn edges(scale: Scale, series: &Series, slice: &Slice) -> (f64, f64) {
     clippy::cast_precision_loss,
     reason = "requests of one slice stay far below 2^53"
 )]
-fn counts(scale: Scale, series: &Series) -> String {
+fn counts(scale: Scale, series: &RequestSeries) -> String {
     let most = series
         .slices
         .iter()
@@ -68,7 +68,7 @@ fn rectangle(left: f64, right: f64, from: f64, to: f64) -> String {
     format!("M{left:.1} {low:.1}V{high:.1}H{right:.1}V{low:.1}Z")
 }
 
-fn latencies(scale: Scale, series: &Series) -> String {
+fn latencies(scale: Scale, series: &RequestSeries) -> String {
     let (mut lowest, mut highest) = (f64::MAX, 0.0_f64);
     for slice in &series.slices {
         lowest = lowest.min(slice.p50_ms.unwrap_or(lowest));
@@ -99,8 +99,8 @@ fn latencies(scale: Scale, series: &Series) -> String {
 /// Returns an SVG path with one step for each slice. It has a gap where a slice has no height.
 fn stepped_line(
     scale: Scale,
-    series: &Series,
-    height_of: impl Fn(&Slice) -> Option<f64>,
+    series: &RequestSeries,
+    height_of: impl Fn(&RequestBucket) -> Option<f64>,
 ) -> String {
     let mut path = String::new();
     let mut before: Option<f64> = None;

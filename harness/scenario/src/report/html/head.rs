@@ -1,7 +1,7 @@
 //! The head of a run's page: the verdict, the cluster, and the command that repeats the run.
 
 use rehearse_nomad::escape::html as escaped;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::spec::Role;
 
 use super::tables::{code, enclosed};
@@ -33,10 +33,10 @@ pub(super) fn head(report: &FullReport) -> String {
     }
     html.push_str(&details_of_cause(report));
     for (kind, class, label) in [
-        (Kind::Problem, "why", "Also"),
-        (Kind::Doubt, "why inconclusive", "Warning"),
-        (Kind::Warning, "why inconclusive", "Warning"),
-        (Kind::Assumed, "why inconclusive", "Assumed"),
+        (RunFindingKind::Problem, "why", "Also"),
+        (RunFindingKind::Doubt, "why inconclusive", "Warning"),
+        (RunFindingKind::Warning, "why inconclusive", "Warning"),
+        (RunFindingKind::Assumed, "why inconclusive", "Assumed"),
     ] {
         for finding in report.all(kind) {
             html.push_str(&labelled(class, label, &finding.text));
@@ -46,7 +46,7 @@ pub(super) fn head(report: &FullReport) -> String {
         html.push_str(&labelled("why skipped", "Tested", &tested));
     }
     // The first one sums up the others, which are among the notes.
-    if let Some(summary) = report.all(Kind::OtherJobs).next() {
+    if let Some(summary) = report.all(RunFindingKind::OtherJobs).next() {
         html.push_str(&labelled("why skipped", "Other jobs", &summary.text));
     }
     html.push_str("<dl class=\"facts\">\n");
@@ -79,7 +79,7 @@ fn labelled(class: &str, label: &str, text: &str) -> String {
 /// Returns the lines of the job's file that the reason names, and what was seen of the instance.
 fn details_of_cause(report: &FullReport) -> String {
     let mut lines = Vec::new();
-    for line in report.all(Kind::Line) {
+    for line in report.all(RunFindingKind::Line) {
         let text = if line.text.is_empty() {
             "(not shown, because it may have a secret)".to_owned()
         } else {
@@ -89,7 +89,11 @@ fn details_of_cause(report: &FullReport) -> String {
             lines.push(format!("{} | {text}", escaped(&place.to_string())));
         }
     }
-    for note in report.notes_of(&[Kind::Seen, Kind::Output, Kind::Substitute]) {
+    for note in report.notes_of(&[
+        RunFindingKind::Seen,
+        RunFindingKind::Output,
+        RunFindingKind::Substitute,
+    ]) {
         lines.push(escaped(&note));
     }
     enclosed("<pre>", &lines.join("\n"), "</pre>\n")

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use rehearse_nomad::escape::html as escaped;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 
 use super::tables::{list, section};
 use super::{escaped_with_code, format_ms, page};
@@ -72,7 +72,7 @@ fn other_jobs<'r>(reports: impl Iterator<Item = &'r FullReport>) -> String {
     let mut items = Vec::new();
     for report in reports {
         // The first one only counts the others.
-        for fate in report.all(Kind::OtherJobs).skip(1) {
+        for fate in report.all(RunFindingKind::OtherJobs).skip(1) {
             let (title, fate) = (escaped(&report.title()), escaped_with_code(&fate.text));
             items.push(format!("<b>{title}</b>: {fate}"));
         }

@@ -5,15 +5,17 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::escape::html as escaped;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Event, Kind, Standing, Stretch, Timeline};
+use rehearse_nomad::timeline::{
+    AgentStatePeriod, ReportedAgentState, Timeline, TimelineEvent, TimelineEventKind,
+};
 
 use super::scale::{Scale, format_mark};
 use super::{allocations, charts, format_ms};
 use crate::report::Report;
-use crate::report::allocations::Allocation;
+use crate::report::allocations::ReportedAllocation;
 use crate::report::windows::{FaultWindow, fault_windows, leaderless};
 
-pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[Allocation]) -> String {
+pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[ReportedAllocation]) -> String {
     if timeline.events.is_empty() && timeline.stretches.is_empty() {
         return String::new();
     }
@@ -29,7 +31,7 @@ pub(super) fn timeline(report: &Report, timeline: &Timeline, all: &[Allocation])
     for agent in agents(report, timeline) {
         html.push_str(&agent_lane(scale, &agent, timeline, &faults));
     }
-    let deployments = timeline.of(Kind::Deployment);
+    let deployments = timeline.of(TimelineEventKind::Deployment);
     let marks: String = deployments.map(|event| dot(scale, event)).collect();
     if !marks.is_empty() {
         html.push_str(&lane("deployments", "marks", &marks));
@@ -156,7 +158,10 @@ fn agent_lane(
     for event in &timeline.events {
         let is_worth_a_dot = matches!(
             event.kind,
-            Kind::LeaderSeen | Kind::Reachability | Kind::Allocation | Kind::AgentDied
+            TimelineEventKind::LeaderSeen
+                | TimelineEventKind::Reachability
+                | TimelineEventKind::Allocation
+                | TimelineEventKind::AgentDied
         );
         if is_worth_a_dot && event.agent.as_ref() == Some(agent) {
             inside.push_str(&dot(scale, event));
@@ -165,18 +170,18 @@ fn agent_lane(
     lane(&escaped(agent.as_str()), "agent", &inside)
 }
 
-fn standing_bar(scale: Scale, stretch: &Stretch) -> String {
+fn standing_bar(scale: Scale, stretch: &AgentStatePeriod) -> String {
     let (class, words) = match stretch.standing {
-        Standing::Leader => ("leader", "leads"),
-        Standing::Follower => ("follower", "follows"),
-        Standing::NoLeader => ("no-leader", "reports no leader"),
-        Standing::Silent => ("silent", "does not respond"),
-        Standing::Ready => ("ready", "ready"),
-        Standing::Ineligible => ("ineligible", "ineligible"),
-        Standing::Down => ("silent", "down"),
+        ReportedAgentState::Leader => ("leader", "leads"),
+        ReportedAgentState::Follower => ("follower", "follows"),
+        ReportedAgentState::NoLeader => ("no-leader", "reports no leader"),
+        ReportedAgentState::Silent => ("silent", "does not respond"),
+        ReportedAgentState::Ready => ("ready", "ready"),
+        ReportedAgentState::Ineligible => ("ineligible", "ineligible"),
+        ReportedAgentState::Down => ("silent", "down"),
     };
     let wide = scale.position(stretch.to_ms) - scale.position(stretch.from_ms) > 9.0;
-    let label = if wide && stretch.standing == Standing::Leader {
+    let label = if wide && stretch.standing == ReportedAgentState::Leader {
         "<span>leader</span>"
     } else {
         ""
@@ -189,11 +194,11 @@ fn standing_bar(scale: Scale, stretch: &Stretch) -> String {
     )
 }
 
-fn dot(scale: Scale, event: &Event) -> String {
+fn dot(scale: Scale, event: &TimelineEvent) -> String {
     let class = match event.kind {
-        Kind::AgentDied => "dot died",
-        Kind::Reachability => "dot reach",
-        Kind::Deployment => "dot deployment",
+        TimelineEventKind::AgentDied => "dot died",
+        TimelineEventKind::Reachability => "dot reach",
+        TimelineEventKind::Deployment => "dot deployment",
         _ => "dot",
     };
     dot_at(scale, class, event.at_ms, &event.detail)

@@ -15,7 +15,7 @@ use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::timeline::Timeline;
 
 use super::FullReport;
-use super::allocations::Allocation;
+use super::allocations::ReportedAllocation;
 
 pub use index::{RenderedJobTable, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
@@ -29,7 +29,7 @@ pub fn run_page(report: &FullReport, timeline: &Timeline) -> String {
 pub(crate) fn with_evidence(
     report: &FullReport,
     timeline: &Timeline,
-    all: &[Allocation],
+    all: &[ReportedAllocation],
     logs: &[(AgentName, String)],
 ) -> String {
     let mut body = head::head(report);

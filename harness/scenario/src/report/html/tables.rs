@@ -3,7 +3,7 @@
 use rehearse_nomad::escape::html as escaped;
 use rehearse_nomad::finding;
 use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::timeline::{Event, Kind, Timeline};
+use rehearse_nomad::timeline::{Timeline, TimelineEvent, TimelineEventKind};
 
 use super::{escaped_with_code, format_ms};
 use crate::report::text::MINOR;
@@ -63,7 +63,7 @@ pub(super) fn elections(timeline: &Timeline) -> String {
 
 pub(super) fn deployments(timeline: &Timeline) -> String {
     let rows: String = timeline
-        .of(Kind::Deployment)
+        .of(TimelineEventKind::Deployment)
         .map(|event| table_row(&[format_ms(event.at_ms), escaped_with_code(&event.detail)]))
         .collect();
     table_section("Deployments", &["at", "deployment"], &rows)
@@ -71,7 +71,7 @@ pub(super) fn deployments(timeline: &Timeline) -> String {
 
 pub(super) fn notes(report: &FullReport) -> String {
     // The others are in the head of the page.
-    let notes = report.notes_of(&[&MINOR[..], &[finding::Kind::Changed]].concat());
+    let notes = report.notes_of(&[&MINOR[..], &[finding::RunFindingKind::Changed]].concat());
     let mut items = Vec::from_iter(notes.iter().map(|note| escaped_with_code(note)));
     if let Some(evidence) = &report.evidence {
         items.push(format!("evidence: <code>{}</code>", escaped(evidence)));
@@ -122,7 +122,7 @@ pub(super) fn events(timeline: &Timeline) -> String {
     folded(&format!("All {count} events"), &(table + &more))
 }
 
-fn row(event: &Event) -> String {
+fn row(event: &TimelineEvent) -> String {
     let agent = event.agent.as_ref().map_or("", |agent| agent.as_str());
     format!(
         "<tr class=\"{kind}\"><td>{}</td><td>{}</td><td>{kind}</td><td>{}</td></tr>\n",
@@ -134,7 +134,7 @@ fn row(event: &Event) -> String {
 }
 
 /// Returns the name of a kind of event, as in the JSON format.
-pub(super) fn kind_name(kind: Kind) -> String {
+pub(super) fn kind_name(kind: TimelineEventKind) -> String {
     let word = serde_json::to_value(kind).unwrap_or_default();
     word.as_str().unwrap_or_default().to_owned()
 }

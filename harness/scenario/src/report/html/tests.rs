@@ -204,13 +204,13 @@ fn a_report_without_a_timeline_also_gets_a_page() {
 
 #[test]
 fn the_first_page_shows_what_other_jobs_have_lost() {
-    use rehearse_nomad::finding::Kind;
+    use rehearse_nomad::finding::RunFindingKind;
     let mut full = crate::report::FullReport::from(report());
     full.findings
-        .push(Kind::OtherJobs.with("1 of 2 lost an allocation"));
+        .push(RunFindingKind::OtherJobs.with("1 of 2 lost an allocation"));
     assert!(!index::index_page(&[(&full, None)], None).contains("Other people"));
     full.findings
-        .push(Kind::OtherJobs.with("`<db>` lost 1 allocation"));
+        .push(RunFindingKind::OtherJobs.with("`<db>` lost 1 allocation"));
     let html = index::index_page(&[(&full, None)], None);
     assert!(
         html.contains("<code>&lt;db&gt;</code> lost 1 allocation"),

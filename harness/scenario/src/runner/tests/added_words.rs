@@ -58,7 +58,7 @@ async fn an_added_fault_is_healed_from_a_journal_that_a_release_began() {
 {"fault":{"number":2,"at":"","did":"inject","fault":"pause","agent":"server-3"}}
 "#;
     std::fs::write(target.journal().unwrap(), released).unwrap();
-    let on = Pick::Named(vec![AgentName::new(Role::Server, 2)]);
+    let on = AgentSelector::Named(vec![AgentName::new(Role::Server, 2)]);
     inject_and_keep(&target, AnyFault::named("test-crash").unwrap(), &on)
         .await
         .unwrap();
@@ -130,7 +130,7 @@ fn added_words_are_scaled_shrunk_and_stored() {
     let faster = steps[0].in_time_of(TimeScale::new(10).unwrap(), Default::default());
     assert_eq!(faster, parse(&text(6)).unwrap()[0]);
 
-    let shrinking = crate::shrink::Steps::of("t.hcl", &script(&text(60))).unwrap();
+    let shrinking = crate::shrink::ShrinkableScript::of("t.hcl", &script(&text(60))).unwrap();
     assert_eq!(shrinking.without_faults(&[0, 1, 2, 3]), [0]);
 
     let stored = json!(steps);

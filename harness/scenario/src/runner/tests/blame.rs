@@ -16,13 +16,13 @@ fn submit_text(hcl: &str) -> Step {
 }
 
 fn call(path: &str, token: TokenSent, status: u16) -> Step {
-    Step::Call(Call {
+    Step::Call(ApiCallStep {
         method: "GET".into(),
         path: format!("/v1/{path}"),
         body: None,
         at: None,
         token,
-        certificate: Certificate::Own,
+        certificate: ClientCertificateChoice::Own,
         status: Some(status),
         contains: None,
         check: BTreeMap::new(),
@@ -43,7 +43,12 @@ fn running(job: &str) -> Step {
 /// Runs steps of which the last one fails, and returns whether a slow machine could be the reason.
 async fn load_explains(steps: &[Step]) -> bool {
     let target = fake(Defects::default()).await;
-    let scene = Scene::new(&target, Recorder::new(None), Ledger::default(), 1);
+    let scene = StepContext::new(
+        &target,
+        TimelineRecorder::new(None),
+        ActiveFaults::default(),
+        1,
+    );
     let (last, before) = steps.split_last().expect("there is a step");
     for step in before {
         step.play(&scene, StepPosition::new(1, 2))
@@ -258,8 +263,12 @@ async fn only_a_busy_machine_gets_more_time_and_the_report_says_so() {
         let mut options = Options::with_seed(1);
         // The server recovers only when the written limit is over.
         options.listener = Some(Box::new(move |event| match event.kind {
-            Kind::StepStarted => lock(&cluster).unaware = Some(AgentName::new(Role::Server, 3)),
-            Kind::Note | Kind::StepFailed => lock(&cluster).unaware = None,
+            TimelineEventKind::StepStarted => {
+                lock(&cluster).unaware = Some(AgentName::new(Role::Server, 3))
+            }
+            TimelineEventKind::Note | TimelineEventKind::StepFailed => {
+                lock(&cluster).unaware = None
+            }
             _ => {}
         }));
         let report = run_under(load, &all_vote, &target, options).await;

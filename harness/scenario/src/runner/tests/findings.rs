@@ -1,25 +1,25 @@
 //! Findings stay data from the request to `result.json`, whatever their texts say.
 
-use rehearse_nomad::finding::{Finding, Kind as FindingKind, Subject};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::json;
 
 use super::*;
-use crate::job::{Application, OwnJob};
+use crate::job::{ScenarioJob, ScenarioJobs};
 use crate::report::schema::schema_errors;
 use crate::report::{terminal_summary, to_json};
 
-fn assumption() -> Finding {
-    let finding = FindingKind::Assumed
+fn assumption() -> RunFinding {
+    let finding = RunFindingKind::Assumed
         .with("`hunter22` exists")
         .naming("web.hcl:3");
     finding.with_remedy(". ", "Add `hunter22`").of_job("web")
 }
 
-async fn run_knowing(findings: Vec<Finding>, secrets: &[&str]) -> FullReport {
+async fn run_knowing(findings: Vec<RunFinding>, secrets: &[&str]) -> FullReport {
     let target = FakeTarget::start(OUTAGE, Default::default()).await;
     let mut request = RunRequest {
         findings,
-        mistakes: vec![FindingKind::Problem.with("wrong").naming("web.hcl:7")],
+        mistakes: vec![RunFindingKind::Problem.with("wrong").naming("web.hcl:7")],
         ..RunRequest::default()
     };
     for secret in secrets {
@@ -30,44 +30,47 @@ async fn run_knowing(findings: Vec<Finding>, secrets: &[&str]) -> FullReport {
 
 #[tokio::test]
 async fn hiding_secrets_changes_only_the_texts_of_findings() {
-    let setting = Subject::Setting {
+    let setting = RunFindingSubject::Setting {
         key: "client.servers".to_owned(),
         value: Some(json!(["hunter22"])),
     };
-    let findings = vec![assumption(), FindingKind::Original.with("a").about(setting)];
+    let findings = vec![
+        assumption(),
+        RunFindingKind::Original.with("a").about(setting),
+    ];
     let text = to_json(&run_knowing(findings, &["assumed", "hunter22"]).await);
     assert!(!text.contains("hunter22"), "{text}");
     assert_eq!(schema_errors(&text, "result"), [""; 0]);
     let stored: FullReport = serde_json::from_str(&text).unwrap();
-    let assumed = stored.all(FindingKind::Assumed).next().unwrap();
+    let assumed = stored.all(RunFindingKind::Assumed).next().unwrap();
     assert_eq!(
         json!(assumed.places),
         json!([{ "file": "web.hcl", "line": 3 }])
     );
     assert_eq!(json!(assumed.subjects), json!([{ "job": "web" }]));
-    let causes = Vec::from_iter(stored.all(FindingKind::Cause));
+    let causes = Vec::from_iter(stored.all(RunFindingKind::Cause));
     assert_eq!(
         causes,
-        [&FindingKind::Cause.with("wrong").naming("web.hcl:7")]
+        [&RunFindingKind::Cause.with("wrong").naming("web.hcl:7")]
     );
     assert!(terminal_summary(&[stored], false).contains("with 1 assumption"));
 }
 
 #[tokio::test]
 async fn a_text_that_looks_like_an_assumption_is_none() {
-    let note = FindingKind::Note.with("assumed: a task has printed this");
+    let note = RunFindingKind::Note.with("assumed: a task has printed this");
     let text = to_json(&run_knowing(vec![note], &[]).await);
     let stored: FullReport = serde_json::from_str(&text).unwrap();
-    assert_eq!(stored.all(FindingKind::Assumed).count(), 0);
+    assert_eq!(stored.all(RunFindingKind::Assumed).count(), 0);
 }
 
 #[tokio::test]
 async fn a_report_without_findings_is_read_from_its_notes() {
     let findings = vec![
         assumption(),
-        FindingKind::Line.with("count = 1").at("web.hcl:7"),
-        FindingKind::Tested.with("1 of 1 tasks ran their own program"),
-        FindingKind::OnlyChecks.with("only health checks were asked (add `--request URL`)"),
+        RunFindingKind::Line.with("count = 1").at("web.hcl:7"),
+        RunFindingKind::Tested.with("1 of 1 tasks ran their own program"),
+        RunFindingKind::OnlyChecks.with("only health checks were asked (add `--request URL`)"),
     ];
     let new = run_knowing(findings, &[]).await;
     let old: FullReport = serde_json::from_str(&to_json(&new.report)).unwrap();
@@ -86,20 +89,20 @@ async fn a_diagnosis_sees_the_allocations_that_a_follower_lacks() {
         ..Defects::default()
     };
     let target = fake(defects).await;
-    let mut scene = Scene::without_run(&target);
+    let mut scene = StepContext::without_run(&target);
     let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "web", "Count": 3 }] });
     let server = scene.agents.servers().next().unwrap();
     server.api.register(&job).await.unwrap();
-    let application = Application {
-        jobs: vec![OwnJob::new(job, None, &[], 3)],
-        ..Application::default()
+    let application = ScenarioJobs {
+        jobs: vec![ScenarioJob::new(job, None, &[], 3)],
+        ..ScenarioJobs::default()
     };
     let request = RunRequest {
         application: Some(application),
         ..RunRequest::default()
     };
     scene.inputs = request.step_inputs();
-    let lookout = Lookout::start(&scene, Duration::ZERO).await;
+    let lookout = FailureWatcher::start(&scene, Duration::ZERO).await;
     let seen = crate::job_test::diagnosis::observe(&scene, lookout, None).await;
     assert_eq!(seen.allocations.len(), 3);
 }

@@ -7,7 +7,7 @@ const FSM_ERROR: &str = "[ERROR] nomad.fsm: UpsertJob failed: error=\"conflictin
 
 fn restart(server: u16) -> Step {
     Step::Restart {
-        on: Pick::Named(vec![AgentName::new(Role::Server, server)]),
+        on: AgentSelector::Named(vec![AgentName::new(Role::Server, server)]),
     }
 }
 
@@ -173,7 +173,7 @@ async fn only_a_refusal_of_the_job_passes_a_step_that_expects_one() {
 async fn an_interrupted_fault_makes_a_run_inconclusive_unless_its_steps_are_over() {
     let inject = |fault| Step::Inject {
         fault,
-        on: Pick::Named(vec![AgentName::new(Role::Server, 2)]),
+        on: AgentSelector::Named(vec![AgentName::new(Role::Server, 2)]),
     };
     let mut steps = vec![inject(Fault::Isolate), inject(Fault::Stop)];
     let target = with_defect(Some(AfterStart::LosesFault)).await;

@@ -8,10 +8,10 @@ use rehearse_nomad::target::{AgentState, Capability};
 use super::*;
 use crate::fake::{Defects, FakeTarget, lock};
 use crate::fault::Fault;
-use crate::pick::Pick;
+use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::step::slowdown::LoadHistory;
-use crate::step::{Call, Certificate, Step, TokenSent};
+use crate::step::{ApiCallStep, ClientCertificateChoice, Step, TokenSent};
 use crate::workload::Workload;
 
 mod added_words;
@@ -48,13 +48,13 @@ fn more(counter: &str, count: u64) -> Step {
 }
 
 fn wait_for_answer(path: &str) -> Step {
-    Step::Call(Call {
+    Step::Call(ApiCallStep {
         method: "GET".into(),
         path: format!("/v1/{path}"),
         body: None,
         at: None,
         token: TokenSent::Management,
-        certificate: Certificate::Own,
+        certificate: ClientCertificateChoice::Own,
         status: Some(200),
         contains: None,
         check: Default::default(),
@@ -69,7 +69,7 @@ fn impossible() -> Step {
 fn inject(fault: Fault, server: u16) -> Step {
     Step::Inject {
         fault,
-        on: Pick::Named(vec![AgentName::new(Role::Server, server)]),
+        on: AgentSelector::Named(vec![AgentName::new(Role::Server, server)]),
     }
 }
 
@@ -126,9 +126,9 @@ async fn run_on(target: &FakeTarget, steps: Vec<Step>) -> Report {
 }
 
 /// Returns a folder for a run, and the temporary folder that contains it.
-fn own_folder() -> (tempfile::TempDir, Folder) {
+fn own_folder() -> (tempfile::TempDir, ReportFolder) {
     let parent = tempfile::tempdir().expect("a folder of our own");
-    let folder = Folder::create(parent.path(), "test").expect("it can be written");
+    let folder = ReportFolder::create(parent.path(), "test").expect("it can be written");
     (parent, folder)
 }
 
@@ -203,7 +203,7 @@ async fn no_file_of_a_run_contains_a_secret() {
         ..options.into()
     };
     request.secrets.add("OpenSesame42");
-    let check = Step::check("echo OpenSesame42; false", crate::step::Phase::Before);
+    let check = Step::check("echo OpenSesame42; false", crate::step::CheckPhase::Before);
     let _report = run_with(&scenario(vec![check]), &target, request).await;
     for file in ["result.json", "timeline.json", PAGE, "server-1.log"] {
         let text = std::fs::read_to_string(path.join(file)).unwrap();
@@ -271,7 +271,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
         (failed(false), Verdict::Failed),
         (StepsResult::Passed, Verdict::Passed),
     ] {
-        let recorder = Recorder::new(None);
+        let recorder = TimelineRecorder::new(None);
         let (began, mut begins) = tokio::sync::mpsc::unbounded_channel();
         let slow = move || {
             // The receiver may already be gone.
@@ -298,7 +298,7 @@ async fn a_slow_disk_only_explains_failures_caused_by_time() {
             obstacle: None,
             has_stayed_wrong: false,
             steps: result,
-            seen: diagnosis::Seen::default(),
+            seen: diagnosis::RunObservations::default(),
             load,
         };
         let (judged, reason) = recording.judge(&mut notes);
@@ -328,7 +328,7 @@ async fn a_hanging_agent_makes_a_failure_inconclusive_only_if_it_is_emulated() {
             target.emulate();
         }
         let cluster = target.cluster.clone();
-        let options = on_event(Kind::StepStarted, move || {
+        let options = on_event(TimelineEventKind::StepStarted, move || {
             lock(&cluster).hanging = Some(AgentName::new(Role::Client, 2));
         });
         let report = run(&scenario(vec![impossible()]), &target, options).await;
@@ -370,14 +370,14 @@ async fn a_missing_emulator_is_reported_for_a_dead_emulated_agent() {
 /// Changes the state of a client during the first step.
 fn set_client_2_state(target: &FakeTarget, state: AgentState) -> Options {
     let cluster = target.cluster.clone();
-    on_event(Kind::StepStarted, move || {
+    on_event(TimelineEventKind::StepStarted, move || {
         let client = AgentName::new(Role::Client, 2);
         lock(&cluster).states.insert(client, state.clone());
     })
 }
 
 /// Calls a function for every event of a kind.
-fn on_event(kind: Kind, what: impl Fn() + Send + Sync + 'static) -> Options {
+fn on_event(kind: TimelineEventKind, what: impl Fn() + Send + Sync + 'static) -> Options {
     Options {
         listener: Some(Box::new(move |event| {
             if event.kind == kind {
@@ -394,7 +394,7 @@ async fn an_interrupted_run_is_healed_and_inconclusive() {
     let (interrupter, interrupt) = Interrupt::new();
     let options = Options {
         interrupt,
-        ..on_event(Kind::Injected, move || interrupter.interrupt())
+        ..on_event(TimelineEventKind::Injected, move || interrupter.interrupt())
     };
     let script = scenario(vec![inject(Fault::Kill, 2), hold(60_000)]);
     let report = run(&script, &target, options).await;
@@ -465,7 +465,7 @@ async fn a_leaderless_window_is_measured_within_20_ms() {
         hold(300),
         Step::Inject {
             fault: Fault::Kill,
-            on: Pick::Leader,
+            on: AgentSelector::Leader,
         },
         expect(Condition::Leader, PATIENCE),
         Step::StopAll,
@@ -506,7 +506,7 @@ async fn a_cluster_that_elects_no_leader_fails() {
     ];
     // The health check at the end needs a leader. Without one, it would wait for a whole minute.
     let cluster = target.cluster.clone();
-    let options = on_event(Kind::StepFailed, move || {
+    let options = on_event(TimelineEventKind::StepFailed, move || {
         lock(&cluster).leader = Some(AgentName::new(Role::Server, 2));
     });
     let report = run(&scenario(steps), &target, options).await;
@@ -529,7 +529,7 @@ async fn after_a_failure_faults_are_healed_before_workloads_read_back() {
         Step::StopAll,
     ];
     let cluster = target.cluster.clone();
-    let options = on_event(Kind::Healed, move || {
+    let options = on_event(TimelineEventKind::Healed, move || {
         lock(&cluster).leader = Some(AgentName::new(Role::Server, 2));
     });
     let report = run(&scenario(steps), &target, options).await;
@@ -554,7 +554,7 @@ async fn acknowledged_writes_that_survive_a_failover_pass() {
 }
 
 /// Writes while `server-2` refuses the token, until the event `accepts_at`.
-async fn write_with_a_refused_token(accepts_at: Kind) -> Report {
+async fn write_with_a_refused_token(accepts_at: TimelineEventKind) -> Report {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     lock(&cluster).just_started = Some((AgentName::new(Role::Server, 2), "jobs"));
@@ -566,14 +566,14 @@ async fn write_with_a_refused_token(accepts_at: Kind) -> Report {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_goes_to_another_server_while_one_does_not_know_the_token_yet() {
-    let report = write_with_a_refused_token(Kind::Reachability).await;
+    let report = write_with_a_refused_token(TimelineEventKind::Reachability).await;
     assert_eq!(report.verdict, Verdict::Passed, "{report:?}");
     assert!(measured(&report, "writes_failed") >= 1.0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_keeps_refusing_the_token_is_not_hidden_by_the_others() {
-    let report = write_with_a_refused_token(Kind::Measured).await;
+    let report = write_with_a_refused_token(TimelineEventKind::Measured).await;
     assert_ne!(report.verdict, Verdict::Passed, "{report:?}");
     let expected = "`server-2` keeps rejecting the token";
     assert!(reason(&report).contains(expected), "{report:?}");
@@ -817,7 +817,7 @@ async fn a_report_is_written_elsewhere_if_its_folder_fails() {
     };
     let options = Options {
         folder: Some(folder),
-        ..on_event(Kind::StepPassed, block)
+        ..on_event(TimelineEventKind::StepPassed, block)
     };
     let report = run(&scenario(vec![hold(10)]), &target, options).await;
     let place = report.evidence.clone().expect("another place took it");
@@ -894,22 +894,22 @@ impl Lateness {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
-    use rehearse_nomad::directory::{Directory, Read};
+    use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
     let target = fake(Defects::default()).await;
     let asked = &std::sync::Mutex::new(Vec::new());
     let nodes = |api: rehearse_nomad::client::Api| async move {
         crate::mutex::lock(asked).push(api.addr().to_owned());
         api.timeout(Duration::from_secs(1)).nodes().await
     };
-    let first = Directory::of(&target).all()[0].clone();
-    Directory::of(&target).ask(nodes).await.unwrap();
+    let first = AgentDirectory::of(&target).all()[0].clone();
+    AgentDirectory::of(&target).ask(nodes).await.unwrap();
     lock(&target.cluster).hanging = Some(first.info.name);
     for _ in 0..3 {
-        let read = Directory::of(&target)
+        let read = AgentDirectory::of(&target)
             .read_or_stale(Duration::from_secs(1), nodes)
             .await;
-        assert!(matches!(read, Ok(Read::Consistent(_))), "{read:?}");
-        Directory::of(&target).ask(nodes).await.unwrap();
+        assert!(matches!(read, Ok(MaybeStale::Consistent(_))), "{read:?}");
+        AgentDirectory::of(&target).ask(nodes).await.unwrap();
     }
     let times = crate::mutex::lock(asked)
         .iter()
@@ -918,9 +918,9 @@ async fn a_silent_server_is_asked_only_once_by_all_directories_of_a_cluster() {
     assert_eq!(times, 2);
 
     lock(&target.cluster).leader = None;
-    let read = Directory::of(&target)
+    let read = AgentDirectory::of(&target)
         .read_or_stale(Duration::from_secs(1), nodes)
         .await;
-    assert!(matches!(read, Ok(Read::Stale(_))), "{read:?}");
-    Directory::of(&target).ask(nodes).await.unwrap_err();
+    assert!(matches!(read, Ok(MaybeStale::Stale(_))), "{read:?}");
+    AgentDirectory::of(&target).ask(nodes).await.unwrap_err();
 }

@@ -11,9 +11,11 @@ use super::*;
 async fn for_each_runs_its_steps_for_one_agent_after_the_other() {
     let target = fake(Defects::default()).await;
     let steps = vec![Step::ForEach {
-        agents: Pick::Followers,
+        agents: AgentSelector::Followers,
         steps: vec![
-            Step::Restart { on: Pick::Each },
+            Step::Restart {
+                on: AgentSelector::Each,
+            },
             expect(Condition::Voters { healthy: None }, PATIENCE),
         ],
     }];
@@ -37,8 +39,8 @@ async fn a_server_that_knows_no_leader_is_not_a_healthy_voter() {
     let options = Options {
         listener: Some(Box::new(move |event| {
             let unaware = match event.kind {
-                Kind::StepStarted => Some(AgentName::new(Role::Server, 3)),
-                Kind::StepFailed => None,
+                TimelineEventKind::StepStarted => Some(AgentName::new(Role::Server, 3)),
+                TimelineEventKind::StepFailed => None,
                 _ => return,
             };
             lock(&cluster).unaware = unaware;
@@ -61,7 +63,9 @@ async fn only_a_heartbeat_after_the_begin_of_the_step_counts() {
     let target = fake(Defects::default()).await;
     let cluster = target.cluster.clone();
     let (began, mut begins) = tokio::sync::mpsc::unbounded_channel();
-    let options = on_event(Kind::StepStarted, move || began.send(()).unwrap());
+    let options = on_event(TimelineEventKind::StepStarted, move || {
+        began.send(()).unwrap()
+    });
     let first = lock(&cluster).last_heartbeat;
     tokio::spawn(async move {
         begins.recv().await;
@@ -84,7 +88,7 @@ async fn a_word_that_is_documented_to_read_old_state_passes_with_a_warning() {
     let target = fake(Defects::default()).await;
     let cut_off = Step::Inject {
         fault: Fault::Isolate,
-        on: Pick::Named(vec![AgentName::new(Role::Client, 1)]),
+        on: AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
     };
     let all_ready = || expect(Condition::Nodes { ready: Some(3) }, PATIENCE);
     let report = run_on(&target, vec![all_ready(), cut_off, all_ready()]).await;
@@ -99,11 +103,11 @@ async fn a_word_that_is_documented_to_read_old_state_passes_with_a_warning() {
 async fn a_failed_step_inside_for_each_ends_the_run() {
     let target = fake(Defects::default()).await;
     let steps = vec![Step::ForEach {
-        agents: Pick::Followers,
+        agents: AgentSelector::Followers,
         steps: vec![
             Step::Inject {
                 fault: Fault::Pause,
-                on: Pick::Each,
+                on: AgentSelector::Each,
             },
             impossible(),
         ],
@@ -118,7 +122,7 @@ async fn a_failed_step_inside_for_each_ends_the_run() {
 async fn a_load_knows_the_instances_when_its_step_has_passed() {
     let target = fake(Defects::default()).await;
     let (cluster, passed) = (target.cluster.clone(), AtomicU32::new(0));
-    let options = on_event(Kind::StepPassed, move || {
+    let options = on_event(TimelineEventKind::StepPassed, move || {
         let state = match passed.fetch_add(1, Ordering::Relaxed) {
             1 => AgentState::Gone,
             _ => AgentState::Running,
@@ -153,7 +157,7 @@ async fn parallel_runs_all_steps_at_the_same_time() {
     let one_is_gone = expect(Condition::Nodes { ready: Some(2) }, PATIENCE);
     let kill = Step::Inject {
         fault: Fault::Kill,
-        on: Pick::Named(vec![AgentName::new(Role::Client, 1)]),
+        on: AgentSelector::Named(vec![AgentName::new(Role::Client, 1)]),
     };
     let steps = vec![one_is_gone, kill];
     let report = run_on(&target, vec![Step::Parallel { steps }]).await;
@@ -166,7 +170,7 @@ async fn an_interruption_also_ends_nested_steps() {
     let (interrupter, interrupt) = Interrupt::new();
     let options = Options {
         interrupt,
-        ..on_event(Kind::Injected, move || interrupter.interrupt())
+        ..on_event(TimelineEventKind::Injected, move || interrupter.interrupt())
     };
     let script = scenario(vec![Step::Parallel {
         steps: vec![inject(Fault::Kill, 2), hold(60_000)],
@@ -251,11 +255,11 @@ async fn last_also_chooses_agents_with_a_fault() {
     let steps = vec![
         Step::Inject {
             fault: Fault::Pause,
-            on: Pick::Follower,
+            on: AgentSelector::Follower,
         },
         Step::Inject {
             fault: Fault::Isolate,
-            on: Pick::Last,
+            on: AgentSelector::Last,
         },
     ];
     let report = run_on(&target, steps).await;
@@ -270,13 +274,13 @@ async fn last_also_chooses_agents_with_a_fault() {
 async fn a_call_passes_only_with_the_expected_answer() {
     let target = fake(Defects::default()).await;
     let call = |status, path: &str, value: serde_json::Value| {
-        vec![Step::Call(Call {
+        vec![Step::Call(ApiCallStep {
             method: "GET".into(),
             path: "/v1/operator/raft/configuration".into(),
             body: None,
-            at: Some(Pick::Leader),
+            at: Some(AgentSelector::Leader),
             token: TokenSent::None,
-            certificate: Certificate::Own,
+            certificate: ClientCertificateChoice::Own,
             status,
             contains: None,
             check: [(path.to_owned(), value)].into(),
@@ -385,8 +389,10 @@ async fn notes_of_the_target_and_the_options_are_in_the_report() {
 async fn an_upgraded_cluster_is_not_used_again() {
     let mut target = fake(Defects::default()).await;
     let script = scenario(vec![Step::ForEach {
-        agents: Pick::Followers,
-        steps: vec![Step::Upgrade { on: Pick::Each }],
+        agents: AgentSelector::Followers,
+        steps: vec![Step::Upgrade {
+            on: AgentSelector::Each,
+        }],
     }]);
     let report = run(&script, &target, Options::with_seed(1)).await;
     assert_eq!(report.verdict, Verdict::Skipped, "{report:?}");
@@ -411,7 +417,7 @@ async fn the_engine_is_restarted_once_and_servers_are_started_first() {
     let script = scenario(vec![
         Step::Inject {
             fault: Fault::RestartEngine,
-            on: Pick::Everyone,
+            on: AgentSelector::Everyone,
         },
         Step::Heal {
             fault: Fault::RestartEngine,
@@ -479,7 +485,7 @@ async fn a_patient_test_keeps_the_written_limits_but_not_the_waits() {
     for (is_patient, limit) in [(false, 18_000), (true, 90_000)] {
         let mut request = RunRequest::default();
         request.test.is_patient = is_patient;
-        let mut scene = Scene::without_run(&target);
+        let mut scene = StepContext::without_run(&target);
         scene.inputs = request.step_inputs();
         assert_eq!(
             scene.with_own_times(&expect(Condition::Leader, 90_000)),

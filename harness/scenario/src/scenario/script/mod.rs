@@ -16,7 +16,7 @@ use rehearse_nomad::time_scale::TimeScale;
 use semver::VersionReq;
 
 use super::Scenario;
-use super::problem::{Problem, ScriptError};
+use super::problem::{ScenarioProblem, ScriptError};
 use super::reader::Reader;
 
 /// The arguments of a scenario.
@@ -52,9 +52,9 @@ pub fn read(
 pub struct ParsedScript {
     pub scenario: Result<Scenario, ScriptError>,
     /// What looks wrong, but can run.
-    pub warnings: Vec<Problem>,
+    pub warnings: Vec<ScenarioProblem>,
     /// The warnings about settings that no agent takes.
-    pub wrong_settings: Vec<Problem>,
+    pub wrong_settings: Vec<ScenarioProblem>,
 }
 
 fn parse(
@@ -71,7 +71,7 @@ fn parse(
     };
     let (scenario, mut problems) = match text::parse_body(reader.text) {
         Ok(body) => (reader.parse_file(&body, given), reader.problems),
-        Err(error) => (None, vec![Problem::syntax(file, error)]),
+        Err(error) => (None, vec![ScenarioProblem::syntax(file, error)]),
     };
     problems.sort();
     problems.dedup();
@@ -83,7 +83,7 @@ fn parse(
     }
 }
 
-impl super::Script {
+impl super::ScenarioSource {
     /// Like [`Self::read`], with the warnings.
     #[doc(hidden)]
     #[must_use]

@@ -6,28 +6,29 @@ use hcl_edit::structure::Block;
 use rehearse_nomad::agent_config::changes::{role_of, wrong_key, wrong_value};
 use rehearse_nomad::spec::Role;
 
-use crate::grammar::Args;
-use crate::pick::Pick;
-use crate::scenario::Problem;
+use crate::grammar::KeywordArguments;
+use crate::pick::AgentSelector;
+use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span};
 
 impl Reader<'_> {
-    pub(super) fn check_settings(&mut self, block: &Block, args: &Args) {
+    pub(super) fn check_settings(&mut self, block: &Block, args: &KeywordArguments) {
         let Some(attribute) = block.body.get_attribute("set") else {
             return;
         };
         let step = block.ident.as_str();
         let agents = match step {
-            "add_server" => Some(Pick::Any(Role::Server)),
-            "add_client" => Some(Pick::Any(Role::Client)),
-            _ => args.opt_word("on").map(Pick::of),
+            "add_server" => Some(AgentSelector::Any(Role::Server)),
+            "add_client" => Some(AgentSelector::Any(Role::Client)),
+            _ => args.opt_word("on").map(AgentSelector::of),
         };
-        let agents = agents.filter(|pick| !matches!(pick, Pick::Each | Pick::Last));
+        let agents =
+            agents.filter(|pick| !matches!(pick, AgentSelector::Each | AgentSelector::Last));
         for (key, value) in args.opt_texts("set").unwrap_or_default() {
             let place = self
                 .place_of_key(&attribute.value, &key)
                 .or(attribute.value.span());
-            let at = |message| Problem::at(self.file, self.text, place, message);
+            let at = |message| ScenarioProblem::at(self.file, self.text, place, message);
             if let Some(error) = wrong_key(&key, step == "cluster") {
                 self.wrong_settings.push(at(error.to_string()));
             } else if let Some(expected) = wrong_value(&key, &value) {

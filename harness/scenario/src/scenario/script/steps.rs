@@ -7,27 +7,30 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::spelling::suggest;
 
 use crate::fault::{AnyFault, Fault};
-use crate::grammar::{Args, Value, Word};
-use crate::pick::{self, Pick, has_role};
+use crate::grammar::{ArgumentValue, Keyword, KeywordArguments};
+use crate::pick::{self, AgentSelector, has_role};
 use crate::probe::{PROBES, probe_words};
-use crate::scenario::Problem;
+use crate::scenario::ScenarioProblem;
 use crate::scenario::reader::{Reader, Span, Started};
 use crate::scenario::reference::quoted_list;
-use crate::step::{Choice, FORMS, Form, Label, Object, Statement, Step, measure_in};
+use crate::step::{
+    ArgumentDependency, BlockLabel, BlockLabelKind, FORMS, ParsedStepBlock, Step, StepSyntax,
+    measure_in,
+};
 use crate::workload::{WORKLOADS, load};
 
 /// How many servers a local cluster can get, including those that were removed.
 const SERVERS_MAX: usize = 9;
 
 /// Returns what the label of a step names, if it has one.
-fn label_meaning(form: &Form) -> Option<&'static str> {
+fn label_meaning(form: &StepSyntax) -> Option<&'static str> {
     match form.label {
-        Label::None => None,
-        Label::Probe => Some("the probe"),
-        Label::Fault => Some("the fault"),
-        Label::Workload => Some("the workload"),
-        Label::Measure => Some("the number's name"),
-        Label::Region => Some("the region"),
+        BlockLabelKind::None => None,
+        BlockLabelKind::Probe => Some("the probe"),
+        BlockLabelKind::Fault => Some("the fault"),
+        BlockLabelKind::Workload => Some("the workload"),
+        BlockLabelKind::Measure => Some("the number's name"),
+        BlockLabelKind::Region => Some("the region"),
     }
 }
 
@@ -65,11 +68,13 @@ impl Reader<'_> {
             self.add_problem(block.ident.span(), "`cluster` must be the first step");
         }
         self.saved.1 = ["call", "exec"].contains(&name);
-        let mut statement = Statement::default();
+        let mut statement = ParsedStepBlock::default();
         if let Some(what) = label_meaning(form) {
             let (text, place) = self.parse_label(block, what)?;
             (statement.object, statement.args) = self.parse_object(form, block, &text, place)?;
-            statement.args.put(Statement::LABEL, Value::Text(text));
+            statement
+                .args
+                .put(ParsedStepBlock::LABEL, ArgumentValue::Text(text));
         } else {
             self.refuse_label(block);
             statement.args = self.parse_arguments(block, &Vec::from_iter(form.args), None);
@@ -78,7 +83,7 @@ impl Reader<'_> {
         self.check_settings(block, &statement.args);
         if form.steps {
             let around = self.region.clone();
-            if let Some(Object::Region(region)) = &statement.object {
+            if let Some(BlockLabel::Region(region)) = &statement.object {
                 if around.is_some() {
                     self.add_problem(
                         block.ident.span(),
@@ -100,23 +105,23 @@ impl Reader<'_> {
     /// Parses a label and all arguments of the block; `None` if the label is unknown.
     fn parse_object(
         &mut self,
-        form: &Form,
+        form: &StepSyntax,
         block: &Block,
         text: &str,
         place: Span,
-    ) -> Option<(Option<Object>, Args)> {
+    ) -> Option<(Option<BlockLabel>, KeywordArguments)> {
         let mut known = Vec::from_iter(form.args);
         match form.label {
-            Label::Probe => {
+            BlockLabelKind::Probe => {
                 let words: Vec<_> = probe_words().collect();
                 known.extend(self.find_word("probe", &words, text, place)?.args);
                 let args = self.parse_arguments(block, &known, Some(text));
                 let released = PROBES.iter().find(|word| word.name == text);
                 let good = released.filter(|_| self.problems.is_empty());
-                let object = good.map(|word| Object::Probe((word.build)(&args)));
+                let object = good.map(|word| BlockLabel::Probe((word.build)(&args)));
                 Some((object, args))
             }
-            Label::Workload => {
+            BlockLabelKind::Workload => {
                 let Some(word) = self.find_word("workload", WORKLOADS, text, place.clone()) else {
                     self.workload_unknown = true;
                     return None;
@@ -130,10 +135,10 @@ impl Reader<'_> {
                         .collect(),
                 });
                 let good = self.problems.is_empty();
-                let object = good.then(|| Object::Workload((word.build)(&args)));
+                let object = good.then(|| BlockLabel::Workload((word.build)(&args)));
                 Some((object, args))
             }
-            Label::Fault => {
+            BlockLabelKind::Fault => {
                 let Some(fault) = AnyFault::named(text) else {
                     let hint = suggest(text, AnyFault::all().map(AnyFault::name));
                     return self.refuse(place, format!("unknown fault `{text}`{hint}"));
@@ -142,31 +147,31 @@ impl Reader<'_> {
                     known.retain(|arg| !["within", "keep_tasks"].contains(&arg.name));
                 }
                 let args = self.parse_arguments(block, &known, Some(text));
-                Some((fault.released().map(Object::Fault), args))
+                Some((fault.released().map(BlockLabel::Fault), args))
             }
-            Label::Measure => {
+            BlockLabelKind::Measure => {
                 self.check_measure(text, place);
                 let args = self.parse_arguments(block, &known, Some(text));
-                Some((Some(Object::Measure(text.to_owned())), args))
+                Some((Some(BlockLabel::Measure(text.to_owned())), args))
             }
-            Label::Region => match self.check_region(text.to_owned()) {
+            BlockLabelKind::Region => match self.check_region(text.to_owned()) {
                 Ok(region) => {
                     let args = self.parse_arguments(block, &known, Some(text));
-                    Some((Some(Object::Region(region)), args))
+                    Some((Some(BlockLabel::Region(region)), args))
                 }
                 Err(message) => self.refuse(place, message),
             },
-            Label::None => None,
+            BlockLabelKind::None => None,
         }
     }
 
     pub(in crate::scenario) fn find_word<'t, T>(
         &mut self,
         what: &str,
-        table: &'t [Word<T>],
+        table: &'t [Keyword<T>],
         text: &str,
         place: Span,
-    ) -> Option<&'t Word<T>> {
+    ) -> Option<&'t Keyword<T>> {
         let found = table.iter().find(|word| word.name == text);
         if found.is_none() {
             let hint = suggest(text, table.iter().map(|word| word.name));
@@ -189,11 +194,11 @@ impl Reader<'_> {
         self.add_problem(place, format!("no earlier step measures `{name}`{hint}"));
     }
 
-    fn check_choice(&mut self, form: &Form, block: &Block) {
+    fn check_choice(&mut self, form: &StepSyntax, block: &Block) {
         let name = form.name;
         let message = match form.choice {
-            Choice::Free => return,
-            Choice::ExactlyOne(names) => {
+            ArgumentDependency::Free => return,
+            ArgumentDependency::ExactlyOne(names) => {
                 let mut given = names.to_vec();
                 given.retain(|name| block.body.has_attribute(name));
                 match given.len() {
@@ -202,7 +207,7 @@ impl Reader<'_> {
                     _ => format!("`{name}` takes only one of {}", quoted_list(&given)),
                 }
             }
-            Choice::AtLeastOne(names) => {
+            ArgumentDependency::AtLeastOne(names) => {
                 if names.iter().any(|name| block.body.has_attribute(name)) {
                     return;
                 }
@@ -212,7 +217,7 @@ impl Reader<'_> {
         self.add_problem(block.ident.span(), message);
     }
 
-    fn parse_inner_steps(&mut self, form: &Form, block: &Block) -> Vec<Step> {
+    fn parse_inner_steps(&mut self, form: &StepSyntax, block: &Block) -> Vec<Step> {
         let is_loop = form.name == "for_each";
         if is_loop {
             self.begin_loop();
@@ -229,9 +234,9 @@ impl Reader<'_> {
     }
 
     /// Checks a step against the steps before it.
-    fn check_step_order(&mut self, form: &Form, block: &Block, statement: &Statement) {
+    fn check_step_order(&mut self, form: &StepSyntax, block: &Block, statement: &ParsedStepBlock) {
         let here = block.ident.span();
-        let fault = (form.label == Label::Fault).then(|| statement.fault());
+        let fault = (form.label == BlockLabelKind::Fault).then(|| statement.fault());
         match (form.name, fault) {
             ("inject", Some(fault)) => {
                 self.injected.push(fault);
@@ -308,12 +313,12 @@ impl Reader<'_> {
                 "this `add_server` cannot work: a cluster has addresses only up to `server-{SERVERS_MAX}`"
             );
             // Not a problem, because a run may skip this scenario.
-            let warning = Problem::at(self.file, self.text, place, message);
+            let warning = ScenarioProblem::at(self.file, self.text, place, message);
             self.warnings.push(warning);
         }
     }
 
-    fn check_expect(&mut self, block: &Block, statement: &Statement) {
+    fn check_expect(&mut self, block: &Block, statement: &ParsedStepBlock) {
         // After a problem, the probe may lack a value.
         if let Some(fault) = self.silenced_by
             && self.problems.is_empty()
@@ -332,13 +337,15 @@ impl Reader<'_> {
     }
 
     /// Returns whether no server answers after a step that injects this fault.
-    fn silences_all(&self, fault: AnyFault, statement: &Statement) -> bool {
+    fn silences_all(&self, fault: AnyFault, statement: &ParsedStepBlock) -> bool {
         let silent = fault.is_one_of(&[Fault::Kill, Fault::Stop, Fault::Pause, Fault::Wipe]);
-        let pick = statement.args.opt_word("on").map(Pick::of);
+        let pick = statement.args.opt_word("on").map(AgentSelector::of);
         silent
             && match pick {
-                Some(Pick::All(Role::Server) | Pick::Everyone) => self.regions.len() < 2,
-                Some(Pick::Named(names)) => {
+                Some(AgentSelector::All(Role::Server) | AgentSelector::Everyone) => {
+                    self.regions.len() < 2
+                }
+                Some(AgentSelector::Named(names)) => {
                     let servers = names.iter().filter(|name| has_role(name, Role::Server));
                     servers.count() >= self.servers && self.regions.len() < 2
                 }
@@ -346,18 +353,21 @@ impl Reader<'_> {
             }
     }
 
-    fn check_fault_agents(&mut self, fault: AnyFault, block: &Block, statement: &Statement) {
+    fn check_fault_agents(&mut self, fault: AnyFault, block: &Block, statement: &ParsedStepBlock) {
         let (Some(on), Some(pick)) = (
             block.body.get_attribute("on"),
-            statement.args.opt_word("on").map(Pick::of),
+            statement.args.opt_word("on").map(AgentSelector::of),
         ) else {
             return;
         };
-        if fault == Fault::RestartEngine && pick != Pick::Everyone {
+        if fault == Fault::RestartEngine && pick != AgentSelector::Everyone {
             let message = format!("`{fault}` affects every agent: use `on = everyone`");
             self.add_problem(on.value.span(), message);
         }
-        if let Some(message) = fault.misfit(pick.product()).filter(|_| pick != Pick::Last) {
+        if let Some(message) = fault
+            .misfit(pick.product())
+            .filter(|_| pick != AgentSelector::Last)
+        {
             self.add_problem(on.value.span(), message);
         }
         if pick.may_choose(Role::Client) && fault == Fault::WrongGossipKey {
@@ -372,7 +382,7 @@ impl Reader<'_> {
         }
     }
 
-    fn check_call(&mut self, block: &Block, args: &Args) {
+    fn check_call(&mut self, block: &Block, args: &KeywordArguments) {
         let span = |name: &str| block.body.get_attribute(name)?.value.span();
         if args
             .opt_text("path")

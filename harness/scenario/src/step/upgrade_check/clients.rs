@@ -7,14 +7,14 @@ use std::sync::LazyLock;
 use regex::Regex;
 use rehearse_jobspec::constraint::meets_constraint;
 use rehearse_jobspec::types::{Constraint, Node};
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use serde_json::{Value, json};
 
-use super::jobs::Job;
+use super::jobs::StoredJob;
 use super::{Forecast, Upgrade, one_line, some_of};
 use crate::job::adapt::has_word;
 use crate::job::adapt::json::{list, text, texts};
-use crate::step::Scene;
+use crate::step::StepContext;
 
 /// The drivers that work without root.
 const DRIVERS: [&str; 2] = ["docker", "raw_exec"];
@@ -46,7 +46,7 @@ impl Client {
 }
 
 /// Returns the functions that a job's templates call.
-pub(super) fn functions(job: &Job) -> BTreeSet<&str> {
+pub(super) fn functions(job: &StoredJob) -> BTreeSet<&str> {
     static WORD: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"(?s)"(\\.|[^"\\])*"|`[^`]*`|'[^']*'|/\*.*?(\*/|$)|[$.\w]+"#)
             .expect("it is valid")
@@ -109,7 +109,7 @@ fn probe_group(name: &str, driver: &str, config: &Value, templates: &Value) -> V
     })
 }
 
-fn probe_job(jobs: &[Job]) -> Value {
+fn probe_job(jobs: &[StoredJob]) -> Value {
     let (mut groups, nonsense) = (Vec::new(), json!({ NONSENSE: true }));
     for name in BTreeSet::from_iter(jobs.iter().flat_map(functions).chain([NONSENSE])) {
         let templates = json!([{ "DestPath": "local/probe", "EmbeddedTmpl": format!("{{{{ {name} }}}}{{{{ {NONSENSE} }}}}") }]);
@@ -124,7 +124,7 @@ fn probe_job(jobs: &[Job]) -> Value {
         let mut config = nonsense.clone();
         for task in jobs
             .iter()
-            .flat_map(Job::tasks)
+            .flat_map(StoredJob::tasks)
             .filter(|task| task["Driver"] == driver)
         {
             add_options(&mut config, &task["Config"]);
@@ -135,7 +135,7 @@ fn probe_job(jobs: &[Job]) -> Value {
 }
 
 /// Returns the answers of a client, or why there are none.
-async fn ask(scene: &Scene<'_>, is_next: bool, job: &Value) -> Result<Client, String> {
+async fn ask(scene: &StepContext<'_>, is_next: bool, job: &Value) -> Result<Client, String> {
     let files = [("/probe.json".to_owned(), job.to_string().into_bytes())];
     let output = scene
         .target
@@ -177,7 +177,7 @@ async fn ask(scene: &Scene<'_>, is_next: bool, job: &Value) -> Result<Client, St
     Ok(client)
 }
 
-pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mut Forecast) {
+pub(super) async fn compare(scene: &StepContext<'_>, upgrade: &Upgrade<'_>, found: &mut Forecast) {
     if upgrade.jobs.is_empty() {
         return;
     }
@@ -186,7 +186,7 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
     let (mut old, new) = match futures::join!(ask(scene, false, &job), ask(scene, true, &job)) {
         (Ok(old), Ok(new)) => (old, new),
         (Err(why), _) | (_, Err(why)) => {
-            return found.add(Kind::Assumed, format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));
+            return found.add(RunFindingKind::Assumed, format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));
         }
     };
     if upgrade.oldest_client() < upgrade.old {
@@ -196,28 +196,28 @@ pub(super) async fn compare(scene: &Scene<'_>, upgrade: &Upgrade<'_>, found: &mu
     for job in upgrade.jobs {
         for what in lost_by(job, &old, &new) {
             let start = format!("clients of Nomad {} {what}, which breaks ", upgrade.new);
-            found.about_job(Kind::Problem, start, job, "");
+            found.about_job(RunFindingKind::Problem, start, job, "");
         }
     }
-    let tasks = Vec::from_iter(upgrade.jobs.iter().flat_map(Job::tasks));
+    let tasks = Vec::from_iter(upgrade.jobs.iter().flat_map(StoredJob::tasks));
     let drivers = tasks.iter().map(|task| text(task, "Driver"));
     let unasked = BTreeSet::from_iter(drivers.filter(|driver| !new.lacks_option(driver, NONSENSE)));
     if !unasked.is_empty() {
         let names = some_of(unasked);
         let what = format!("the options of these drivers, which do not run here: {names}");
-        found.add(Kind::NotTested, what);
+        found.add(RunFindingKind::NotTested, what);
     }
     let mut templates = tasks.iter().flat_map(|task| list(task, "Templates"));
     if templates.any(|template| !text(template, "SourcePath").is_empty()) {
         found.add(
-            Kind::NotTested,
+            RunFindingKind::NotTested,
             "templates with a `source`, whose text is not in the snapshot",
         );
     }
 }
 
 /// Returns what a job needs, and only the old client has.
-fn lost_by(job: &Job, old: &Client, new: &Client) -> Vec<String> {
+fn lost_by(job: &StoredJob, old: &Client, new: &Client) -> Vec<String> {
     let mut lost = Vec::new();
     for name in functions(job) {
         if new.lacks_function(name) && !old.lacks_function(name) {
@@ -267,7 +267,7 @@ mod tests {
         let data = r#"sesame {{ with $a := secret "sesame \" x" }}{{ .sesame | toUpper }}{{/* sesame */}}{{ end }}"#;
         let config = json!({ "args": ["sesame"], "auth": [{ "email": "sesame" }] });
         let task = json!({ "Driver": "docker", "Config": config, "Templates": [{ "EmbeddedTmpl": data }] });
-        let job = Job::of(json!({ "TaskGroups": [{ "Tasks": [task] }] }));
+        let job = StoredJob::of(json!({ "TaskGroups": [{ "Tasks": [task] }] }));
         assert_eq!(functions(&job), BTreeSet::from(["secret", "toUpper"]));
         let probe = probe_job(&[job]).to_string();
         assert!(

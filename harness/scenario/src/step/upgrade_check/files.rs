@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use rehearse_jobspec::config::hcl::{self, Block, Value};
 use rehearse_jobspec::config::values::settings_of;
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use semver::Version;
 
 use super::{Forecast, one_line};
 use crate::lists::joined;
-use crate::step::inputs::AgentFiles;
-use crate::step::{Scene, StepError};
+use crate::step::inputs::UserAgentConfig;
+use crate::step::{StepContext, StepError};
 
-impl AgentFiles {
+impl UserAgentConfig {
     /// Returns the content of the files that can be parsed. Nomad itself reports the others.
     pub(super) fn config(&self) -> Block {
         let mut config = Block { items: Vec::new() };
@@ -69,7 +69,7 @@ fn expression(value: &Value) -> Option<String> {
 }
 
 /// Returns whether a version loads a snapshot; `None` if that cannot be tried here.
-pub(super) async fn loads(scene: &Scene<'_>, is_next: bool, snapshot: &[u8]) -> Option<bool> {
+pub(super) async fn loads(scene: &StepContext<'_>, is_next: bool, snapshot: &[u8]) -> Option<bool> {
     // It prints the whole state.
     let script = "nomad operator snapshot state /snapshot >/dev/null 2>&1";
     let files = [("/snapshot".to_owned(), snapshot.to_vec())];
@@ -80,32 +80,32 @@ pub(super) async fn loads(scene: &Scene<'_>, is_next: bool, snapshot: &[u8]) -> 
 }
 
 pub(super) async fn compare(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     new: &Version,
     found: &mut Forecast,
 ) -> Result<(), StepError> {
     let all = &scene.inputs.agent_files;
     if all.is_empty() {
         found.add(
-            Kind::NotTested,
+            RunFindingKind::NotTested,
             "your agents' files (`--agent-config` or `--from`)",
         );
     }
-    for agent @ AgentFiles { name, .. } in all {
+    for agent @ UserAgentConfig { name, .. } in all {
         let old = refusal(scene, false, agent).await?;
         let (kind, text) = match refusal(scene, true, agent).await? {
             None => (
-                Kind::Note,
+                RunFindingKind::Note,
                 format!("`nomad config validate` of {new} accepts `{name}`"),
             ),
             Some(why) if old.as_ref() == Some(&why) => (
-                Kind::Warning,
+                RunFindingKind::Warning,
                 format!(
                     "the configuration of `{name}` was not tested, because both versions reject it here: {why}"
                 ),
             ),
             Some(why) => (
-                Kind::Problem,
+                RunFindingKind::Problem,
                 format!("Nomad {new} rejects the configuration of `{name}`: {why}"),
             ),
         };
@@ -115,9 +115,9 @@ pub(super) async fn compare(
 }
 
 async fn refusal(
-    scene: &Scene<'_>,
+    scene: &StepContext<'_>,
     is_next: bool,
-    agent: &AgentFiles,
+    agent: &UserAgentConfig,
 ) -> Result<Option<String>, StepError> {
     let files =
         agent.files.iter().enumerate().map(|(number, (_, text))| {

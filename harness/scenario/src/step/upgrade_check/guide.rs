@@ -3,12 +3,12 @@
 
 use rehearse_jobspec::config::hcl::{self, Block};
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, DOCKER_MODES, TEMPLATES_RESTRICTED};
-use rehearse_nomad::finding::Kind::{self, Problem, Warning};
+use rehearse_nomad::finding::RunFindingKind::{self, Problem, Warning};
 use semver::Version;
 use serde_json::Value;
 
 use super::clients::functions;
-use super::jobs::Job;
+use super::jobs::StoredJob;
 use super::{Forecast, Upgrade, some_of};
 use crate::job::adapt::json::{list, services, text, texts};
 use crate::job::adapt::queries;
@@ -29,16 +29,16 @@ const SCALING_CHECKED: Version = Version::new(2, 0, 1);
 
 struct Row {
     since: Version,
-    kind: Kind,
+    kind: RunFindingKind,
     /// It stands between the new version and the names of the jobs, nodes or files.
     text: &'static str,
     applies_to: Part,
 }
 
 enum Part {
-    Job(fn(&Job, &Upgrade<'_>) -> bool),
+    Job(fn(&StoredJob, &Upgrade<'_>) -> bool),
     /// Like `Job`, with what helps.
-    JobWithAdvice(fn(&Job, &Upgrade<'_>) -> bool, &'static str),
+    JobWithAdvice(fn(&StoredJob, &Upgrade<'_>) -> bool, &'static str),
     Group(fn(&Value) -> bool),
     Task(fn(&Value) -> bool),
     Node(fn(&Value) -> bool),
@@ -357,7 +357,7 @@ const ROWS: &[Row] = &[
                 !upgrade.all_clients_turn_on(CLIENT_CONSUL_TOKEN)
                     && queries::of_job(&job.stored)
                         .iter()
-                        .any(queries::Query::needs_consul_token_of_client)
+                        .any(queries::TemplateQuery::needs_consul_token_of_client)
             },
             "Give the tasks a Consul identity, or set `client.template.use_client_consul_token = true` with the upgrade",
         ),
@@ -417,7 +417,7 @@ impl Upgrade<'_> {
         &self,
         version: &Version,
         applies: fn(&Value) -> bool,
-        (kind, start): (Kind, &str),
+        (kind, start): (RunFindingKind, &str),
         found: &mut Forecast,
     ) {
         let older = self
@@ -533,7 +533,7 @@ mod tests {
             Part::Task(_) => json!({ "TaskGroups": [{ "Tasks": [value] }] }),
             _ => value.clone(),
         };
-        let mut jobs = [Job::of(stored.clone()), Job::of(stored)];
+        let mut jobs = [StoredJob::of(stored.clone()), StoredJob::of(stored)];
         jobs[1].label.push_str("@other");
         if value["Attributes"]["nomad.version"].is_null() {
             value["Attributes"]["nomad.version"] = json!(old);

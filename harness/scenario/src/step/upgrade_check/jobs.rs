@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use rehearse_jobspec::drop_nulls;
 use rehearse_nomad::client::{Api, ApiError, Exchange, cause, segment};
-use rehearse_nomad::finding::Kind;
-use rehearse_nomad::timeline::{self, Recorder};
+use rehearse_nomad::finding::RunFindingKind;
+use rehearse_nomad::timeline::{self, TimelineRecorder};
 use serde_json::{Value, json};
 
 use super::refusal::{ask, without_values};
@@ -20,7 +20,7 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.
 const HARMLESS: &str = ".Consul";
 
-pub(super) struct Job {
+pub(super) struct StoredJob {
     pub(super) label: String,
     pub(super) stored: Value,
     /// Whether the servers remember a `job scale` of it.
@@ -28,13 +28,13 @@ pub(super) struct Job {
     /// The request to parse its file, if the servers have that and it gives the same job.
     source: Option<Value>,
     /// What the first version says.
-    answer: Answer,
+    answer: PlanResponse,
 }
 
 /// A plan, or why the job is refused.
-type Answer = Result<JobPlan, String>;
+type PlanResponse = Result<PlannedJobUpdate, String>;
 
-struct JobPlan {
+struct PlannedJobUpdate {
     /// How many allocations it replaces.
     restarts: u64,
     starts: u64,
@@ -45,7 +45,7 @@ struct JobPlan {
     warnings: BTreeSet<String>,
 }
 
-impl JobPlan {
+impl PlannedJobUpdate {
     fn read(mut answer: Value) -> Self {
         drop_nulls(&mut answer);
         let count = |kind: &str| -> u64 {
@@ -78,7 +78,7 @@ fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
 
 /// Returns a function to call for each job that is done.
 fn progress<T>(
-    recorder: &Recorder,
+    recorder: &TimelineRecorder,
     version: &'static str,
     total: usize,
 ) -> impl FnMut(&T) + use<T> {
@@ -89,7 +89,7 @@ fn progress<T>(
             last = Instant::now();
             let line =
                 format!("{PROGRESS}the {version} version has planned {done} of {total} jobs");
-            recorder.record(timeline::Kind::Note, None, line);
+            recorder.record(timeline::TimelineEventKind::Note, None, line);
         }
     }
 }
@@ -99,10 +99,10 @@ fn path(namespace: &str, id: &str, end: &str) -> String {
 }
 
 pub(super) async fn read(
-    recorder: &Recorder,
+    recorder: &TimelineRecorder,
     api: &Api,
     all: &[(String, String)],
-) -> Result<Vec<Job>, ApiError> {
+) -> Result<Vec<StoredJob>, ApiError> {
     let reads = stream::iter(all.to_vec())
         .map(|(namespace, id)| async move { read_job(api, &namespace, &id).await });
     reads
@@ -112,7 +112,7 @@ pub(super) async fn read(
         .await
 }
 
-async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<Job, ApiError> {
+async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<StoredJob, ApiError> {
     let stored = api.in_namespace(namespace).job_whole(id).await?;
     let submission = format!(
         "{}&version={}",
@@ -135,7 +135,7 @@ async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<Job, ApiError>
                     .iter()
                     .all(|field| field.ends_with(".Count"))
         }) {
-            return Ok(Job {
+            return Ok(StoredJob {
                 label,
                 stored,
                 was_scaled,
@@ -144,7 +144,7 @@ async fn read_job(api: &Api, namespace: &str, id: &str) -> Result<Job, ApiError>
             });
         }
     }
-    Ok(Job {
+    Ok(StoredJob {
         answer: plan(api, &stored, None).await?,
         label,
         stored,
@@ -196,7 +196,7 @@ fn without_defaults(mut job: Value) -> Value {
     job
 }
 
-async fn plan(api: &Api, stored: &Value, source: Option<&Value>) -> Result<Answer, ApiError> {
+async fn plan(api: &Api, stored: &Value, source: Option<&Value>) -> Result<PlanResponse, ApiError> {
     let parsed = match source {
         Some(source) => ask(api, Exchange::new("POST", "jobs/parse").json(source)).await?,
         None => Ok(without_defaults(stored.clone())),
@@ -217,7 +217,7 @@ async fn plan(api: &Api, stored: &Value, source: Option<&Value>) -> Result<Answe
     );
     Ok(ask(api, request.json(&json!({ "Job": job, "Diff": true })))
         .await?
-        .map(JobPlan::read))
+        .map(PlannedJobUpdate::read))
 }
 
 fn changed_fields(diff: &Value, above: &str) -> BTreeSet<String> {
@@ -239,7 +239,7 @@ fn changed_fields(diff: &Value, above: &str) -> BTreeSet<String> {
 }
 
 pub(super) async fn compare(
-    recorder: &Recorder,
+    recorder: &TimelineRecorder,
     api: &Api,
     upgrade: &Upgrade<'_>,
     found: &mut Forecast,
@@ -247,7 +247,7 @@ pub(super) async fn compare(
     let Upgrade { jobs, new, .. } = upgrade;
     let plans =
         stream::iter(0..jobs.len()).map(|at| plan(api, &jobs[at].stored, jobs[at].source.as_ref()));
-    let answers: Vec<Answer> = plans
+    let answers: Vec<PlanResponse> = plans
         .buffered(AT_ONCE)
         .inspect(progress(recorder, "next", jobs.len()))
         .try_collect()
@@ -257,7 +257,7 @@ pub(super) async fn compare(
     }
     let without = jobs.iter().filter(|job| job.source.is_none()).count();
     if without > 0 {
-        found.add(Kind::NotTested, format!(
+        found.add(RunFindingKind::NotTested, format!(
             "the files of {without} of {} jobs. Only the stored jobs were checked, and Nomad {new} may read a file \
              differently, and then reject or restart its job",
 jobs.len()));
@@ -265,7 +265,7 @@ jobs.len()));
     Ok(())
 }
 
-impl Job {
+impl StoredJob {
     /// Returns its groups.
     pub(super) fn groups(&self) -> &[Value] {
         list(&self.stored, "TaskGroups")
@@ -283,7 +283,7 @@ impl Job {
 
     fn compare(
         &self,
-        answer: &Answer,
+        answer: &PlanResponse,
         Upgrade { old, new, .. }: &Upgrade<'_>,
         found: &mut Forecast,
     ) {
@@ -295,17 +295,32 @@ impl Job {
             }
             (_, Err(why)) => {
                 let start = format!("Nomad {new} would reject ");
-                return found.about_job(Kind::Problem, start, self, format!(": {}", hidden(why)));
+                return found.about_job(
+                    RunFindingKind::Problem,
+                    start,
+                    self,
+                    format!(": {}", hidden(why)),
+                );
             }
             (Ok(before), Ok(after)) => (before, after),
         };
         for warning in after.warnings.difference(&before.warnings) {
-            found.about_job(Kind::Warning, "", self, format!(": {}", hidden(warning)));
+            found.about_job(
+                RunFindingKind::Warning,
+                "",
+                self,
+                format!(": {}", hidden(warning)),
+            );
         }
         for (group, why) in &after.unplaced {
             if !before.unplaced.contains_key(group) {
                 let start = format!("on Nomad {new}, no node can run ");
-                return found.about_job(Kind::Problem, start, self, format!(": {}", hidden(why)));
+                return found.about_job(
+                    RunFindingKind::Problem,
+                    start,
+                    self,
+                    format!(": {}", hidden(why)),
+                );
             }
         }
         if before.restarts > 0 {
@@ -318,15 +333,15 @@ impl Job {
         // From 1.11 on, the plan of a system job counts an update in place as a placement.
         let starts = after.starts > before.starts && self.stored["Type"] != "system";
         let (kind, action) = if after.restarts > 0 {
-            (Kind::Problem, "restart")
+            (RunFindingKind::Problem, "restart")
         } else if repeats || starts {
-            (Kind::Problem, "rerun")
+            (RunFindingKind::Problem, "rerun")
         } else if after.stops > before.stops {
-            (Kind::Problem, "stop allocations for")
+            (RunFindingKind::Problem, "stop allocations for")
         } else if fields.iter().all(|field| field.ends_with(HARMLESS)) {
             return;
         } else {
-            (Kind::Warning, "update in place")
+            (RunFindingKind::Warning, "update in place")
         };
         let changes = if fields.is_empty() {
             "names no field".to_owned()

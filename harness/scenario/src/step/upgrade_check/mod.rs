@@ -15,13 +15,13 @@ use std::time::Duration;
 use rehearse_jobspec::config::hcl::Block;
 use rehearse_nomad::advisories;
 use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use semver::Version;
 use serde_json::Value;
 
 use self::forecast::Forecast;
-use super::{Form, Scene, Step, StepError};
-use crate::failure_kind::FailureKind;
+use super::{Step, StepContext, StepError, StepSyntax};
+use crate::failure_kind::StepFailureKind;
 use crate::lists::first_few;
 
 /// For lists and snapshots of large clusters.
@@ -31,15 +31,15 @@ const AT_ONCE: usize = 4;
 /// How many names a message lists.
 const NAMES_MAX: usize = 5;
 
-pub(super) const BEFORE: Form = Form {
+pub(super) const BEFORE: StepSyntax = StepSyntax {
     name: "before_upgrade",
     about: "records the servers' state and what they say about each job, and fails if the next version cannot load that state",
     example: "before_upgrade {}",
     build: |_| Step::BeforeUpgrade,
-    ..Form::USUAL
+    ..StepSyntax::USUAL
 };
 
-pub(super) const AFTER: Form = Form {
+pub(super) const AFTER: StepSyntax = StepSyntax {
     name: "after_upgrade",
     about: "fails if the upgraded servers have lost something since `before_upgrade`, or would reject, restart or partly \
             ignore a job, or reject the files of `--agent-config`",
@@ -48,9 +48,9 @@ pub(super) const AFTER: Form = Form {
     ..BEFORE
 };
 
-pub(super) struct Before {
+pub(super) struct StateBeforeUpgrade {
     state: state::State,
-    jobs: Vec<jobs::Job>,
+    jobs: Vec<jobs::StoredJob>,
     nodes: Vec<Value>,
     objects: Vec<objects::Object>,
     snapshot: Vec<u8>,
@@ -60,7 +60,7 @@ pub(super) struct Before {
 struct Upgrade<'u> {
     old: Version,
     new: Version,
-    jobs: &'u [jobs::Job],
+    jobs: &'u [jobs::StoredJob],
     nodes: &'u [Value],
     /// The name and the configuration of each of the user's agents.
     agents: Vec<(&'u str, Block)>,
@@ -88,7 +88,7 @@ fn one_line(text: &str) -> String {
 }
 
 /// Returns a server, and both versions.
-fn parties(scene: &Scene<'_>) -> Result<(Api, Version, Version), StepError> {
+fn parties(scene: &StepContext<'_>) -> Result<(Api, Version, Version), StepError> {
     let agents = scene.untouched();
     let old = scene.target.engine().version.parse();
     match (agents.servers().next(), old, scene.target.next_version()) {
@@ -99,11 +99,11 @@ fn parties(scene: &Scene<'_>) -> Result<(Api, Version, Version), StepError> {
     }
 }
 
-pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn before(scene: &StepContext<'_>) -> Result<String, StepError> {
     let (api, _, new) = parties(scene)?;
     let read = async {
         let state = state::read(&api).await?;
-        Ok::<_, ApiError>(Before {
+        Ok::<_, ApiError>(StateBeforeUpgrade {
             jobs: jobs::read(&scene.recorder, &api, &state.live_jobs).await?,
             nodes: state::read_nodes(&api, &state).await?,
             // Only a copy may be written to.
@@ -120,7 +120,7 @@ pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
     if files::loads(scene, true, &before.snapshot).await == Some(false)
         && files::loads(scene, false, &before.snapshot).await == Some(true)
     {
-        return Err(FailureKind::Refused.error(format!(
+        return Err(StepFailureKind::Refused.error(format!(
             "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
         )));
     }
@@ -129,7 +129,7 @@ pub(super) async fn before(scene: &Scene<'_>) -> Result<String, StepError> {
     Ok(seen)
 }
 
-pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
+pub(super) async fn after(scene: &StepContext<'_>) -> Result<String, StepError> {
     let (api, old, new) = parties(scene)?;
     let before = scene.lock().before.take();
     let before = before
@@ -163,15 +163,18 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     files::compare(scene, &new, &mut found).await?;
     guide::apply(&upgrade, &mut found);
     for why in &scene.inputs.unsupported {
-        found.add(Kind::Problem, why);
+        found.add(RunFindingKind::Problem, why);
     }
     if scene.inputs.unsupported.is_empty() {
         found.add(
-            Kind::Note,
+            RunFindingKind::Note,
             format!("Nomad supports an upgrade of servers from {old} to {new}"),
         );
     }
-    for (kind, version) in [(Kind::Warning, &new), (Kind::Note, &old)] {
+    for (kind, version) in [
+        (RunFindingKind::Warning, &new),
+        (RunFindingKind::Note, &old),
+    ] {
         for caution in advisories::cautions(version) {
             found.add(kind, caution);
         }
@@ -179,10 +182,10 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
     try_way_back(scene, &before, &mut found).await?;
     if scene.target.has_snapshot() {
         let text = "what happens when a server replays its Raft log, which a snapshot does not contain. `server-upgrade` tries that with a sample job";
-        found.add(Kind::NotTested, text);
+        found.add(RunFindingKind::NotTested, text);
     }
     if !scene.target.has_snapshot() && before.jobs.is_empty() {
-        let assumed = Kind::Assumed.with("the upgrade is safe for your jobs");
+        let assumed = RunFindingKind::Assumed.with("the upgrade is safe for your jobs");
         let remedy = "To test it, add `--snapshot FILE`";
         found.findings.push(assumed.with_remedy(". ", remedy));
     }
@@ -190,8 +193,8 @@ pub(super) async fn after(scene: &Scene<'_>) -> Result<String, StepError> {
 }
 
 async fn try_way_back(
-    scene: &Scene<'_>,
-    before: &Before,
+    scene: &StepContext<'_>,
+    before: &StateBeforeUpgrade,
     found: &mut Forecast,
 ) -> Result<(), StepError> {
     let (api, old, _) = parties(scene)?;
@@ -200,15 +203,15 @@ async fn try_way_back(
         files::loads(scene, false, &before.snapshot).await,
         files::loads(scene, false, &later).await,
     ) {
-        (Some(true), Some(true)) => found.add(Kind::Note, format!(
+        (Some(true), Some(true)) => found.add(RunFindingKind::Note, format!(
             "the way back: {old} loads a snapshot from before the upgrade, and one from after it"
         )),
-        (Some(true), Some(false)) => found.add(Kind::Warning, format!(
+        (Some(true), Some(false)) => found.add(RunFindingKind::Warning, format!(
             "the way back: {old} loads only a snapshot from before the upgrade, so keep one"
         )),
         // That command is broken in 1.6.
-        _ if scene.target.has_snapshot() => found.add(Kind::Note, format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
-        _ => found.add(Kind::NotTested, "the way back"),
+        _ if scene.target.has_snapshot() => found.add(RunFindingKind::Note, format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
+        _ => found.add(RunFindingKind::NotTested, "the way back"),
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! Writes the other stored objects again, as the next `terraform apply` would.
 
 use rehearse_nomad::client::{Api, ApiError, Exchange, segment};
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use serde_json::Value;
 
 use super::refusal::{ask, without_values};
@@ -75,8 +75,11 @@ pub(super) async fn compare(
             continue;
         };
         let (kind, start) = match object.refusal {
-            None => (Kind::Problem, format!("Nomad {} rejects", upgrade.new)),
-            Some(_) => (Kind::Warning, "both versions reject".to_owned()),
+            None => (
+                RunFindingKind::Problem,
+                format!("Nomad {} rejects", upgrade.new),
+            ),
+            Some(_) => (RunFindingKind::Warning, "both versions reject".to_owned()),
         };
         found.add(kind, format!("{start} to store {title} again: {why}"));
     }

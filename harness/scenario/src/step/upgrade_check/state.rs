@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::finding::Kind;
+use rehearse_nomad::finding::RunFindingKind;
 use serde_json::Value;
 
 use super::{AT_ONCE, Forecast, some_of};
@@ -106,7 +106,7 @@ pub(super) fn compare(before: &State, after: &State, found: &mut Forecast) {
             .collect();
         if !lost.is_empty() {
             found.add(
-                Kind::Problem,
+                RunFindingKind::Problem,
                 format!("the upgrade has lost {kind}: {}", some_of(&lost)),
             );
         }
@@ -117,22 +117,25 @@ pub(super) fn compare(before: &State, after: &State, found: &mut Forecast) {
         .find(|(name, items)| after.values.get(*name) != Some(items))
     {
         found.add(
-            Kind::Problem,
+            RunFindingKind::Problem,
             format!("variable `{name}` has changed, or can no longer be read"),
         );
     }
     if found
         .findings
         .iter()
-        .all(|finding| finding.kind != Kind::Problem)
+        .all(|finding| finding.kind != RunFindingKind::Problem)
     {
-        found.add(Kind::Note, format!("everything is still there: {before}"));
+        found.add(
+            RunFindingKind::Note,
+            format!("everything is still there: {before}"),
+        );
     }
     let [.., variables] = &before.all;
     let unread = variables.len() - before.values.len();
     if unread > 0 {
         found.add(
-            Kind::NotTested,
+            RunFindingKind::NotTested,
             format!(
                 "the values of {unread} of {} variables, for lack of their root key",
                 variables.len()
@@ -151,7 +154,7 @@ mod tests {
         before.all[7].insert("db".to_owned(), Default::default());
         before.values.insert("db".to_owned(), "sesame".into());
         compare(&before, &before, &mut found);
-        assert_eq!(found.findings.remove(0).kind, Kind::Note);
+        assert_eq!(found.findings.remove(0).kind, RunFindingKind::Note);
         compare(&before, &State::default(), &mut found);
         assert_eq!(
             found.findings,
@@ -159,7 +162,7 @@ mod tests {
                 "the upgrade has lost variables: `db`",
                 "variable `db` has changed, or can no longer be read"
             ]
-            .map(|text| Kind::Problem.with(text))
+            .map(|text| RunFindingKind::Problem.with(text))
         );
     }
 }

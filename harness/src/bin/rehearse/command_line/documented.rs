@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use clap::CommandFactory as _;
 use clap::error::ErrorKind;
 
-use crate::command_line::effect::Invocation;
-use crate::command_line::settings::Settings;
+use crate::command_line::effect::CommandInvocation;
+use crate::command_line::settings::ProjectSettings;
 use crate::{Cli, with_two_dashes};
 
 /// Returns the README and all files in `docs/`, with their texts.
@@ -85,7 +85,7 @@ fn error_of(command: &str) -> Option<String> {
     let args = std::iter::once("rehearse".into()).chain(words);
     let error = match Cli::command().try_get_matches_from(with_two_dashes(args)) {
         Ok(matches) => {
-            return match Invocation::new(&matches, &Settings::default()).check() {
+            return match CommandInvocation::new(&matches, &ProjectSettings::default()).check() {
                 Ok(mut warnings) => warnings.pop(),
                 Err(refusal) => Some(refusal.text()),
             };

@@ -7,8 +7,8 @@ use nomad_harness::settings::key_of;
 use rehearse_hcl::nearest;
 use rehearse_plan::lists::quoted;
 
-use super::effect::{Invocation, is_in, name_of};
-use super::settings::{Origin, Settings};
+use super::effect::{CommandInvocation, is_in, name_of};
+use super::settings::{OptionOrigin, ProjectSettings};
 use crate::commands::inject;
 use crate::context::Context;
 use crate::options::names::default_cluster;
@@ -48,7 +48,7 @@ pub fn for_missing_cluster(missing: &str, top: &Command, context: &Context) -> V
 }
 
 /// Returns notes for a command that has refused its input.
-pub fn notes(invocation: &Invocation, settings: &Settings) -> Vec<String> {
+pub fn notes(invocation: &CommandInvocation, settings: &ProjectSettings) -> Vec<String> {
     let mut shown = settings.shown(&crate::context::variable);
     shown.retain(|setting| setting.command == invocation.name);
     let mut notes = Vec::new();
@@ -68,10 +68,12 @@ pub fn notes(invocation: &Invocation, settings: &Settings) -> Vec<String> {
             && invocation.has_effect(option)
         {
             let may_be_cause = match setting.origin {
-                Origin::File(_) => true,
+                OptionOrigin::File(_) => true,
                 // The parser has checked the others, which are often set for a whole session.
-                Origin::Environment(_) => is_path || matches!(arg.get_action(), ArgAction::Append),
-                Origin::Default => false,
+                OptionOrigin::Environment(_) => {
+                    is_path || matches!(arg.get_action(), ArgAction::Append)
+                }
+                OptionOrigin::Default => false,
             };
             if may_be_cause {
                 notes.push(format!("note: `--{option}` is set by {}", setting.origin));

@@ -3,7 +3,7 @@
 
 use rehearse_nomad::escape;
 
-use super::effect::{Invocation, is_in};
+use super::effect::{CommandInvocation, is_in};
 use super::secrets;
 
 /// Options that do not change a single run, and the confirmation `--yes`.
@@ -12,10 +12,10 @@ const WITHOUT: &str = "seed seeds repeat report list print format quiet keep-fai
 const NOT_FOR_ONE_RUN: &str = "jobs for without long-faults scheduler shrink";
 
 /// The name of an option, and one of its values. A flag has none.
-pub type Given<'i> = (&'i str, Option<String>);
+pub type GivenOption<'i> = (&'i str, Option<String>);
 
 /// Returns the options that describe a run, and differ from their built-in defaults.
-pub fn changed_options(invocation: &Invocation) -> Vec<Given<'_>> {
+pub fn changed_options(invocation: &CommandInvocation) -> Vec<GivenOption<'_>> {
     let mut options = Vec::new();
     for arg in &invocation.args {
         let Some(option) = arg.get_long().filter(|long| !is_in(WITHOUT, long)) else {
@@ -34,14 +34,14 @@ pub fn changed_options(invocation: &Invocation) -> Vec<Given<'_>> {
 }
 
 /// Returns the options with which `run` repeats one run of `run` or `soak`.
-pub fn options(invocation: &Invocation) -> String {
+pub fn options(invocation: &CommandInvocation) -> String {
     let mut options = changed_options(invocation);
     options.retain(|(name, _)| invocation.has_effect(name) && !is_in(NOT_FOR_ONE_RUN, name));
     for_shell(&options, invocation)
 }
 
 /// Quotes options for a shell. A secret becomes a variable, which the shell names if it is not set.
-pub fn for_shell(options: &[Given<'_>], invocation: &Invocation) -> String {
+pub fn for_shell(options: &[GivenOption<'_>], invocation: &CommandInvocation) -> String {
     let known = secrets::of(invocation);
     let mut line = String::new();
     for (option, value) in options {
@@ -111,9 +111,9 @@ mod tests {
                 option,
             ];
             let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
-            let invocation = Invocation::new(
+            let invocation = CommandInvocation::new(
                 &matches,
-                &crate::command_line::settings::Settings::default(),
+                &crate::command_line::settings::ProjectSettings::default(),
             );
             assert!(!options(&invocation).contains("Sesame"), "{option}");
             let mut output = "OpenSesame42".to_owned();
@@ -126,7 +126,7 @@ mod tests {
     fn a_variable_that_a_step_writes_to_nomad_is_not_repeated() {
         let line = ["rehearse", "run", "a", "--var", "word=OpenSesame42"];
         let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
-        let invocation = Invocation::new(&matches, &Default::default());
+        let invocation = CommandInvocation::new(&matches, &Default::default());
         let step = rehearse_scenario::step::Step::PutVariable {
             path: "shop".to_owned(),
             items: [("a".to_owned(), "OpenSesame42".to_owned())].into(),
@@ -158,9 +158,9 @@ mod tests {
         let of = |line: &[&str]| {
             let line = ["rehearse"].iter().chain(line);
             let matches = crate::Cli::command().try_get_matches_from(line).unwrap();
-            options(&Invocation::new(
+            options(&CommandInvocation::new(
                 &matches,
-                &crate::command_line::settings::Settings::default(),
+                &crate::command_line::settings::ProjectSettings::default(),
             ))
         };
         let line = "run a --engine simulator --seed 3 --repeat 2 --jobs 2 --report r --keep-failed --servers 5";

@@ -3,16 +3,16 @@
 use std::path::Path;
 
 use nomad_harness::from::values::secret_variables;
-use nomad_harness::runs::Selection;
+use nomad_harness::runs::ScenarioSelection;
 use nomad_harness::secrets::{add_from_file, add_header, is_public_header};
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::secrets::{RunSecrets, is_secret_name, password_in};
 
-use super::effect::{Invocation, is_in};
+use super::effect::{CommandInvocation, is_in};
 use super::repeat::changed_options;
 
 /// Returns the values that reports must not contain. Names and paths stay, so that the run can be repeated.
-pub fn of(invocation: &Invocation) -> RunSecrets {
+pub fn of(invocation: &CommandInvocation) -> RunSecrets {
     let configuration = invocation.chosen_configuration();
     let sensitive = configuration.map(secret_variables).unwrap_or_default();
     let mut secrets = RunSecrets::default();
@@ -61,7 +61,7 @@ pub fn of(invocation: &Invocation) -> RunSecrets {
 pub fn text_before_secret<'t>(
     option: &str,
     text: &'t str,
-    invocation: &Invocation,
+    invocation: &CommandInvocation,
     known: &RunSecrets,
 ) -> Option<&'t str> {
     let separator = if option == "request-header" { ':' } else { '=' };
@@ -82,10 +82,10 @@ pub fn text_before_secret<'t>(
 }
 
 /// For `job test`, a `--var` that no scenario declares is a `--job-var`.
-fn meaning<'o>(option: &'o str, name: &str, invocation: &Invocation) -> &'o str {
+fn meaning<'o>(option: &'o str, name: &str, invocation: &CommandInvocation) -> &'o str {
     if option == "var"
         && invocation.name == "job test"
-        && !Selection::app_variables().contains(name)
+        && !ScenarioSelection::app_variables().contains(name)
     {
         "job-var"
     } else {

@@ -19,7 +19,7 @@ use crate::print::output;
 ///
 /// They complete commands, options, and the names of clusters, agents and scenarios.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct CompletionsArgs {
     /// The shell.
     shell: Shell,
     /// The words typed so far; prints the names that may come next.
@@ -28,7 +28,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: &CompletionsArgs, context: &Context) -> Result<ExitCode, Failure> {
     if args.typed.is_empty() {
         output::bytes(script(args.shell).as_bytes());
         return Ok(ExitCode::SUCCESS);

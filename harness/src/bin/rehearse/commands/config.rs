@@ -8,9 +8,9 @@ use nomad_harness::failure::Failure;
 use rehearse_nomad::escape;
 use serde_json::json;
 
-use crate::command_line::settings::{FILE, Origin, Shown};
+use crate::command_line::settings::{FILE, OptionOrigin, PresetOption};
 use crate::context::{self, Context};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Show the options set in `rehearse.hcl` and in the environment.
 ///
@@ -19,7 +19,7 @@ use crate::print::output::{self, Format};
 /// command line wins over the environment, and the environment over the file. The file is searched
 /// in this directory and those above; REHEARSE_CONFIG names another one, or none if it is empty.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ConfigArgs {
     #[command(subcommand)]
     command: Command,
 }
@@ -35,26 +35,26 @@ enum Command {
 }
 
 /// Runs the command.
-pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: &ConfigArgs, context: &Context) -> Result<ExitCode, Failure> {
     let Command::Show { all } = args.command;
     let mut shown = context.settings.shown(&context::variable);
-    shown.retain(|setting| all || setting.origin != Origin::Default);
+    shown.retain(|setting| all || setting.origin != OptionOrigin::Default);
     let file = context
         .settings
         .file
         .as_ref()
         .map(|path| path.display().to_string());
     match context.format {
-        Format::Json => {
+        OutputFormat::Json => {
             let options: Vec<_> = shown.iter().map(as_json).collect();
             output::json(&json!({ "file": file, "options": options }));
         }
-        Format::Text => output::text(&text(file.as_deref(), &shown)),
+        OutputFormat::Text => output::text(&text(file.as_deref(), &shown)),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn as_json(setting: &Shown) -> serde_json::Value {
+fn as_json(setting: &PresetOption) -> serde_json::Value {
     json!({
         "command": setting.command,
         "option": setting.key,
@@ -64,7 +64,7 @@ fn as_json(setting: &Shown) -> serde_json::Value {
 }
 
 /// Returns a table of the values. Commands with the same value share a line.
-fn text(file: Option<&str>, shown: &[Shown]) -> String {
+fn text(file: Option<&str>, shown: &[PresetOption]) -> String {
     let head = match file {
         Some(file) => escape::line(&format!("file: {file}")),
         None => format!("no `{FILE}` in this directory or those above"),
@@ -99,11 +99,11 @@ mod tests {
 
     #[test]
     fn commands_with_the_same_value_share_a_line() {
-        let setting = |command: &str| Shown {
+        let setting = |command: &str| PresetOption {
             command: command.to_owned(),
             key: "engine".to_owned(),
             value: "simulator".to_owned(),
-            origin: Origin::File("rehearse.hcl:1:1".to_owned()),
+            origin: OptionOrigin::File("rehearse.hcl:1:1".to_owned()),
         };
         let text = text(Some("rehearse.hcl"), &[setting("up"), setting("run")]);
         assert!(

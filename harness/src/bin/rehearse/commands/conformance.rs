@@ -3,9 +3,11 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::DockerCluster;
-use rehearse_cluster::progress::Progress;
-use rehearse_conformance::{self, Case, Kept, Outcome, Score, Unfinished};
+use rehearse_cluster::local::LocalCluster;
+use rehearse_cluster::progress::ProgressReporter;
+use rehearse_conformance::{
+    self, CaseOutcome, CaseVerdict, ConformanceAborted, ConformanceCase, ConformanceScore,
+};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{AgentState, Target as _};
@@ -15,7 +17,7 @@ use serde::Serialize;
 use crate::context::Context;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines::{self, TargetArgs};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 use crate::signals;
 
 /// Check whether a cluster behaves like Nomad, with more than 450 checks of its API and scheduling.
@@ -24,7 +26,7 @@ use crate::signals;
 /// topics. If a simulated agent returns HTTP 501, the check counts as broken. Exit code: 0 if no check
 /// is broken, 30 if one is, 31 if an agent ended before all were checked.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ConformanceArgs {
     /// Only checks whose name or topic contains this text. May be repeated.
     #[arg(long, value_name = "TEXT")]
     filter: Vec<String>,
@@ -47,7 +49,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: ConformanceArgs, context: &Context) -> Result<ExitCode, Failure> {
     let cases = rehearse_conformance::cases();
     for text in &args.filter {
         if !cases.iter().any(|case| case.is_named(text)) {
@@ -85,15 +87,15 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         () = signals::interrupted() => Ok(End::Interrupted),
     };
     drop(lock);
-    cluster.tear_down(&Progress::silent()).await?;
+    cluster.tear_down(&ProgressReporter::silent()).await?;
     Ok(end?.show(context.format))
 }
 
 async fn check(
-    args: &Args,
+    args: &ConformanceArgs,
     context: &Context,
-    cluster: &DockerCluster,
-    cases: &[Case],
+    cluster: &LocalCluster,
+    cases: &[ConformanceCase],
     interrupt: Interrupt,
 ) -> Result<End, Failure> {
     let engine = cluster.engine();
@@ -103,7 +105,7 @@ async fn check(
     })?;
     let spec = &cluster.record().spec;
     let authority = cluster.folder().read_cli(&spec.region);
-    let options = rehearse_conformance::Options {
+    let options = rehearse_conformance::ConformanceOptions {
         filter: args.filter.clone(),
         parallel: args.parallel,
         authority: authority.map_err(Failure::environment)?.0,
@@ -113,8 +115,8 @@ async fn check(
         interrupt,
     };
     output::progress(&format!("{}: checking", engine.label()));
-    let quiet = context.format == Format::Json;
-    let print = |outcome: &Outcome| {
+    let quiet = context.format == OutputFormat::Json;
+    let print = |outcome: &CaseOutcome| {
         if !quiet && let Some(line) = line(outcome) {
             output::progress(&line);
         }
@@ -127,7 +129,7 @@ async fn check(
 
 /// How the suite ended.
 enum End {
-    Finished(Score),
+    Finished(ConformanceScore),
     Inconclusive(Inconclusive),
     Interrupted,
 }
@@ -138,7 +140,7 @@ struct Inconclusive {
     /// The agent and the cause in the first line, then the end of its log.
     inconclusive: String,
     #[serde(flatten)]
-    checked: Score,
+    checked: ConformanceScore,
     not_checked: Vec<&'static str>,
     /// The name of the cluster, unless it is removed.
     #[serde(skip)]
@@ -147,7 +149,7 @@ struct Inconclusive {
 
 impl End {
     /// Reads why the suite did not finish. The cluster must still exist.
-    async fn early(unfinished: Unfinished, cluster: &DockerCluster, is_kept: bool) -> Self {
+    async fn early(unfinished: ConformanceAborted, cluster: &LocalCluster, is_kept: bool) -> Self {
         let Some((agent, state)) = &unfinished.agent else {
             return Self::Interrupted;
         };
@@ -167,12 +169,12 @@ impl End {
         })
     }
 
-    fn show(&self, format: Format) -> ExitCode {
+    fn show(&self, format: OutputFormat) -> ExitCode {
         match (self, format) {
-            (Self::Finished(score), Format::Json) => output::json(score),
-            (Self::Finished(score), Format::Text) => output::text(&score.text()),
-            (Self::Inconclusive(result), Format::Json) => output::json(result),
-            (Self::Inconclusive(result), Format::Text) => output::text(&result.text()),
+            (Self::Finished(score), OutputFormat::Json) => output::json(score),
+            (Self::Finished(score), OutputFormat::Text) => output::text(&score.text()),
+            (Self::Inconclusive(result), OutputFormat::Json) => output::json(result),
+            (Self::Inconclusive(result), OutputFormat::Text) => output::text(&result.text()),
             (Self::Interrupted, _) => {}
         }
         ExitCode::from(match self {
@@ -207,12 +209,12 @@ impl Inconclusive {
 }
 
 /// Returns the line that is printed as soon as a law was checked.
-fn line(outcome: &Outcome) -> Option<String> {
+fn line(outcome: &CaseOutcome) -> Option<String> {
     let word = match &outcome.kept {
-        Kept::Yes => "kept",
-        Kept::No { .. } => "BROKEN",
-        Kept::NotSimulated { .. } => "not simulated",
-        Kept::Exempt { .. } => return None,
+        CaseVerdict::Yes => "kept",
+        CaseVerdict::No { .. } => "BROKEN",
+        CaseVerdict::NotSimulated { .. } => "not simulated",
+        CaseVerdict::Exempt { .. } => return None,
     };
     let took = outcome.took_ms;
     Some(format!("{word:>13}  {} ({took} ms)", outcome.name))
@@ -226,7 +228,7 @@ struct Listed {
     versions: String,
 }
 
-fn list(cases: &[Case], filter: &[String], format: Format) {
+fn list(cases: &[ConformanceCase], filter: &[String], format: OutputFormat) {
     let listed: Vec<_> = cases
         .iter()
         .filter(|case| filter.is_empty() || filter.iter().any(|text| case.is_named(text)))
@@ -236,7 +238,7 @@ fn list(cases: &[Case], filter: &[String], format: Format) {
             versions: versions(case),
         })
         .collect();
-    if format == Format::Json {
+    if format == OutputFormat::Json {
         output::json(&listed);
         return;
     }
@@ -247,7 +249,7 @@ fn list(cases: &[Case], filter: &[String], format: Format) {
     output::text(&output::table(&["Facts", "Check", "Versions"], &rows));
 }
 
-fn versions(case: &Case) -> String {
+fn versions(case: &ConformanceCase) -> String {
     match (case.since.map(dotted), case.until.map(dotted)) {
         (None, None) => "all".to_owned(),
         (Some(since), None) => format!("from {since}"),

@@ -5,11 +5,11 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::docker::remove_labelled;
-use rehearse_cluster::doctor::{self, Finding, Level};
+use rehearse_cluster::doctor::{self, DoctorFinding, DoctorSeverity};
 use rehearse_nomad::exit::Exit;
 
 use crate::context::Context;
-use crate::print::output::{self, Format, wrap};
+use crate::print::output::{self, OutputFormat, wrap};
 use crate::signals::interrupted;
 
 /// Width of the table.
@@ -23,10 +23,10 @@ const INDENT: usize = 7;
 ///
 /// Starts and removes small containers. Exit code 10 if no cluster can start here.
 #[derive(clap::Args)]
-pub struct Args {}
+pub struct DoctorArgs {}
 
 /// Runs the command.
-pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(_: DoctorArgs, context: &Context) -> Result<ExitCode, Failure> {
     let run = format!("doctor-{}", std::process::id());
     let evidence = tokio::select! {
         evidence = doctor::look(&context.environment, &run) => evidence,
@@ -46,21 +46,21 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         findings.extend(network);
     }
     match context.format {
-        Format::Json => output::json(&as_json(&findings)),
-        Format::Text => output::text(&as_table(&findings)),
+        OutputFormat::Json => output::json(&as_json(&findings)),
+        OutputFormat::Text => output::text(&as_table(&findings)),
     }
     let can_start = doctor::can_start(&findings);
     Ok(output::exit_if(!can_start, Exit::MachineProblem))
 }
 
-fn as_json(findings: &[Finding]) -> serde_json::Value {
+fn as_json(findings: &[DoctorFinding]) -> serde_json::Value {
     serde_json::json!({
         "can_start": doctor::can_start(findings),
         "findings": findings,
     })
 }
 
-fn as_table(findings: &[Finding]) -> String {
+fn as_table(findings: &[DoctorFinding]) -> String {
     let mut lines = Vec::new();
     for finding in findings {
         let head = format!(" {:<5} {:<14}", finding.level.word(), finding.subject);
@@ -84,9 +84,14 @@ fn as_table(findings: &[Finding]) -> String {
     lines.join("\n")
 }
 
-fn summary(findings: &[Finding]) -> String {
+fn summary(findings: &[DoctorFinding]) -> String {
     let mut counted = Vec::new();
-    for level in [Level::Ok, Level::Note, Level::Warn, Level::Fail] {
+    for level in [
+        DoctorSeverity::Ok,
+        DoctorSeverity::Note,
+        DoctorSeverity::Warn,
+        DoctorSeverity::Fail,
+    ] {
         let count = findings
             .iter()
             .filter(|finding| finding.level == level)
@@ -107,8 +112,8 @@ fn summary(findings: &[Finding]) -> String {
 mod tests {
     use super::*;
 
-    fn finding(level: Level) -> Finding {
-        Finding {
+    fn finding(level: DoctorSeverity) -> DoctorFinding {
+        DoctorFinding {
             subject: "net-admin".to_owned(),
             level,
             found: "a container with NET_ADMIN is rejected: unable to apply caps: operation not \
@@ -121,7 +126,7 @@ mod tests {
 
     #[test]
     fn the_table_fits_a_terminal_and_ends_with_the_result() {
-        let table = as_table(&[finding(Level::Warn), finding(Level::Fail)]);
+        let table = as_table(&[finding(DoctorSeverity::Warn), finding(DoctorSeverity::Fail)]);
         assert!(
             table.lines().all(|line| line.chars().count() <= COLUMNS),
             "{table}"
@@ -139,7 +144,7 @@ mod tests {
 
     #[test]
     fn the_json_tells_whether_a_cluster_can_start() {
-        let json = as_json(&[finding(Level::Note)]);
+        let json = as_json(&[finding(DoctorSeverity::Note)]);
         assert_eq!(json["can_start"], true);
         assert_eq!(json["findings"][0]["level"], "note");
         assert_eq!(json["findings"][0]["mend"], "sudo something");

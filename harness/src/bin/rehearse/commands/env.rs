@@ -9,7 +9,7 @@ use rehearse_nomad::target::Target as _;
 
 use crate::context::Context;
 use crate::options::names;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 pub const NO_LASTING_ADDRESS: &str = "the addresses of the APIs end with this command, because Docker publishes \
      its ports on another 127.0.0.1, as in a container or with a remote daemon";
@@ -20,12 +20,12 @@ pub const NO_LASTING_ADDRESS: &str = "the addresses of the APIs end with this co
 /// In sh, bash and zsh: `eval "$(rehearse env)"`. In fish: `rehearse env --shell fish | source`. In
 /// PowerShell: `rehearse env --shell powershell | Invoke-Expression`.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct EnvArgs {
     /// The cluster, and the agent to use [default: the first server that reaches a leader].
     #[arg(value_name = names::CLUSTER_AND_AGENTS)]
     names: Vec<String>,
     #[command(flatten)]
-    by_option: names::ByOption,
+    by_option: names::ClusterOption,
     /// Your shell.
     #[arg(long, value_enum, default_value_t = Shell::Sh)]
     shell: Shell,
@@ -44,7 +44,7 @@ enum Shell {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: EnvArgs, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
     cluster.check_reach().await?;
@@ -65,8 +65,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     // Makes this cluster the default for other `rehearse` commands in this shell.
     variables.insert("REHEARSE_CLUSTER", cluster.name().to_owned());
     match context.format {
-        Format::Json => output::json(&variables),
-        Format::Text => {
+        OutputFormat::Json => output::json(&variables),
+        OutputFormat::Text => {
             let lines = variables
                 .iter()
                 .map(|(key, value)| args.shell.line(key, value));

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 
 use futures::StreamExt as _;
 use nomad_harness::failure::Failure;
-use rehearse_cluster::docker::Output;
+use rehearse_cluster::docker::ExecChunk;
 
 use crate::context::Context;
 use crate::options::names;
@@ -17,19 +17,19 @@ use crate::print::output;
 /// `/usr/local/bin/nomad`, if real Nomad runs, and `/usr/local/bin/rehearse-agent` with some tools:
 /// `rehearse exec server-1 -- /usr/local/bin/rehearse-agent df -kP /`.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ExecArgs {
     /// The cluster, and the agent.
     #[arg(value_name = names::CLUSTER_AND_SOME_AGENT, required = true)]
     names: Vec<String>,
     #[command(flatten)]
-    by_option: names::ByOption,
+    by_option: names::ClusterOption,
     /// The command and its arguments.
     #[arg(last = true, required = true)]
     command: Vec<String>,
 }
 
 /// Runs the command, and returns its exit code.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: ExecArgs, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
     let [agent] = selected.agents.as_slice() else {
@@ -43,8 +43,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .await?;
     while let Some(piece) = running.output.next().await {
         let is_open = match piece? {
-            Output::Out(bytes) => output::bytes(&bytes),
-            Output::Err(bytes) => std::io::stderr().write_all(&bytes).is_ok(),
+            ExecChunk::Out(bytes) => output::bytes(&bytes),
+            ExecChunk::Err(bytes) => std::io::stderr().write_all(&bytes).is_ok(),
         };
         // The pipe was closed, e.g. by `| head`. This is not an error, so do not wait for the exit code.
         if !is_open {

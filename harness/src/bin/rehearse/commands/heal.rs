@@ -3,15 +3,15 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::live_runs::{self, Healed};
-use rehearse_live::attach::Survey;
+use nomad_harness::live_runs::{self, HealOutcome};
+use rehearse_live::attach::DiscoveredCluster;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::runner::{self, UndoScope};
 
 use crate::context::Context;
 use crate::live::{AttachArgs, Listing, Where};
 use crate::options::names;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Undo the faults of `inject`, and what a killed run left on a cluster.
 ///
@@ -20,7 +20,7 @@ use crate::print::output::{self, Format};
 /// have left. Running it twice is harmless. On AWS, a terminated
 /// machine cannot be healed: `terraform apply` creates a new one, and `--forget` removes the entry.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct HealArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
     /// Where the cluster runs.
@@ -34,7 +34,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: HealArgs, context: &Context) -> Result<ExitCode, Failure> {
     let attach = &args.attach;
     let outcome = match args.target {
         Where::Aws | Where::Nomad if !attach.yes => {
@@ -54,18 +54,18 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     Ok(output::exit_if(!is_done, Exit::Inconclusive))
 }
 
-async fn dry_run(args: &Args, context: &Context) -> Result<Listing, Failure> {
+async fn dry_run(args: &HealArgs, context: &Context) -> Result<Listing, Failure> {
     if args.target == Where::Aws {
         let attached = args.attach.discover_for_healing(context).await?;
         let would = live_runs::to_undo_on_aws(&attached).await?;
         return Ok(Listing::of_machines(&attached).would(would));
     }
-    let survey = Survey::of_address(&args.attach.operator(context)).await?;
+    let survey = DiscoveredCluster::of_address(&args.attach.operator(context)).await?;
     Ok(Listing::of_address(&survey).would(live_runs::to_undo_by_address(&survey).await?))
 }
 
 /// Heals a cluster on this machine.
-async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
+async fn heal_local(args: &HealArgs, context: &Context) -> Result<HealOutcome, Failure> {
     if args.attach.attach.is_some() || args.forget {
         return Err(Failure::input(
             "`--attach` and `--forget` need `--target aws`",
@@ -75,18 +75,18 @@ async fn heal_local(args: &Args, context: &Context) -> Result<Healed, Failure> {
     let cluster = context.open_complete(&name).await?;
     // The lock fails if a scenario is running: its faults must stay.
     let _lock = context.root().lock(&name)?;
-    let mut outcome = Healed::default();
+    let mut outcome = HealOutcome::default();
     outcome.add_undone(runner::undo_leftovers(&cluster, UndoScope::All).await?);
     Ok(outcome)
 }
 
-fn report(format: Format, outcome: &Healed) {
+fn report(format: OutputFormat, outcome: &HealOutcome) {
     let (healed, left, kept) = (&outcome.healed, &outcome.left, &outcome.kept);
     match format {
-        Format::Json => {
+        OutputFormat::Json => {
             output::json(&serde_json::json!({ "healed": healed, "left": left, "kept": kept }))
         }
-        Format::Text => {
+        OutputFormat::Text => {
             for (word, lines) in [("healed", healed), ("left", left), ("kept", kept)] {
                 for line in lines {
                     output::line(&format!("{word:<8} {line}"));

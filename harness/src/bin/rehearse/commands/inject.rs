@@ -9,19 +9,19 @@ use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::fault::AnyFault;
-use rehearse_scenario::pick::{CompanionPick, Pick};
+use rehearse_scenario::pick::{AgentSelector, CompanionPick};
 use rehearse_scenario::runner;
 
 use crate::context::Context;
 use crate::options::names;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Break agents of a running cluster. `heal` undoes it.
 ///
 /// The fault stays until `rehearse heal`, or until the next `run --on`. Exit code 31 if it had no
 /// effect that could be seen.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct InjectArgs {
     /// The fault.
     #[arg(value_parser = faults())]
     fault: AnyFault,
@@ -30,7 +30,7 @@ pub struct Args {
     #[arg(required = true)]
     agents: Vec<String>,
     #[command(flatten)]
-    by_option: names::ByOption,
+    by_option: names::ClusterOption,
 }
 
 fn faults() -> impl clap::builder::TypedValueParser<Value = AnyFault> {
@@ -38,23 +38,23 @@ fn faults() -> impl clap::builder::TypedValueParser<Value = AnyFault> {
     names.map(|name| AnyFault::named(&name).expect("it is one of the names"))
 }
 
-pub fn group(word: &str) -> Option<Pick> {
+pub fn group(word: &str) -> Option<AgentSelector> {
     Some(match word {
-        "leader" => Pick::Leader,
-        "follower" => Pick::Follower,
-        "followers" => Pick::Followers,
-        "minority" => Pick::Minority,
-        "majority" => Pick::Majority,
-        "servers" => Pick::All(Role::Server),
-        "clients" => Pick::All(Role::Client),
+        "leader" => AgentSelector::Leader,
+        "follower" => AgentSelector::Follower,
+        "followers" => AgentSelector::Followers,
+        "minority" => AgentSelector::Minority,
+        "majority" => AgentSelector::Majority,
+        "servers" => AgentSelector::All(Role::Server),
+        "clients" => AgentSelector::All(Role::Client),
         "consul-leader" => CompanionPick::Leader.into(),
-        "everyone" => Pick::Everyone,
+        "everyone" => AgentSelector::Everyone,
         _ => return None,
     })
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: InjectArgs, context: &Context) -> Result<ExitCode, Failure> {
     let (fault, mut agents) = (args.fault, args.agents);
     let name = context.cluster_name_from(None, args.by_option.cluster.as_ref())?;
     let cluster = context.open_complete(&name).await?;
@@ -64,7 +64,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     agents.dedup();
     let on = match group(&agents[0]).filter(|_| agents.len() == 1) {
         Some(group) => group,
-        None => Pick::Named(cluster.named_with_companions(&agents)?),
+        None => AgentSelector::Named(cluster.named_with_companions(&agents)?),
     };
     nomad_harness::runs::check_fault(&cluster, fault).await?;
     let undo = format!("rehearse heal {name}");
@@ -77,10 +77,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     };
     let engine = cluster.engine();
     match context.format {
-        Format::Json => output::json(
+        OutputFormat::Json => output::json(
             &serde_json::json!({ "fault": fault, "agents": picked, "simulated": engine.simulated }),
         ),
-        Format::Text => {
+        OutputFormat::Text => {
             let (agents, engine) = (quoted(&picked), engine.label());
             output::line(&format!(
                 "injected `{fault}` into {agents} of cluster `{name}` ({engine})"

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use futures::future::join_all;
 use nomad_harness::failure::Failure;
 use rehearse_live::attach::ReadableCluster;
-use rehearse_nomad::directory::{Directory, Read};
+use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::inventory::Inventory;
 use rehearse_scenario::runner;
@@ -14,7 +14,7 @@ use rehearse_scenario::runner;
 use crate::context::{Context, variable};
 use crate::live::{MachineArgs, Where};
 use crate::options::names;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Read how a cluster is set up, and store that for `compare`.
 ///
@@ -23,7 +23,7 @@ use crate::print::output::{self, Format};
 /// file is still written, and the exit code is 31.
 #[derive(clap::Args)]
 #[command(mut_arg("ssh_config", |arg| arg.help("Use `ssh` with this configuration for agents whose port is closed")))]
-pub struct Args {
+pub struct InventoryArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
     /// Where the cluster runs [default: aws with `--attach` or `--attach-tag`, otherwise this machine].
@@ -37,7 +37,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Failure> {
     let operator = args.machines.operator(context);
     let inventory = match target(&args, context) {
         Where::Aws => {
@@ -51,14 +51,14 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         .await
         .map_err(Failure::environment)?;
     match context.format {
-        Format::Json => output::json(&summary),
-        Format::Text => summary.lines().iter().for_each(|line| output::line(line)),
+        OutputFormat::Json => output::json(&summary),
+        OutputFormat::Text => summary.lines().iter().for_each(|line| output::line(line)),
     }
     Ok(output::exit_if(!summary.is_complete(), Exit::Inconclusive))
 }
 
 /// A cluster that is named on the command line wins over a `target` from the environment or `rehearse.hcl`.
-fn target(args: &Args, context: &Context) -> Where {
+fn target(args: &InventoryArgs, context: &Context) -> Where {
     let given = &context.invocation;
     if given.names_machines() {
         Where::Aws
@@ -69,11 +69,11 @@ fn target(args: &Args, context: &Context) -> Where {
     }
 }
 
-async fn read_local(args: &Args, context: &Context) -> Result<Inventory, Failure> {
+async fn read_local(args: &InventoryArgs, context: &Context) -> Result<Inventory, Failure> {
     let name = context.or_only_cluster(context.cluster_name(&args.cluster)?);
     match context.open(&name).await {
         Ok(cluster) => {
-            wait_for_failover(&Directory::of(&cluster)).await;
+            wait_for_failover(&AgentDirectory::of(&cluster)).await;
             Ok(Inventory::take(&cluster).await)
         }
         Err(failure)
@@ -87,9 +87,9 @@ async fn read_local(args: &Args, context: &Context) -> Result<Inventory, Failure
 }
 
 /// Waits until the agents have got over the loss of a server. The inventory itself says what could not be read.
-async fn wait_for_failover(agents: &Directory) {
+async fn wait_for_failover(agents: &AgentDirectory) {
     for region in agents.by_region() {
-        if let Ok(Read::Consistent(_)) = region.wait_for_server().await {
+        if let Ok(MaybeStale::Consistent(_)) = region.wait_for_server().await {
             let clients = region.clients();
             join_all(clients.map(|client| region.wait_for_client(client))).await;
         }

@@ -5,14 +5,14 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::live_runs::Health;
-use rehearse_live::cluster::{LeverError, Machines};
+use nomad_harness::live_runs::HealthBeforeAction;
+use rehearse_live::cluster::{LiveMachines, MachineError};
 use rehearse_nomad::spec::AgentName;
 use rehearse_plan::lists::joined;
 
 use crate::context::Context;
 use crate::live::{AttachArgs, Listing, Where};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Stop, kill or isolate one machine of a live AWS cluster.
 ///
@@ -20,7 +20,7 @@ use crate::print::output::{self, Format};
 /// the action: it does not end by itself. An unhealthy cluster gives a warning. At a terminal, an action that
 /// costs the servers their majority asks first.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct LeverArgs {
     /// What to do.
     #[arg(value_enum)]
     lever: Action,
@@ -68,7 +68,7 @@ impl Action {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: LeverArgs, context: &Context) -> Result<ExitCode, Failure> {
     if args.target != Where::Aws {
         return Err(Failure::input(
             "`lever` works only on AWS: on this machine, use `stop` or a scenario",
@@ -97,7 +97,10 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     if !matches!(args.lever, Action::Start | Action::Resume | Action::Rejoin)
         && unavailable.is_none()
     {
-        check_health(&args, &Health::before_hitting(machine, &attached).await?)?;
+        check_health(
+            &args,
+            &HealthBeforeAction::before_hitting(machine, &attached).await?,
+        )?;
     }
     let called = format!("`{agent}` (`{}`)", machine.instance_id);
     let would = match &unavailable {
@@ -121,13 +124,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     let details = act(args.lever, &machines, &agent, has_scripts).await?;
     let line = format!("{verb}: {called}{details}");
     match context.format {
-        Format::Json => output::json(&serde_json::json!({ "done": line })),
-        Format::Text => output::line(&line),
+        OutputFormat::Json => output::json(&serde_json::json!({ "done": line })),
+        OutputFormat::Text => output::line(&line),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn check_health(args: &Args, health: &Health) -> Result<(), Failure> {
+fn check_health(args: &LeverArgs, health: &HealthBeforeAction) -> Result<(), Failure> {
     if args.require_healthy && !health.problems.is_empty() {
         let problem = format!("nothing was changed: {}", health.problems.join("; "));
         return Err(Failure::input_line(&problem)
@@ -159,10 +162,10 @@ fn check_health(args: &Args, health: &Health) -> Result<(), Failure> {
 /// not its Nomad service.
 async fn act(
     action: Action,
-    machines: &Machines,
+    machines: &LiveMachines,
     agent: &AgentName,
     has_scripts: bool,
-) -> Result<String, LeverError> {
+) -> Result<String, MachineError> {
     match action {
         Action::Stop => machines.stop(agent).await?,
         Action::Start => {

@@ -11,12 +11,12 @@ use crate::print::output;
 
 /// Print the logs of agents.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct LogsArgs {
     /// The cluster, and its agents [default: all].
     #[arg(value_name = names::CLUSTER_AND_AGENTS)]
     names: Vec<String>,
     #[command(flatten)]
-    by_option: names::ByOption,
+    by_option: names::ClusterOption,
     /// Keep printing new lines.
     #[arg(short, long)]
     follow: bool,
@@ -26,7 +26,7 @@ pub struct Args {
 }
 
 /// Runs the command. With several agents, each line begins with the agent's name.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: LogsArgs, context: &Context) -> Result<ExitCode, Failure> {
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let cluster = context.open_any(selected.cluster).await?;
     let agents = cluster.named_with_companions(&selected.agents)?;

@@ -3,22 +3,22 @@
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::docker::DockerEngine;
+use rehearse_cluster::docker::AgentRuntime;
 use rehearse_cluster::local::{
-    ClusterSummary, Health, LifecycleError, StateRoot, Sweep, SweepError, list, recreate_hint,
-    sweep,
+    ClusterSummary, LifecycleError, LocalClusterState, StateRoot, SweepError, SweepResult, list,
+    recreate_hint, sweep,
 };
 
 use crate::context::Context;
 use crate::leftovers;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// List your clusters.
 #[derive(clap::Args)]
-pub struct Args {}
+pub struct LsArgs {}
 
 /// Removes what killed processes left behind, then lists the clusters.
-pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(_: LsArgs, context: &Context) -> Result<ExitCode, Failure> {
     let root = context.root();
     let mut clusters = Vec::new();
     for engine in context.engines().await? {
@@ -29,7 +29,7 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
     for cluster in &clusters {
         leftovers::warn(&root.cluster(&cluster.name));
     }
-    if context.format == Format::Json {
+    if context.format == OutputFormat::Json {
         output::json(&clusters);
         return Ok(ExitCode::SUCCESS);
     }
@@ -60,7 +60,7 @@ pub async fn run(_: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     for cluster in &clusters {
-        if matches!(cluster.health, Health::Broken { .. }) {
+        if matches!(cluster.health, LocalClusterState::Broken { .. }) {
             output::message(&format!("hint: {}", recreate_hint(&cluster.name)));
         }
     }
@@ -77,8 +77,8 @@ fn in_other_state_folder(cluster: &ClusterSummary, root: &StateRoot) -> Option<L
 }
 
 /// Sweeps before the list is made. Prints what was removed on standard error.
-async fn sweep_quietly(docker: &dyn DockerEngine, root: &StateRoot) -> Result<(), SweepError> {
-    let Sweep { swept, stays } = sweep(docker, root).await?;
+async fn sweep_quietly(docker: &dyn AgentRuntime, root: &StateRoot) -> Result<(), SweepError> {
+    let SweepResult { swept, stays } = sweep(docker, root).await?;
     swept
         .iter()
         .for_each(|removed| output::message(&format!("note: {removed}")));

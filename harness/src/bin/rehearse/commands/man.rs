@@ -9,13 +9,13 @@ use crate::print::output;
 
 /// Write manual pages to a directory: `rehearse.1`, and one for each command.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ManArgs {
     /// The directory; it is created if missing.
     dir: PathBuf,
 }
 
 /// Runs the command.
-pub fn run(args: &Args) -> Result<ExitCode, Failure> {
+pub fn run(args: &ManArgs) -> Result<ExitCode, Failure> {
     let shown = args.dir.display();
     let made = std::fs::create_dir_all(&args.dir);
     let written = made
@@ -35,7 +35,7 @@ mod tests {
     fn there_is_a_page_for_every_command() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path().join("man/man1");
-        run(&Args {
+        run(&ManArgs {
             dir: folder.clone(),
         })
         .unwrap();

@@ -5,18 +5,18 @@ use std::process::ExitCode;
 
 use clap::ValueEnum;
 use nomad_harness::failure::Failure;
-use nomad_harness::matrix::{self, Cell, CellPlan, Occasion};
+use nomad_harness::matrix::{self, CellPlan, CellTrigger, MatrixCell};
 use nomad_harness::runs::{self, SCENARIO_FOLDER};
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::escape;
-use rehearse_nomad::listing::Depth;
+use rehearse_nomad::listing::ListingDepth;
 use rehearse_nomad::spelling::suggest;
 use rehearse_scenario::report::Verdict;
 use rehearse_scenario::scenario;
 use serde_json::json;
 
 use crate::context::Context;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 use crate::signals;
 
 /// Run your scenarios on several architectures and versions of Nomad.
@@ -24,7 +24,7 @@ use crate::signals;
 /// `matrix.hcl` names the combinations, which are called cells. Without a command, they are listed.
 #[derive(clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
-pub struct Args {
+pub struct MatrixArgs {
     #[command(subcommand)]
     command: Option<Command>,
     /// The file that defines the cells [default: ci/matrix.hcl, or else matrix.hcl].
@@ -47,13 +47,13 @@ enum Command {
     ///
     /// Exit code: 0 if all passed, 30 if a scenario failed, 31 if one was inconclusive, was skipped or needed an
     /// assumption.
-    Run(RunArgs),
+    Run(MatrixRunArgs),
     /// Merge the reports of cells that ran elsewhere. A missing cell is a failure.
-    Merge(ReportArgs),
+    Merge(MatrixReportArgs),
 }
 
 #[derive(clap::Args)]
-struct RunArgs {
+struct MatrixRunArgs {
     /// The cells to run [default: all].
     #[arg(value_name = "CELL")]
     cells: Vec<String>,
@@ -61,14 +61,14 @@ struct RunArgs {
     #[arg(long)]
     seed: Option<u64>,
     #[command(flatten)]
-    folder: ReportArgs,
+    folder: MatrixReportArgs,
     /// Further options of `rehearse run`.
     #[arg(last = true, value_name = "OPTION")]
     options: Vec<String>,
 }
 
 #[derive(clap::Args)]
-struct ReportArgs {
+struct MatrixReportArgs {
     /// Directory for the reports. Each cell has a directory in it.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
@@ -80,7 +80,7 @@ enum When {
     Nightly,
 }
 
-pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: &MatrixArgs, context: &Context) -> Result<ExitCode, Failure> {
     let released = Some(Path::new("ci/matrix.hcl")).filter(|path| path.exists());
     let file = args
         .file
@@ -91,25 +91,25 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut options = format!("--file={}", escape::shell(&file.to_string_lossy()));
     if let Some(when) = args.when {
         let (word, occasion) = match when {
-            When::Change => ("change", Occasion::Change),
-            When::Nightly => ("nightly", Occasion::Nightly),
+            When::Change => ("change", CellTrigger::Change),
+            When::Nightly => ("nightly", CellTrigger::Nightly),
         };
         plans.retain(|plan| plan.cell.when.contains(&occasion));
         options += &format!(" --when={word}");
     }
-    let cells: Vec<&Cell> = plans.iter().map(|plan| &plan.cell).collect();
+    let cells: Vec<&MatrixCell> = plans.iter().map(|plan| &plan.cell).collect();
     match &args.command {
         Some(_) if plans.is_empty() => {
             return Err(Failure::input("no cell matches `--when`").hint("rehearse matrix"));
         }
         Some(Command::Run(args)) => return run_cells(args, plans, context).await,
-        Some(Command::Merge(ReportArgs { report })) => {
+        Some(Command::Merge(MatrixReportArgs { report })) => {
             runs::prepare_folder(report)?;
             return finish(&plans, report, Verdict::Failed, context);
         }
         None if args.gitlab => output::json(&matrix::gitlab::pipeline(&plans, &options)),
         None if args.github => output::text(&json!({ "include": cells }).to_string()),
-        None if context.format == Format::Json => output::json(&cells),
+        None if context.format == OutputFormat::Json => output::json(&cells),
         None => output::text(&table(&cells)),
     }
     Ok(ExitCode::SUCCESS)
@@ -121,7 +121,10 @@ fn read(file: &Path) -> Result<Vec<CellPlan>, Failure> {
 Failure::input(format!("cannot read `{name}`: {error}")).hint(
 r#"printf 'cells "nomad" {\n  archs = ["amd64"]\n  versions = ["1.11.3"]\n  scenarios = ["job-rollout"]\n}\n' >>matrix.hcl"#)
 })?;
-    output::each_message(&scenario::left_out(Path::new(SCENARIO_FOLDER), Depth::Top));
+    output::each_message(&scenario::left_out(
+        Path::new(SCENARIO_FOLDER),
+        ListingDepth::Top,
+    ));
     let scenarios = scenario::script_names(Path::new(SCENARIO_FOLDER)).map_err(Failure::input)?;
     let selects_scenarios =
         |word: &str| scenario::chosen(&[word.to_owned()], Path::new(SCENARIO_FOLDER)).is_ok();
@@ -129,7 +132,7 @@ r#"printf 'cells "nomad" {\n  archs = ["amd64"]\n  versions = ["1.11.3"]\n  scen
 }
 
 async fn run_cells(
-    args: &RunArgs,
+    args: &MatrixRunArgs,
     mut plans: Vec<CellPlan>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
@@ -172,15 +175,15 @@ fn finish(
 ) -> Result<ExitCode, Failure> {
     let matrix = matrix::merge::merge(plans, reports, if_missing)?;
     match context.format {
-        Format::Json => output::json(&matrix),
-        Format::Text => output::text(&matrix.text(output::table)),
+        OutputFormat::Json => output::json(&matrix),
+        OutputFormat::Text => output::text(&matrix.text(output::table)),
     }
     output::progress(&format!("page: {}", reports.join("index.html").display()));
     output::add_to_build_summary(&matrix.markdown());
     Ok(matrix.verdict.exit_code().into())
 }
 
-fn table(cells: &[&Cell]) -> String {
+fn table(cells: &[&MatrixCell]) -> String {
     let mut rows = Vec::new();
     for cell in cells {
         let version = cell.version.as_ref().map(ToString::to_string);

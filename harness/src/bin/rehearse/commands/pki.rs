@@ -5,16 +5,16 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use nomad_harness::failure::Failure;
-use rehearse_cluster::pki::{self, CreateError, Report, RotateError, TfvarsError};
+use rehearse_cluster::pki::{self, CreateError, PkiReport, RotateError, TfvarsError};
 use rehearse_nomad::exit::Exit;
 use time::OffsetDateTime;
 
 use crate::context::Context;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Create and check the certificates and the gossip key of a cluster on AWS.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct PkiArgs {
     #[command(subcommand)]
     verb: Verb,
 }
@@ -66,7 +66,7 @@ struct RotateArgs {
 }
 
 /// Runs the command.
-pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: &PkiArgs, context: &Context) -> Result<ExitCode, Failure> {
     match &args.verb {
         Verb::Create(args) => create(args),
         Verb::Show(args) => Ok(show(check_folder(args)?, context)),
@@ -207,7 +207,7 @@ fn authority_hint(dir: &Path, missing: &Path) -> String {
 
 fn show(args: &FolderArgs, context: &Context) -> ExitCode {
     let report = pki::inspect(&args.dir, &args.region, OffsetDateTime::now_utc());
-    if context.format == Format::Json {
+    if context.format == OutputFormat::Json {
         output::json(&report);
         return ExitCode::SUCCESS;
     }
@@ -231,16 +231,16 @@ fn show(args: &FolderArgs, context: &Context) -> ExitCode {
 fn verify(args: &FolderArgs, context: &Context) -> ExitCode {
     let report = pki::inspect(&args.dir, &args.region, OffsetDateTime::now_utc());
     match context.format {
-        Format::Json => output::json(&report),
-        Format::Text if report.findings.is_empty() => {
+        OutputFormat::Json => output::json(&report),
+        OutputFormat::Text if report.findings.is_empty() => {
             output::line(&format!("{} is valid", args.dir.display()))
         }
-        Format::Text => print_findings(&report),
+        OutputFormat::Text => print_findings(&report),
     }
     output::exit_if(!report.is_sound(), Exit::Failed)
 }
 
-fn print_findings(report: &Report) {
+fn print_findings(report: &PkiReport) {
     for finding in &report.findings {
         let word = if finding.fatal { "failed" } else { "warning" };
         output::line(&format!(

@@ -19,7 +19,7 @@ use crate::signals;
 /// The address follows a failover, like a load balancer. The proxy adds the client certificate, but
 /// never a token. Without a command, it prints its address and runs until you press Ctrl-C.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ProxyArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
     /// Run this with `NOMAD_ADDR` and `NOMAD_TOKEN`, and exit with its exit code. It gets the proxy's signals.
@@ -28,7 +28,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: ProxyArgs, context: &Context) -> Result<ExitCode, Failure> {
     let cluster = context
         .open_any(context.cluster_name(&args.cluster)?)
         .await?;

@@ -5,14 +5,14 @@ use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
 use nomad_harness::failure::Failure;
-use nomad_harness::fleet::Spread;
+use nomad_harness::fleet::FleetRuns;
 use nomad_harness::from::values;
-use nomad_harness::job_test::Watched;
-use nomad_harness::live_runs::Request;
+use nomad_harness::job_test::JobsUnderTest;
+use nomad_harness::live_runs::LiveRunRequest;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::runner::UserAgentConfig;
 use rehearse_scenario::scenario::{JOB_TEMPLATE, Scenario, built_in};
 
 use crate::command_line::repeat;
@@ -22,10 +22,10 @@ use crate::live::{AttachArgs, LiveRun, Where, heal_command};
 use crate::options::cluster::ClusterArgs;
 use crate::options::from::BootArgs;
 use crate::options::jobs::WatchArgs;
-use crate::options::network::{Network, NetworkArgs};
-use crate::options::scenarios::Which;
+use crate::options::network::{JobNetworkChoice, NetworkArgs};
+use crate::options::scenarios::ScenarioArgs;
 use crate::options::upgrade::{UpgradeArgs, check_region, read_snapshot};
-use crate::print::terminal::{StepArgs, Terminal};
+use crate::print::terminal::{StepArgs, TerminalPrinter};
 use crate::print::{lists, output};
 use crate::{app, signals};
 
@@ -36,9 +36,9 @@ use crate::{app, signals};
 /// cover all runs. Exit code: 0 if all that ran passed, 30 if one failed, 31 if there is no clear
 /// result or all were skipped.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct RunArgs {
     #[command(flatten)]
-    which: Which,
+    which: ScenarioArgs,
     /// Only list the scenarios.
     #[arg(long, hide_short_help = true)]
     list: bool,
@@ -116,7 +116,7 @@ fn cluster_count(text: &str) -> Result<u16, &'static str> {
 }
 
 /// Runs the command.
-pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failure> {
     let live = args.target.is_some_and(Where::is_live);
     let dry_run = args.list || ((live || args.fleet.fleet) && !args.attach.yes);
     if !dry_run {
@@ -148,7 +148,7 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
         let live = LiveRun {
             target,
             attach: &args.attach,
-            request: Request {
+            request: LiveRunRequest {
                 watched: watched.as_ref(),
                 replaceable: &args.replace_job,
                 has_names: !args.which.is_all(),
@@ -184,11 +184,11 @@ pub async fn run(mut args: Args, context: &Context) -> Result<ExitCode, Failure>
 }
 
 fn read_jobs(
-    args: &Args,
+    args: &RunArgs,
     scenarios: &mut Vec<(String, Scenario)>,
     live: bool,
     context: &Context,
-) -> Result<Option<Watched>, Failure> {
+) -> Result<Option<JobsUnderTest>, Failure> {
     let mode = args.which.selection(true).mode();
     let exists = args.on.is_some() || live;
     let has = |name| {
@@ -210,7 +210,10 @@ fn read_jobs(
 }
 
 /// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
-fn read_scenarios(args: &mut Args, context: &Context) -> Result<Vec<(String, Scenario)>, Failure> {
+fn read_scenarios(
+    args: &mut RunArgs,
+    context: &Context,
+) -> Result<Vec<(String, Scenario)>, Failure> {
     let mut declared = Vec::new();
     if let Some(dir) = context.invocation.chosen_configuration() {
         declared = values::declared_variables(dir)?;
@@ -249,7 +252,7 @@ fn repeated(scenarios: &[(String, Scenario)], times: u64, first_seed: u64) -> Ve
 }
 
 /// Refuses options that cannot be combined. `live` is whether the cluster is on AWS.
-fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
+fn check_combination(args: &RunArgs, live: bool) -> Result<(), Failure> {
     if live && (args.on.is_some() || args.jobs > 1 || args.fleet.fleet) {
         return Err(Failure::input(
             "`--on`, `--jobs` and `--fleet` do not work with a live cluster (`--target aws` or `--target nomad`)",
@@ -274,7 +277,7 @@ fn check_combination(args: &Args, live: bool) -> Result<(), Failure> {
 
 /// Checks the options whose effect depends on the scenarios.
 fn check_effects(
-    args: &Args,
+    args: &RunArgs,
     scenarios: &[(String, Scenario)],
     context: &Context,
 ) -> Result<(), Failure> {
@@ -301,7 +304,7 @@ fn check_effects(
 }
 
 /// Refuses scenarios that would run a command on this machine, unless the user allows that.
-fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
+fn check_commands(args: &RunArgs, scenarios: &[(String, Scenario)]) -> Result<(), Failure> {
     let mut all = scenarios.iter();
     match all.find_map(|(file, scenario)| Some((file, scenario.first_command()?))) {
         Some((file, command)) if !args.allow_commands => {
@@ -314,7 +317,7 @@ fn check_commands(args: &Args, scenarios: &[(String, Scenario)]) -> Result<(), F
 
 /// Distributes the runs over the user's own Nomad cluster.
 async fn spread(
-    args: &Args,
+    args: &RunArgs,
     runs: Vec<ScenarioRun>,
     first_seed: u64,
     context: &Context,
@@ -341,7 +344,7 @@ async fn spread(
     );
     let scenarios = runs.len() / usize::try_from(args.repeat).unwrap_or(1).max(1);
     command.extend(runs.iter().take(scenarios).map(|run| run.argument.clone()));
-    let spread = Spread {
+    let spread = FleetRuns {
         command,
         runs,
         reports: &args.report,
@@ -354,19 +357,19 @@ async fn spread(
 
 /// Runs the scenarios on clusters on this machine.
 async fn run_here(
-    args: &Args,
+    args: &RunArgs,
     runs: Vec<ScenarioRun>,
-    watched: Option<&Watched>,
+    watched: Option<&JobsUnderTest>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
     let mode = watched.map(|watched| watched.mode).unwrap_or_default();
     if mode.is_app() {
         output::progress(&format!("runs planned: at most {}", runs.len()));
     }
-    let terminal = Terminal {
+    let terminal = TerminalPrinter {
         mixed: args.jobs > 1,
         mode,
-        ..Terminal::new(context.format, args.steps)
+        ..TerminalPrinter::new(context.format, args.steps)
     };
     let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
     let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
@@ -383,8 +386,11 @@ async fn run_here(
         if let Some(watched) = watched {
             watched.files.add_companions(&new.request);
         }
-        new.snapshot_settings
-            .extend(agent_files.iter().flat_map(AgentFiles::settings_for_jobs));
+        new.snapshot_settings.extend(
+            agent_files
+                .iter()
+                .flat_map(UserAgentConfig::settings_for_jobs),
+        );
     }
     let options = RunOptions {
         agent_files: &agent_files,
@@ -401,12 +407,12 @@ async fn run_here(
         restart_engine_with: args.restart_engine_with.as_deref(),
         watched,
         allow_commands: args.allow_commands,
-        accepts_open_network: args.network.job_network == Some(Network::Open),
+        accepts_open_network: args.network.job_network == Some(JobNetworkChoice::Open),
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
     let outcome = app::run_and_compare(&options, runs, terminal).await;
     let code = args.fleet.finish(reporter, outcome, context)?;
-    if watched.is_some_and(Watched::has_refused) {
+    if watched.is_some_and(JobsUnderTest::has_refused) {
         return Ok(Exit::WrongInput.into());
     }
     Ok(code)
@@ -414,10 +420,10 @@ async fn run_here(
 
 /// Returns the clusters for runs on this machine, and the agents' files that they check.
 async fn prepare(
-    args: &Args,
+    args: &RunArgs,
     runs: &[ScenarioRun],
     context: &Context,
-) -> Result<(ClusterSource, Vec<AgentFiles>), Failure> {
+) -> Result<(ClusterSource, Vec<UserAgentConfig>), Failure> {
     let snapshot = args
         .upgrade
         .snapshot
@@ -481,7 +487,7 @@ async fn prepare(
 
 /// An existing cluster must be closed already, if the user asks for that.
 async fn choose_network(
-    args: &Args,
+    args: &RunArgs,
     clusters: &mut ClusterSource,
     context: &Context,
 ) -> Result<(), Failure> {

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::{DockerCluster, LifecycleError};
+use rehearse_cluster::local::{LifecycleError, LocalCluster};
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentState, Target as _};
 use rehearse_plan::lists::quoted;
@@ -14,8 +14,8 @@ use rehearse_scenario::scenario::duration_or_seconds;
 use crate::context::Context;
 use crate::leftovers;
 use crate::options::names;
-use crate::print::output::{self, Format};
-use crate::print::view::View;
+use crate::print::output::{self, OutputFormat};
+use crate::print::view::ProgressView;
 
 /// Default time limit for a cluster with this machine's architecture to be ready.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -25,12 +25,12 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 /// Running agents keep running. Faults that a killed run left on them are undone, as by `rehearse
 /// heal`. A network fault or a limit of `rehearse inject` stays, unless its agent cannot run with it.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct StartArgs {
     /// The cluster, and its agents [default: all].
     #[arg(value_name = names::CLUSTER_AND_AGENTS)]
     names: Vec<String>,
     #[command(flatten)]
-    by_option: names::ByOption,
+    by_option: names::ClusterOption,
     /// Also start one more client.
     #[arg(long)]
     add_client: bool,
@@ -41,7 +41,7 @@ pub struct Args {
 }
 
 /// Runs the command. Waits until the cluster is ready, unless only some agents are started, or a fault stays.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: StartArgs, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let selected = context.selection(&args.names, args.by_option.cluster.as_ref())?;
     let mut cluster = context.open_complete(&selected.cluster).await?;
@@ -62,7 +62,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     if selected.agents.is_empty() && machine_faults_by_hand(&cluster)?.is_empty() {
         leftovers::undo(&cluster, UndoScope::All, &[]).await?;
-        let view = View::new();
+        let view = ProgressView::new();
         let timeout = args
             .timeout
             .unwrap_or_else(|| cluster.engine_info().slowness.allowed(TIMEOUT));
@@ -71,13 +71,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         leftovers::warn(cluster.folder());
     }
     match context.format {
-        Format::Json => output::json(&serde_json::json!({
+        OutputFormat::Json => output::json(&serde_json::json!({
             "started": started,
             "ran_already": running,
             "no_answer_yet": silent,
             "after_ms": start.elapsed().as_millis(),
         })),
-        Format::Text => {
+        OutputFormat::Text => {
             if !started.is_empty() {
                 output::line(&format!(
                     "started {} of cluster `{}` in {:.1} s",
@@ -104,7 +104,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 
 /// Starts the agents, and returns those that do not respond yet.
 async fn start_agents(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     agents: &[AgentName],
 ) -> Result<Vec<AgentName>, Failure> {
     let mut kept = machine_faults_by_hand(cluster)?;

@@ -5,25 +5,25 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::client::types::{AutopilotHealth, Members, NodeStub, RaftConfiguration};
 use rehearse_nomad::client::{Api, ApiError, Query};
 use rehearse_nomad::companion::{Companion, Product};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::target::{AgentState, Target as _};
 use serde::Serialize;
 
 use crate::context::Context;
 use crate::options::names;
 use crate::print::lists::{JobStub, jobs_table, process_text};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// How long a request may take. Nomad delays some replies by 5 s while there is no leader.
 const ANSWER_MAX: Duration = Duration::from_secs(7);
 
 /// Show a cluster: agents, servers, nodes, jobs.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct StatusArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
 }
@@ -71,7 +71,7 @@ impl CompanionRow {
     }
 }
 
-async fn companions(cluster: &DockerCluster) -> Result<Vec<CompanionRow>, Failure> {
+async fn companions(cluster: &LocalCluster) -> Result<Vec<CompanionRow>, Failure> {
     let rows = cluster.companions().into_iter().map(|info| async {
         let process = cluster
             .state(&info.name)
@@ -124,7 +124,7 @@ struct Nomad {
 }
 
 /// Runs the command. Succeeds even if the cluster has problems, which are printed.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: StatusArgs, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
     let broken = context.check_complete(&name).await.err();
@@ -157,8 +157,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         agents,
     };
     match context.format {
-        Format::Json => output::json(&status),
-        Format::Text => output::text(&status.text()),
+        OutputFormat::Json => output::json(&status),
+        OutputFormat::Text => output::text(&status.text()),
     }
     if cluster.is_tunnelled() {
         output::message(super::env::NO_LASTING_ADDRESS);
@@ -173,7 +173,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 
 /// Asks the leader of a region, or without one any server that responds.
 async fn query_region(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     agents: &[AgentRow],
     region: Option<&str>,
 ) -> Option<Nomad> {
@@ -182,7 +182,9 @@ async fn query_region(
         .filter(|agent| agent.process != AgentState::Running)
         .map(|agent| agent.info.name.clone())
         .collect();
-    let servers = Directory::of(cluster).of_region(region).without(&stopped);
+    let servers = AgentDirectory::of(cluster)
+        .of_region(region)
+        .without(&stopped);
     let server = servers.wait_for_server().await.ok()?.into_value();
     let api = server.api.stale().timeout(ANSWER_MAX);
     query(server.info.name.as_str(), &api).await.ok()

@@ -4,22 +4,22 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::docker::{DockerEngine, DockerErrorKind, labels};
+use rehearse_cluster::docker::{AgentRuntime, DockerErrorKind, labels};
 use rehearse_cluster::local::{StateRoot, sweep};
 
 use crate::context::Context;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Remove what killed runs left behind: containers, networks, volumes, directories.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct SweepArgs {
     /// Also remove images of agents that no container uses.
     #[arg(long)]
     images: bool,
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: SweepArgs, context: &Context) -> Result<ExitCode, Failure> {
     let (mut swept, mut stays, mut images) = (Vec::new(), Vec::new(), Vec::new());
     for engine in context.engines().await? {
         let found = sweep(engine.as_ref(), &context.root()).await?;
@@ -30,7 +30,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         }
     }
     context.root().remove_stale_locks();
-    if context.format == Format::Json {
+    if context.format == OutputFormat::Json {
         output::json(&serde_json::json!({ "swept": swept, "images": images }));
     } else {
         for removed in &swept {
@@ -54,7 +54,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     Err(last)
 }
 
-async fn sweep_images(docker: &dyn DockerEngine, root: &StateRoot) -> Result<Vec<String>, Failure> {
+async fn sweep_images(docker: &dyn AgentRuntime, root: &StateRoot) -> Result<Vec<String>, Failure> {
     // Keeps the images of all clusters: the one for an upgrade has no container yet.
     let folders = root.clusters()?.into_iter();
     let needed: BTreeSet<String> = folders

@@ -25,7 +25,7 @@ const JOB_TEXT: &str = include_str!("../../../../carried/jobs/whoami.nomad.hcl")
 ///
 /// Waits for Enter before each step. The cluster is always removed at the end; the report stays.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct TourArgs {
     /// The cluster's name.
     #[arg(default_value = NAME)]
     name: String,
@@ -37,47 +37,47 @@ pub struct Args {
 }
 
 /// A step: an explanation, and the command.
-struct Step {
+struct TourStep {
     about: &'static str,
     command: &'static [&'static str],
 }
 
 /// The steps. `NAME` is replaced by the name of the cluster, `JOB` by the path of the job file.
-const STEPS: &[Step] = &[
-    Step {
+const STEPS: &[TourStep] = &[
+    TourStep {
         about: "This starts a cluster: three servers and three clients. Mutual TLS, a gossip key and ACLs are on, as in production.",
         command: &["up", "NAME"],
     },
-    Step {
+    TourStep {
         about: "This shows the cluster. The servers elect a leader. A node is the \
                 registration of a client.",
         command: &["status", "NAME"],
     },
-    Step {
+    TourStep {
         about: "This runs a job: three instances of a small web server, one on each \
                 client. You see each event until the deployment has finished.",
         command: &["job", "run", "JOB", "--cluster", "NAME"],
     },
-    Step {
+    TourStep {
         about: "This kills the leader, while clients write and send requests. The other \
                 servers notice within 1 to 2 s and elect a new leader. The service keeps \
                 responding.",
         command: &["run", "leader-failover", "--on", "NAME"],
     },
-    Step {
+    TourStep {
         about: "This shows the cluster afterwards. Without `--once`, it is live until you \
                 press q.",
         command: &["top", "NAME", "--once"],
     },
 ];
 
-const LAST: Step = Step {
+const LAST: TourStep = TourStep {
     about: "This removes everything: agents, data and keys.",
     command: &["down", "NAME"],
 };
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: TourArgs, context: &Context) -> Result<ExitCode, Failure> {
     if !args.yes && !std::io::stdin().is_terminal() {
         return Err(Failure::input(
             "the tour waits for Enter, and standard input is not a terminal",
@@ -98,7 +98,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 struct Tour<'a> {
-    args: &'a Args,
+    args: &'a TourArgs,
     context: &'a Context,
     job_file: PathBuf,
 }
@@ -138,7 +138,7 @@ impl Tour<'_> {
     }
 
     /// Waits for Enter, and runs the step, unless the user interrupts it.
-    async fn step(&self, number: usize, step: &Step) -> Result<ExitCode, Failure> {
+    async fn step(&self, number: usize, step: &TourStep) -> Result<ExitCode, Failure> {
         self.print(number, step);
         if !self.args.yes {
             tokio::select! {
@@ -157,7 +157,7 @@ impl Tour<'_> {
         }
     }
 
-    fn words(&self, step: &Step) -> Vec<String> {
+    fn words(&self, step: &TourStep) -> Vec<String> {
         let mut words = Vec::new();
         for &word in step.command {
             words.push(match word {
@@ -172,7 +172,7 @@ impl Tour<'_> {
         words
     }
 
-    fn print(&self, number: usize, step: &Step) {
+    fn print(&self, number: usize, step: &TourStep) {
         let command = self.words(step).join(" ");
         let prompt = if self.args.yes || number > STEPS.len() {
             ""
@@ -185,7 +185,7 @@ impl Tour<'_> {
     }
 
     /// Parses and runs the command of a step.
-    async fn run_command(&self, step: &Step) -> Result<ExitCode, Failure> {
+    async fn run_command(&self, step: &TourStep) -> Result<ExitCode, Failure> {
         let words = std::iter::once("rehearse".to_owned()).chain(self.words(step));
         let folder = std::env::current_dir().unwrap_or_default();
         let (command, _) = crate::command_line::settings::command_line(&folder);

@@ -6,12 +6,12 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::builder::FalseyValueParser;
-use nomad_harness::deploy::{self, Outcome};
+use nomad_harness::deploy::{self, JobStartOutcome};
 use nomad_harness::failure::Failure;
 use nomad_harness::runs::differences;
 use nomad_harness::up;
-use rehearse_cluster::local::{ClusterRequest, DockerCluster};
-use rehearse_first_boot::from_terraform::Coverage;
+use rehearse_cluster::local::{ClusterRequest, LocalCluster};
+use rehearse_first_boot::from_terraform::ConfigurationCoverage;
 use rehearse_nomad::spec::{Adoption, Role};
 use rehearse_nomad::target::{AgentInfo, EngineInfo, Target as _};
 use serde::Serialize;
@@ -24,12 +24,12 @@ use crate::options::jobs::JobArgs;
 use crate::options::names;
 use crate::options::network::NetworkArgs;
 use crate::options::upgrade::{check_region, read_snapshot};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 use crate::print::terminal::strict_exit;
 
 /// Start a secured cluster, and wait until it is ready.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct UpArgs {
     /// The cluster's name.
     #[arg(default_value = names::default_cluster())]
     name: String,
@@ -61,7 +61,7 @@ pub struct Args {
     verbose: bool,
 }
 
-impl Args {
+impl UpArgs {
     fn request(&self, context: &Context) -> Result<ClusterRequest, Failure> {
         let mut request = self.cluster.request()?;
         request.spec.name.clone_from(&self.name);
@@ -90,13 +90,13 @@ struct Up<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     adoption: Option<&'a Adoption>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    coverage: Option<&'a Coverage>,
+    coverage: Option<&'a ConfigurationCoverage>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    jobs: &'a [Outcome],
+    jobs: &'a [JobStartOutcome],
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: UpArgs, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
     let request = args.request(context)?;
     let terraform = args
@@ -135,10 +135,16 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     ))
 }
 
-fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: bool, format: Format) {
+fn report(
+    started: &up::ReadyCluster,
+    after: Duration,
+    jobs: &[JobStartOutcome],
+    verbose: bool,
+    format: OutputFormat,
+) {
     let (cluster, coverage) = (&started.cluster, started.coverage.as_ref());
     let variables = nomad_harness::runs::nomad_variables(cluster, &cluster.agents()[0]);
-    if format == Format::Json {
+    if format == OutputFormat::Json {
         if cluster.is_tunnelled() {
             output::message(super::env::NO_LASTING_ADDRESS);
         }
@@ -170,7 +176,7 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
         format!(" {name}")
     };
     let after = format!("after {:.1} s", after.as_secs_f64());
-    let state = match coverage.and_then(Coverage::why_not_ready) {
+    let state = match coverage.and_then(ConfigurationCoverage::why_not_ready) {
         Some(why) => format!("started {after}, but {why}"),
         None => format!("is ready {after}"),
     };
@@ -199,7 +205,7 @@ fn report(started: &up::Started, after: Duration, jobs: &[Outcome], verbose: boo
 }
 
 /// Lists the regions, if there are several.
-fn regions(cluster: &DockerCluster) -> String {
+fn regions(cluster: &LocalCluster) -> String {
     match cluster.regions().as_slice() {
         [_] => String::new(),
         several => format!("regions {}, ", several.join(", ")),
@@ -207,7 +213,7 @@ fn regions(cluster: &DockerCluster) -> String {
 }
 
 /// Returns the number of agents of a role and their platform, e.g. `3 servers on s390x (emulated)`.
-fn counted(cluster: &DockerCluster, role: Role) -> String {
+fn counted(cluster: &LocalCluster, role: Role) -> String {
     let mut platforms: BTreeMap<String, usize> = BTreeMap::new();
     for agent in cluster.agents().iter().filter(|agent| agent.role == role) {
         *platforms.entry(agent.platform()).or_default() += 1;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use nomad_harness::failure::Failure;
 use rehearse_cluster::engine::{EngineKind, EngineRequest, parse_binary};
-use rehearse_cluster::local::{ClusterRequest, DockerCluster};
+use rehearse_cluster::local::{ClusterRequest, LocalCluster};
 use rehearse_cluster::process;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
@@ -14,7 +14,7 @@ use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario;
 
-use crate::command_line::effect::Invocation;
+use crate::command_line::effect::CommandInvocation;
 use crate::live::Where;
 
 /// Options that describe a new cluster.
@@ -185,8 +185,8 @@ impl ClusterArgs {
     /// Refuses a typed option that is not true of an existing cluster: the result would be about another one.
     pub async fn check_against(
         &self,
-        cluster: &DockerCluster,
-        given: &Invocation,
+        cluster: &LocalCluster,
+        given: &CommandInvocation,
     ) -> Result<(), Failure> {
         let (wanted, record) = (self.request()?, cluster.record());
         let (spec, engine) = (&record.spec, &record.engine);

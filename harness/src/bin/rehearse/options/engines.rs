@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::docker::{self, DockerEngine};
-use rehearse_cluster::local::FolderError;
-use rehearse_cluster::process::{self, Processes, Runtime};
+use rehearse_cluster::docker::{self, AgentRuntime};
+use rehearse_cluster::local::ClusterFolderError;
+use rehearse_cluster::process::{self, ProcessRuntime, RuntimeChoice};
 
 use crate::context::Context;
 use crate::live::Where;
@@ -39,23 +39,23 @@ impl TargetArgs {
 }
 
 /// Returns where the user wants new clusters to run.
-pub fn runtime(target: Option<Where>) -> Result<Option<Runtime>, Failure> {
+pub fn runtime(target: Option<Where>) -> Result<Option<RuntimeChoice>, Failure> {
     match target {
-        Some(Where::Process) if !Processes::is_supported() => {
+        Some(Where::Process) if !ProcessRuntime::is_supported() => {
             Err(Failure::input("`--target process` needs Linux").hint("rehearse up    # on Docker"))
         }
-        Some(Where::Process) => Ok(Some(Runtime::Processes)),
-        Some(Where::Docker) => Ok(Some(Runtime::Docker)),
+        Some(Where::Process) => Ok(Some(RuntimeChoice::Processes)),
+        Some(Where::Docker) => Ok(Some(RuntimeChoice::Docker)),
         Some(Where::Aws | Where::Nomad) | None => Ok(None),
     }
 }
 
 impl Context {
     /// Returns the engine of an existing cluster.
-    pub async fn engine_of(&self, name: &str) -> Result<Arc<dyn DockerEngine>, Failure> {
+    pub async fn engine_of(&self, name: &str) -> Result<Arc<dyn AgentRuntime>, Failure> {
         match self.root().cluster(name).read() {
             Ok(record) if record.docker == process::ID => Ok(self.processes()),
-            Err(FolderError::Absent { .. }) => {
+            Err(ClusterFolderError::Absent { .. }) => {
                 // The folder may be missing although processes of the cluster are still running.
                 let processes = self.processes();
                 let of_cluster = [(docker::labels::CLUSTER, Some(name))];
@@ -70,22 +70,24 @@ impl Context {
     }
 
     /// Returns all engines on this machine. A missing Docker daemon is an error only if the environment names one.
-    pub async fn engines(&self) -> Result<Vec<Arc<dyn DockerEngine>>, Failure> {
+    pub async fn engines(&self) -> Result<Vec<Arc<dyn AgentRuntime>>, Failure> {
         let mut engines = Vec::new();
         match docker::connect(&self.environment).await {
-            Ok(docker) => engines.push(Arc::new(docker) as Arc<dyn DockerEngine>),
-            Err(error) if docker::is_named(&self.environment) || !Processes::is_supported() => {
+            Ok(docker) => engines.push(Arc::new(docker) as Arc<dyn AgentRuntime>),
+            Err(error)
+                if docker::is_named(&self.environment) || !ProcessRuntime::is_supported() =>
+            {
                 return Err(error.into());
             }
             Err(error) => output::message(&format!("note: skipping clusters on Docker: {error}")),
         }
-        if Processes::is_supported() {
+        if ProcessRuntime::is_supported() {
             engines.push(self.processes());
         }
         Ok(engines)
     }
 
-    fn processes(&self) -> Arc<dyn DockerEngine> {
-        Arc::new(Processes::new(&self.environment))
+    fn processes(&self) -> Arc<dyn AgentRuntime> {
+        Arc::new(ProcessRuntime::new(&self.environment))
     }
 }

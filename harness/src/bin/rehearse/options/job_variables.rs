@@ -7,11 +7,11 @@ use nomad_harness::deploy::read_values;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::terraform_environment;
 use rehearse_jobspec::jobspec::Values;
-use rehearse_scenario::job::adapt::Variables;
+use rehearse_scenario::job::adapt::NomadVariables;
 
 /// Options that set the variables of a job.
 #[derive(clap::Args)]
-pub struct VariableArgs {
+pub struct JobVariableArgs {
     /// Set a variable of the job. May be repeated. Overrides `--var-file`, which overrides
     /// `NOMAD_VAR_NAME` in the environment.
     #[arg(long = "var", value_name = "NAME=VALUE")]
@@ -21,7 +21,7 @@ pub struct VariableArgs {
     pub(super) var_file: Vec<PathBuf>,
 }
 
-impl VariableArgs {
+impl JobVariableArgs {
     /// Collects the values from options, files and the environment.
     pub fn values(&self) -> Result<Values, Failure> {
         values(&self.vars, &self.var_file)
@@ -40,8 +40,8 @@ pub fn values(vars: &[String], var_files: &[PathBuf]) -> Result<Values, Failure>
 }
 
 /// Parses values of Nomad variables or of secrets: `PATH:KEY=VALUE`.
-pub fn values_by_path(option: &str, texts: &[String]) -> Result<Variables, Failure> {
-    let mut variables = Variables::new();
+pub fn values_by_path(option: &str, texts: &[String]) -> Result<NomadVariables, Failure> {
+    let mut variables = NomadVariables::new();
     for text in texts {
         let parts = text.split_once(':').and_then(|(path, rest)| {
             let (key, value) = rest.split_once('=')?;

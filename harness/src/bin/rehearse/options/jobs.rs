@@ -4,15 +4,15 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use nomad_harness::deploy::launch::JobInputs;
-use nomad_harness::deploy::{Files, Jobs};
+use nomad_harness::deploy::{JobsToStart, UserJobFiles};
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::{ChangedOption, OldOptions, OldTree, Watched};
-use nomad_harness::runs::Selection;
-use rehearse_scenario::job_test::{Application, Mode, UserRequest};
+use nomad_harness::job_test::{ChangedOption, JobsUnderTest, OldOptions, OldTree};
+use nomad_harness::runs::ScenarioSelection;
+use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;
-use crate::options::job_variables::{self, VariableArgs};
+use crate::options::job_variables::{self, JobVariableArgs};
 use crate::print::output;
 
 /// Options that name the user's own job files.
@@ -53,10 +53,10 @@ pub struct JobArgs {
 
 impl JobArgs {
     /// Finds and reads the files.
-    pub fn read(&self) -> Result<Jobs, Failure> {
-        let files = Files::find(&self.files.job_files, self.files.given()?)?;
+    pub fn read(&self) -> Result<JobsToStart, Failure> {
+        let files = UserJobFiles::find(&self.files.job_files, self.files.given()?)?;
         output::each_message(&files.left_out(&self.files.job_files));
-        Ok(Jobs {
+        Ok(JobsToStart {
             files,
             within: self.job_timeout,
         })
@@ -112,9 +112,9 @@ impl WatchArgs {
     pub fn read(
         &self,
         existing_cluster: bool,
-        mode: Mode,
+        mode: JobTestMode,
         context: &Context,
-    ) -> Result<Option<Watched>, Failure> {
+    ) -> Result<Option<JobsUnderTest>, Failure> {
         if !self.has_jobs() {
             return Ok(None);
         }
@@ -130,15 +130,15 @@ impl WatchArgs {
     /// Finds the jobs of `job test`, which also get `--var` and `--var-file`, and selects its scenarios.
     pub fn read_for_test(
         &self,
-        variables: &VariableArgs,
+        variables: &JobVariableArgs,
         context: &Context,
-    ) -> Result<(Watched, Selection), Failure> {
+    ) -> Result<(JobsUnderTest, ScenarioSelection), Failure> {
         let (vars, files) = self.variables(Some(variables), &[], context);
         let values = job_variables::values(&vars, &files)?;
         let mut watched = self.find(self.files.production.inputs(values)?, false)?;
         let values = job_variables::values(&variables.vars, &[])?.arguments;
-        let selection = Selection::for_job_test(values, &watched)?;
-        watched.mode = Mode::JobTest;
+        let selection = ScenarioSelection::for_job_test(values, &watched)?;
+        watched.mode = JobTestMode::JobTest;
         self.narrow(&mut watched)?;
         self.compare(&mut watched, Some(variables), context)?;
         Ok((watched, selection))
@@ -147,7 +147,7 @@ impl WatchArgs {
     /// Returns the values of the jobs' variables and the files with more, as they were before these options changed.
     fn variables(
         &self,
-        of_test: Option<&VariableArgs>,
+        of_test: Option<&JobVariableArgs>,
         changed: &[ChangedOption],
         context: &Context,
     ) -> (Vec<String>, Vec<PathBuf>) {
@@ -164,7 +164,7 @@ impl WatchArgs {
         )
     }
 
-    fn find(&self, given: JobInputs, existing_cluster: bool) -> Result<Watched, Failure> {
+    fn find(&self, given: JobInputs, existing_cluster: bool) -> Result<JobsUnderTest, Failure> {
         let mut requests = Vec::new();
         for url in &self.request {
             let request =
@@ -172,14 +172,14 @@ impl WatchArgs {
                     .map_err(|why| Failure::input(format!("`--request {url}`: {why}")))?;
             requests.push(request);
         }
-        let tests = Application {
+        let tests = ScenarioJobs {
             requests,
             check: self.check.clone(),
             aim: self.aim.clone(),
-            ..Application::default()
+            ..ScenarioJobs::default()
         };
         let new_version = self.new_version.as_deref();
-        Watched::find(
+        JobsUnderTest::find(
             &self.files.job_files,
             given,
             new_version,
@@ -189,7 +189,7 @@ impl WatchArgs {
     }
 
     /// Applies `--skip-job`.
-    fn narrow(&self, watched: &mut Watched) -> Result<(), Failure> {
+    fn narrow(&self, watched: &mut JobsUnderTest) -> Result<(), Failure> {
         let names = &self.files.job_files;
         output::each_message(&watched.files.left_out(names));
         output::each_message(&watched.skip(&self.skip_job));
@@ -202,8 +202,8 @@ impl WatchArgs {
     /// Applies `--since`.
     fn compare(
         &self,
-        watched: &mut Watched,
-        of_test: Option<&VariableArgs>,
+        watched: &mut JobsUnderTest,
+        of_test: Option<&JobVariableArgs>,
         context: &Context,
     ) -> Result<(), Failure> {
         let Some(commit) = &self.since else {

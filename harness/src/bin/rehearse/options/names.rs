@@ -30,7 +30,7 @@ pub const CLUSTER_AND_SOME_AGENT: &str = "[CLUSTER] AGENT";
 
 /// The option `--cluster`, for commands that also take the cluster as a positional argument.
 #[derive(clap::Args)]
-pub struct ByOption {
+pub struct ClusterOption {
     /// The cluster. Same as the argument.
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
@@ -43,7 +43,7 @@ pub struct ClusterName {
     #[arg(default_value = default_cluster())]
     pub name: String,
     #[command(flatten)]
-    pub by_option: ByOption,
+    pub by_option: ClusterOption,
 }
 
 /// Returns whether an argument takes the name of a cluster.
@@ -76,7 +76,7 @@ pub struct ParsedNames {
 
 /// The cluster and agents that a command works on.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Selection {
+pub struct AgentSelection {
     /// The cluster.
     pub cluster: String,
     /// The agents. Empty means all.

@@ -6,7 +6,7 @@ use rehearse_cluster::local::JobNetwork;
 use crate::context::Context;
 
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum Network {
+pub enum JobNetworkChoice {
     Closed,
     Open,
 }
@@ -21,16 +21,16 @@ pub struct NetworkArgs {
         value_name = "closed|open",
         hide_possible_values = true
     )]
-    pub job_network: Option<Network>,
+    pub job_network: Option<JobNetworkChoice>,
 }
 
 impl NetworkArgs {
     /// Returns the user's choice, or else the command's own, with the hosts of `--allow-host`.
-    pub fn chosen(&self, default: Option<Network>, context: &Context) -> JobNetwork {
+    pub fn chosen(&self, default: Option<JobNetworkChoice>, context: &Context) -> JobNetwork {
         match self.job_network.or(default) {
             None => JobNetwork::Unchosen,
-            Some(Network::Open) => JobNetwork::Open,
-            Some(Network::Closed) => {
+            Some(JobNetworkChoice::Open) => JobNetwork::Open,
+            Some(JobNetworkChoice::Closed) => {
                 let hosts = context.invocation.matches.get_many("allow_host");
                 let hosts = hosts.into_iter().flatten();
                 JobNetwork::Closed(hosts.filter_map(AllowedHost::for_tasks).collect())

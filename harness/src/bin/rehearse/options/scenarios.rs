@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::runs::{SCENARIO_FOLDER, Scripts, Selection};
-use rehearse_nomad::listing::Depth;
+use nomad_harness::runs::{SCENARIO_FOLDER, ScenarioSelection, SelectedScenarios};
+use rehearse_nomad::listing::ListingDepth;
 use rehearse_scenario::scenario::{self, Scenario};
 use rehearse_terraform::VariableOption;
 
@@ -14,7 +14,7 @@ use crate::print::output;
 
 /// Options that select scenarios and set their variables.
 #[derive(Default, clap::Args)]
-pub struct Which {
+pub struct ScenarioArgs {
     /// Names, patterns such as `'leader-*'`, files or directories, `app` to test your jobs, `outages` for real outages,
     /// or `bugs` for Nomad's known bugs [default: all but the bugs].
     #[arg(value_name = "PATTERN", value_parser = pattern)]
@@ -43,12 +43,12 @@ fn pattern(text: &str) -> Result<String, &'static str> {
 }
 
 impl VariableArgs {
-    pub fn selection(&self, patterns: Vec<String>, has_jobs: bool) -> Selection {
+    pub fn selection(&self, patterns: Vec<String>, has_jobs: bool) -> ScenarioSelection {
         let pairs = self.vars.iter().filter_map(|option| match option {
             VariableOption::Var(name, value) => Some((name.clone(), value.clone())),
             VariableOption::File(_) => None,
         });
-        Selection {
+        ScenarioSelection {
             has_jobs,
             patterns,
             values: pairs.collect(),
@@ -56,7 +56,7 @@ impl VariableArgs {
     }
 }
 
-impl Which {
+impl ScenarioArgs {
     /// Returns whether all scenarios are selected, because none was named.
     pub fn is_all(&self) -> bool {
         self.patterns.is_empty()
@@ -78,12 +78,12 @@ impl Which {
     }
 
     /// Finds and reads the scripts, and prints the warnings about them.
-    pub fn scripts(&self) -> Result<Scripts, Failure> {
+    pub fn scripts(&self) -> Result<SelectedScenarios, Failure> {
         self.name_left_out();
         self.selection(false).parse().inspect(print_warnings)
     }
 
-    fn scenarios(&self, scripts: &Scripts) -> Result<Vec<Scenario>, Failure> {
+    fn scenarios(&self, scripts: &SelectedScenarios) -> Result<Vec<Scenario>, Failure> {
         let named = self.selection(false).scenarios(scripts, &[])?.into_iter();
         Ok(named.map(|(_, scenario)| scenario).collect())
     }
@@ -94,17 +94,17 @@ impl Which {
         for folder in self.patterns.iter().map(String::as_str).chain(default) {
             // A folder `app` usually has the application's code.
             if folder != scenario::APP {
-                output::each_message(&scenario::left_out(Path::new(folder), Depth::Top));
+                output::each_message(&scenario::left_out(Path::new(folder), ListingDepth::Top));
             }
         }
     }
 
-    pub fn selection(&self, has_jobs: bool) -> Selection {
+    pub fn selection(&self, has_jobs: bool) -> ScenarioSelection {
         self.variables.selection(self.patterns.clone(), has_jobs)
     }
 }
 
-fn print_warnings(scripts: &Scripts) {
+fn print_warnings(scripts: &SelectedScenarios) {
     for (script, read) in &scripts.all {
         for warning in read.warnings.iter().filter(|_| script.folder.is_some()) {
             output::message(&format!("warning: {warning}"));
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn a_value_for_an_unknown_variable_is_refused() {
-        let which = Which {
+        let which = ScenarioArgs {
             patterns: vec!["leader-failover".to_owned()],
             variables: VariableArgs {
                 vars: vec![VariableOption::Var("writs".to_owned(), "1".to_owned())],

@@ -8,7 +8,7 @@ use rehearse_cluster::local::ClusterRequest;
 use rehearse_cluster::local::snapshot::Snapshot;
 use rehearse_hcl::source::read_text;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::runner::AgentFiles;
+use rehearse_scenario::runner::UserAgentConfig;
 
 use crate::context::Context;
 
@@ -47,13 +47,13 @@ pub fn check_region(
 }
 
 impl UpgradeArgs {
-    pub fn agent_files(&self) -> Result<Vec<AgentFiles>, Failure> {
+    pub fn agent_files(&self) -> Result<Vec<UserAgentConfig>, Failure> {
         let mut all = Vec::new();
         for path in &self.agent_config {
             let name = path.display().to_string();
             let files = read_files(path)
                 .map_err(|error| Failure::input(format!("cannot read `{name}`: {error}")))?;
-            all.push(AgentFiles { name, files });
+            all.push(UserAgentConfig { name, files });
         }
         Ok(all)
     }

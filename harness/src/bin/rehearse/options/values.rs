@@ -7,9 +7,9 @@ use clap::parser::ValueSource;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::TerraformValues;
 use rehearse_plan::aws::AwsCluster;
-use rehearse_terraform::{Configuration, VariableOption};
+use rehearse_terraform::{TerraformConfiguration, VariableOption};
 
-use crate::print::terminal::Terminal;
+use crate::print::terminal::TerminalPrinter;
 
 /// A configuration and its values.
 #[derive(clap::Args)]
@@ -38,10 +38,13 @@ pub struct ValueArgs {
 
 impl SourceArgs {
     /// Reads the configuration, and the cluster that it describes.
-    pub fn read(&self, missing_is_unknown: bool) -> Result<(Configuration, AwsCluster), Failure> {
+    pub fn read(
+        &self,
+        missing_is_unknown: bool,
+    ) -> Result<(TerraformConfiguration, AwsCluster), Failure> {
         self.values
             .values()?
-            .read(&self.dir, missing_is_unknown, &Terminal::DETAILED)
+            .read(&self.dir, missing_is_unknown, &TerminalPrinter::DETAILED)
     }
 }
 

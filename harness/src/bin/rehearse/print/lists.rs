@@ -5,11 +5,11 @@ use rehearse_scenario::guard::JobName;
 use rehearse_scenario::scenario::{APP, APP_SCENARIOS, Scenario};
 use serde::Serialize;
 
-use super::output::{self, Format};
+use super::output::{self, OutputFormat};
 
 /// Prints the names and descriptions of scenarios.
-pub fn print_scenarios(scenarios: &[Scenario], format: Format) {
-    if format == Format::Json {
+pub fn print_scenarios(scenarios: &[Scenario], format: OutputFormat) {
+    if format == OutputFormat::Json {
         output::json(&scenarios);
         return;
     }

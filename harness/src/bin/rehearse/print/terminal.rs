@@ -10,21 +10,21 @@ use clap::builder::FalseyValueParser;
 use indicatif::ProgressBar;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::Printer;
-use nomad_harness::runs::{ONLY_CHECKS, Reporter, Summary};
-use rehearse_cluster::progress::Progress;
+use nomad_harness::runs::{ONLY_CHECKS, Reporter, RunsSummary};
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
-use rehearse_nomad::timeline::{Kind, Listener};
+use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener};
 use rehearse_nomad::{causes, escape, finding};
-use rehearse_scenario::job_test::Mode;
-use rehearse_scenario::job_test::report::{AppTable, annotations};
+use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job_test::report::{JobTestTable, annotations};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, FullReport, Verdict};
 use rehearse_scenario::runner::{PROGRESS, SUSPECTED};
 
 use crate::context::Context;
-use crate::print::output::{self, Format};
-use crate::print::view::{self, View};
+use crate::print::output::{self, OutputFormat};
+use crate::print::view::{self, ProgressView};
 
 /// How much is printed.
 #[derive(Clone, Copy, Default, clap::Args)]
@@ -36,30 +36,30 @@ pub struct StepArgs {
 
 /// Prints runs.
 #[derive(Clone, Copy)]
-pub struct Terminal {
-    pub format: Format,
+pub struct TerminalPrinter {
+    pub format: OutputFormat,
     /// Whether several runs print at the same time, so that each line must begin with its scenario.
     pub mixed: bool,
-    pub mode: Mode,
+    pub mode: JobTestMode,
     pub steps: StepArgs,
 }
 
-impl Terminal {
+impl TerminalPrinter {
     /// For the start of a single cluster.
-    pub const DETAILED: Self = Self::new(Format::Text, StepArgs { verbose: true });
+    pub const DETAILED: Self = Self::new(OutputFormat::Text, StepArgs { verbose: true });
 
     /// Returns the printer for runs that follow each other.
-    pub const fn new(format: Format, steps: StepArgs) -> Self {
+    pub const fn new(format: OutputFormat, steps: StepArgs) -> Self {
         Self {
             format,
             mixed: false,
-            mode: Mode::Scenario,
+            mode: JobTestMode::Scenario,
             steps,
         }
     }
 }
 
-impl Printer for Terminal {
+impl Printer for TerminalPrinter {
     fn message(&self, line: &str) {
         output::message(line);
     }
@@ -72,12 +72,12 @@ impl Printer for Terminal {
         self.steps.verbose
     }
 
-    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync> {
-        Box::new(View::with_details(self.steps.verbose))
+    fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync> {
+        Box::new(ProgressView::with_details(self.steps.verbose))
     }
 
-    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<Listener> {
-        if self.format != Format::Text {
+    fn listener(&self, scenario: &str, cluster: &dyn Target) -> Option<TimelineListener> {
+        if self.format != OutputFormat::Text {
             return None;
         }
         let (engine, agents) = (cluster.engine().clone(), cluster.agents().to_vec());
@@ -92,7 +92,7 @@ impl Printer for Terminal {
         // Only suspected causes are kept if a table with all results follows.
         let is_brief = self.mode.is_app() && !self.steps.verbose;
         Some(Box::new(move |event| {
-            if event.kind == Kind::Note
+            if event.kind == TimelineEventKind::Note
                 && [SUSPECTED, PROGRESS]
                     .iter()
                     .any(|start| event.detail.starts_with(start))
@@ -104,8 +104,10 @@ impl Printer for Terminal {
             };
             let line = format!("{prefix}{line}");
             match &live {
-                Some(live) if is_brief && event.kind == Kind::RunEnded => live.finish_and_clear(),
-                Some(_) if is_brief && event.kind != Kind::StepStarted => {}
+                Some(live) if is_brief && event.kind == TimelineEventKind::RunEnded => {
+                    live.finish_and_clear()
+                }
+                Some(_) if is_brief && event.kind != TimelineEventKind::StepStarted => {}
                 None if is_brief => {}
                 Some(live) => show_on_terminal(live, event.kind, line),
                 None => log(&mut lock(&held_back), event.kind, line),
@@ -114,17 +116,21 @@ impl Printer for Terminal {
     }
 }
 
-fn is_detail(kind: Kind) -> bool {
+fn is_detail(kind: TimelineEventKind) -> bool {
     matches!(
         kind,
-        Kind::StepStarted | Kind::StepPassed | Kind::LeaderSeen | Kind::Workload | Kind::Note
+        TimelineEventKind::StepStarted
+            | TimelineEventKind::StepPassed
+            | TimelineEventKind::LeaderSeen
+            | TimelineEventKind::Workload
+            | TimelineEventKind::Note
     )
 }
 
-fn show_on_terminal(live: &ProgressBar, kind: Kind, line: String) {
+fn show_on_terminal(live: &ProgressBar, kind: TimelineEventKind, line: String) {
     match kind {
-        Kind::RunStarted | Kind::StepStarted => live.set_message(line),
-        Kind::RunEnded => {
+        TimelineEventKind::RunStarted | TimelineEventKind::StepStarted => live.set_message(line),
+        TimelineEventKind::RunEnded => {
             live.finish_and_clear();
             output::progress(&line);
         }
@@ -133,8 +139,11 @@ fn show_on_terminal(live: &ProgressBar, kind: Kind, line: String) {
     }
 }
 
-fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
-    if matches!(kind, Kind::StepFailed | Kind::StepCut) {
+fn log(held_back: &mut Option<Vec<String>>, kind: TimelineEventKind, line: String) {
+    if matches!(
+        kind,
+        TimelineEventKind::StepFailed | TimelineEventKind::StepCut
+    ) {
         for earlier in held_back.take().unwrap_or_default() {
             output::progress(&earlier);
         }
@@ -146,19 +155,19 @@ fn log(held_back: &mut Option<Vec<String>>, kind: Kind, line: String) {
 }
 
 /// Prints the results of all runs.
-pub fn print_summary(summary: &Summary, format: Format) {
+pub fn print_summary(summary: &RunsSummary, format: OutputFormat) {
     let reports = &summary.reports;
-    let table = AppTable::new(&summary.jobs, reports);
+    let table = JobTestTable::new(&summary.jobs, reports);
     let is_decided_without_run =
         summary.jobs.worst() == Some(Verdict::Failed) || table.is_some() && reports.is_empty();
     let nothing_ran = reports.iter().all(|report| report.not_run) && !is_decided_without_run;
     match format {
-        Format::Json if summary.jobs.mode == Mode::JobTest => {
-            output::json(&table.as_ref().map(AppTable::json).unwrap_or_default());
+        OutputFormat::Json if summary.jobs.mode == JobTestMode::JobTest => {
+            output::json(&table.as_ref().map(JobTestTable::json).unwrap_or_default());
         }
-        Format::Json => output::json(reports),
-        Format::Text if nothing_ran => {}
-        Format::Text => {
+        OutputFormat::Json => output::json(reports),
+        OutputFormat::Text if nothing_ran => {}
+        OutputFormat::Text => {
             if summary.is_verbose || table.is_none() {
                 let mut shown = reports.clone();
                 shown.iter_mut().for_each(drop_printed_notes);
@@ -180,13 +189,13 @@ pub fn print_summary(summary: &Summary, format: Format) {
         Ok(_) if nothing_ran => {}
         Ok(page) => output::progress(&format!("page: {}", page.display())),
     }
-    let job_table = table.as_ref().map(AppTable::markdown);
+    let job_table = table.as_ref().map(JobTestTable::markdown);
     output::add_to_build_summary(&report::markdown_summary(reports, job_table.as_deref()));
     annotate(summary);
 }
 
 /// Marks the lines of the findings in a pull request.
-fn annotate(summary: &Summary) {
+fn annotate(summary: &RunsSummary) {
     for (level, finding) in annotations(&summary.jobs, &summary.reports) {
         // A place may be in the old version of a file.
         if let Some(place) = finding
@@ -202,8 +211,10 @@ fn annotate(summary: &Summary) {
 /// Leaves out what the start of the cluster has said already, such as the vulnerabilities of its version.
 fn drop_printed_notes(report: &mut FullReport) {
     report.findings.retain(|found| {
-        !matches!(found.kind, finding::Kind::Note | finding::Kind::Warning)
-            || !view::was_printed(&found.text)
+        !matches!(
+            found.kind,
+            finding::RunFindingKind::Note | finding::RunFindingKind::Warning
+        ) || !view::was_printed(&found.text)
     });
 }
 
@@ -227,7 +238,7 @@ pub fn finish(
     print_summary(&summary, context.format);
     outcome?;
     let is_strict = context.invocation.has("strict");
-    if summary.exit == Exit::Passed && summary.has(finding::Kind::OnlyChecks) {
+    if summary.exit == Exit::Passed && summary.has(finding::RunFindingKind::OnlyChecks) {
         if context.invocation.has("require-requests") {
             output::message(&format!(
                 "error: `--require-requests` was given, and {ONLY_CHECKS}"

@@ -4,19 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
 use indicatif::{HumanBytes, ProgressBar};
-use rehearse_cluster::progress::{Event, Progress};
+use rehearse_cluster::progress::{ProgressEvent, ProgressReporter};
 use rehearse_nomad::escape;
 use rehearse_scenario::mutex::lock;
 
 use crate::print::output;
 
 /// Shows progress until it is dropped.
-pub struct View {
+pub struct ProgressView {
     bar: Option<ProgressBar>,
-    progress: Progress,
+    progress: ProgressReporter,
 }
 
-impl View {
+impl ProgressView {
     /// Starts to show progress.
     pub fn new() -> Self {
         Self::with_details(true)
@@ -27,22 +27,24 @@ impl View {
         let bar = output::live_line();
         let shown = bar.clone();
         let (waiting, download) = (Mutex::new(BTreeMap::new()), Mutex::new(0));
-        let progress = Progress::new(move |event| match &shown {
+        let progress = ProgressReporter::new(move |event| match &shown {
             Some(bar) => changing(bar, &waiting, event),
-            None if has_details || !matches!(event, Event::Met { .. }) => plain(&download, &event),
+            None if has_details || !matches!(event, ProgressEvent::Met { .. }) => {
+                plain(&download, &event)
+            }
             None => {}
         });
         Self { bar, progress }
     }
 }
 
-impl AsRef<Progress> for View {
-    fn as_ref(&self) -> &Progress {
+impl AsRef<ProgressReporter> for ProgressView {
+    fn as_ref(&self) -> &ProgressReporter {
         &self.progress
     }
 }
 
-impl Drop for View {
+impl Drop for ProgressView {
     fn drop(&mut self) {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
@@ -65,28 +67,30 @@ pub(super) fn was_printed(note: &str) -> bool {
     lock(&PRINTED_NOTES).contains(note)
 }
 
-fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: Event) {
+fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: ProgressEvent) {
     let mut waiting = lock(waiting);
     match event {
-        Event::Engine {
+        ProgressEvent::Engine {
             label,
             arch,
             reason,
         } => bar.println(escape::line(&format!(
             "engine: {label} for {arch}: {reason}"
         ))),
-        Event::Note(note) if is_repeated(&note) => {}
-        Event::Note(note) => bar.println(escape::line(&format!("note: {note}"))),
-        Event::Download { received, total } => bar.set_message(download_text(received, total)),
-        Event::Image { name, bytes } => bar.set_message(image_text(&name, bytes)),
-        Event::Started { agent } => bar.set_message(format!("started {agent}")),
-        Event::Waiting { condition, seen } => {
+        ProgressEvent::Note(note) if is_repeated(&note) => {}
+        ProgressEvent::Note(note) => bar.println(escape::line(&format!("note: {note}"))),
+        ProgressEvent::Download { received, total } => {
+            bar.set_message(download_text(received, total))
+        }
+        ProgressEvent::Image { name, bytes } => bar.set_message(image_text(&name, bytes)),
+        ProgressEvent::Started { agent } => bar.set_message(format!("started {agent}")),
+        ProgressEvent::Waiting { condition, seen } => {
             waiting.insert(condition, seen);
         }
-        Event::Met { condition, .. } => {
+        ProgressEvent::Met { condition, .. } => {
             waiting.remove(&condition);
         }
-        Event::TearingDown { cluster } => {
+        ProgressEvent::TearingDown { cluster } => {
             waiting.clear();
             bar.set_message(format!("removing {cluster}"));
         }
@@ -100,16 +104,16 @@ fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event:
     }
 }
 
-fn plain(download: &Mutex<u64>, event: &Event) {
+fn plain(download: &Mutex<u64>, event: &ProgressEvent) {
     match event {
-        Event::Engine {
+        ProgressEvent::Engine {
             label,
             arch,
             reason,
         } => output::progress(&format!("engine: {label} for {arch}: {reason}")),
-        Event::Note(note) if is_repeated(note) => {}
-        Event::Note(note) => output::progress(&format!("note: {note}")),
-        Event::Download { received, total } => {
+        ProgressEvent::Note(note) if is_repeated(note) => {}
+        ProgressEvent::Note(note) => output::progress(&format!("note: {note}")),
+        ProgressEvent::Download { received, total } => {
             // One line for each 10 % or 10 MB, so that logs stay short.
             let tenth = total.map_or(received / 10_000_000, |total| received * 10 / total.max(1));
             let mut printed = lock(download);
@@ -118,14 +122,14 @@ fn plain(download: &Mutex<u64>, event: &Event) {
                 output::progress(&download_text(*received, *total));
             }
         }
-        Event::Image { name, bytes } => output::progress(&image_text(name, *bytes)),
-        Event::Met { condition, after } => {
+        ProgressEvent::Image { name, bytes } => output::progress(&image_text(name, *bytes)),
+        ProgressEvent::Met { condition, after } => {
             output::progress(&format!("{:>5.1} s  {condition}", after.as_secs_f64()));
         }
-        Event::TearingDown { cluster } => {
+        ProgressEvent::TearingDown { cluster } => {
             output::progress(&format!("removing cluster `{cluster}`"))
         }
-        Event::Started { .. } | Event::Waiting { .. } => {}
+        ProgressEvent::Started { .. } | ProgressEvent::Waiting { .. } => {}
     }
 }
 

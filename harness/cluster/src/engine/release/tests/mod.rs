@@ -28,7 +28,7 @@ fn source(server: &Server, cache: &Path, key: &SigningKey) -> ReleaseSource {
     }
 }
 
-fn quiet(_: Progress) {}
+fn quiet(_: DownloadProgress) {}
 
 async fn fetch(source: &ReleaseSource) -> Result<std::path::PathBuf, ReleaseError> {
     source.fetch(&VERSION, Arch::Amd64, &quiet).await
@@ -65,7 +65,7 @@ async fn a_release_is_fetched_verified_and_made_executable() {
     let cache = tempfile::tempdir().unwrap();
     let stages = Mutex::new(Vec::new());
     let program = source(&server, cache.path(), &key)
-        .fetch(&VERSION, Arch::Amd64, &|progress: Progress| {
+        .fetch(&VERSION, Arch::Amd64, &|progress: DownloadProgress| {
             stages.lock().unwrap().push(progress);
         })
         .await
@@ -80,11 +80,11 @@ async fn a_release_is_fetched_verified_and_made_executable() {
         assert_eq!(mode & 0o777, 0o755);
     }
     let stages = stages.into_inner().unwrap();
-    assert_eq!(stages.first().unwrap().stage, Stage::Verifying);
-    assert_eq!(stages.last().unwrap().stage, Stage::Unpacking);
+    assert_eq!(stages.first().unwrap().stage, DownloadStage::Verifying);
+    assert_eq!(stages.last().unwrap().stage, DownloadStage::Unpacking);
     let downloaded = stages
         .iter()
-        .rfind(|update| update.stage == Stage::Downloading)
+        .rfind(|update| update.stage == DownloadStage::Downloading)
         .unwrap();
     assert_eq!(downloaded.total, Some(server.zip_length()));
     assert_eq!(downloaded.received, server.zip_length());

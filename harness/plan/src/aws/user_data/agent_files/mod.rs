@@ -11,18 +11,18 @@ use rehearse_nomad::spec::{PLACEHOLDER, Role};
 use serde::{Serialize, Serializer};
 
 use self::parse::{as_written, parse_file};
-use super::places::Places;
+use super::places::TextOrigins;
 use super::script::WrittenFile;
-use super::services::{self, Service, config_paths};
+use super::services::{self, SystemdService, config_paths};
 use crate::aws::roles::source::RoleSource;
 
 /// The agent's configuration of one machine: all files, merged as Nomad does it.
 #[derive(Clone, Debug, Default)]
-pub struct AgentFiles {
+pub struct MergedAgentConfig {
     files: Vec<ParsedFile>,
     pub(crate) of_machine: MachineFacts,
     /// Files that look like the agent's but do not parse.
-    pub unreadable: Vec<Unreadable>,
+    pub unreadable: Vec<UnparsedAgentFile>,
     /// Files of the agent that a later command changes, so their content is unknown: path, line of the
     /// user data, place of that line.
     pub edited: Vec<(String, usize, Site)>,
@@ -36,7 +36,7 @@ pub struct AgentFiles {
     pub consul_joins: Vec<String>,
 }
 
-/// Private fields of a [`Machine`](crate::aws::Machine). They are stored with its agent because users can construct a
+/// Private fields of a [`Machine`](crate::aws::PlannedMachine). They are stored with its agent because users can construct a
 /// `Machine`, so it cannot get one itself.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MachineFacts {
@@ -50,12 +50,12 @@ pub(crate) struct MachineFacts {
     pub(crate) folder: PathBuf,
     /// Its VPC, if no other one can be reached from there.
     pub(crate) vpc: Option<String>,
-    pub(crate) equipment: Option<crate::aws::machines::equipment::Equipment>,
+    pub(crate) equipment: Option<crate::aws::machines::equipment::MachineProfile>,
 }
 
 /// A file of the agent that cannot be parsed.
 #[derive(Clone, Debug)]
-pub struct Unreadable {
+pub struct UnparsedAgentFile {
     pub path: String,
     /// What is wrong with it.
     pub reason: String,
@@ -67,7 +67,7 @@ pub struct Unreadable {
     pub downloaded: Option<String>,
 }
 
-impl Unreadable {
+impl UnparsedAgentFile {
     /// Returns the error message.
     #[must_use]
     pub fn message(&self) -> String {
@@ -84,7 +84,7 @@ impl Unreadable {
 #[derive(Clone, Debug, Default)]
 struct ParsedFile {
     path: String,
-    settings: Vec<Setting>,
+    settings: Vec<AgentConfigEntry>,
     /// The paths of empty blocks.
     empty: Vec<(String, Site)>,
     /// The place of its first line that has one.
@@ -100,7 +100,7 @@ impl ParsedFile {
 
 /// One key of the agent's configuration.
 #[derive(Clone, Debug)]
-pub struct Setting {
+pub struct AgentConfigEntry {
     /// Its path, e.g. `tls.verify_https_client`.
     pub key: String,
     pub value: Value,
@@ -108,13 +108,13 @@ pub struct Setting {
     pub site: Site,
 }
 
-impl AgentFiles {
+impl MergedAgentConfig {
     /// Parses the agent's files among all files that the user data `text` writes.
     pub(crate) fn read(
         written: &[WrittenFile],
         text: &str,
         user_data: &Site,
-        places: &Places,
+        places: &TextOrigins,
     ) -> Self {
         let services = services::written(written);
         let passed_files = files_passed_to_agent(&services);
@@ -128,7 +128,7 @@ impl AgentFiles {
             .iter()
             .any(|file| nomad_d_subfolder(&file.path) == Some(""))
         {
-            let words: Vec<String> = services.iter().flat_map(Service::command).collect();
+            let words: Vec<String> = services.iter().flat_map(SystemdService::command).collect();
             own.retain(|file| match nomad_d_subfolder(&file.path) {
                 None | Some("") => true,
                 Some(folder) => {
@@ -140,7 +140,12 @@ impl AgentFiles {
         Self::read_all(&own, text, user_data, places)
     }
 
-    fn read_all(written: &[&WrittenFile], text: &str, user_data: &Site, places: &Places) -> Self {
+    fn read_all(
+        written: &[&WrittenFile],
+        text: &str,
+        user_data: &Site,
+        places: &TextOrigins,
+    ) -> Self {
         let mut result = Self::default();
         let places = places.locate_or(text, user_data);
         let place_of_line = |line: usize| places.get(line.checked_sub(1)?).cloned().flatten();
@@ -187,7 +192,7 @@ impl AgentFiles {
                     let relevant = setting.unwrap_or(&file.content);
                     let filled_in = file.expands && relevant.contains(['$', '`'])
                         || regex::regex!("<[a-z].*>").is_match(relevant);
-                    result.unreadable.push(Unreadable {
+                    result.unreadable.push(UnparsedAgentFile {
                         path: file.path.clone(),
                         reason: error.message,
                         site,
@@ -215,7 +220,7 @@ impl AgentFiles {
                 ..WrittenFile::default()
             };
             let own = Site::start_of(std::path::Path::new(path));
-            let parsed = Self::read_all(&[&file], "", &own, &Places::default());
+            let parsed = Self::read_all(&[&file], "", &own, &TextOrigins::default());
             read.files.extend(parsed.files);
             read.unreadable.extend(parsed.unreadable);
         }
@@ -232,7 +237,7 @@ impl AgentFiles {
         let known = parsed.settings();
         for file in &mut left.files {
             let first = (0..file.settings.len()).min_by_key(|at| file.settings[*at].site.line);
-            for Setting { key, value, site } in &mut file.settings {
+            for AgentConfigEntry { key, value, site } in &mut file.settings {
                 if let Some(same) = known
                     .iter()
                     .find(|old| old.key == *key && old.value == *value)
@@ -287,7 +292,7 @@ impl AgentFiles {
 
     /// Returns a setting by its path, e.g. `server.server_join.retry_join`. The last file wins.
     #[must_use]
-    pub fn get(&self, key: &str) -> Option<Setting> {
+    pub fn get(&self, key: &str) -> Option<AgentConfigEntry> {
         self.iter().rfind(|setting| setting.key == key).cloned()
     }
 
@@ -312,24 +317,24 @@ impl AgentFiles {
     }
 
     #[doc(hidden)]
-    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Setting> {
+    pub fn iter(&self) -> impl DoubleEndedIterator<Item = &AgentConfigEntry> {
         self.files.iter().flat_map(|file| &file.settings)
     }
 
     /// Returns all settings. Keys in blocks have paths.
     #[must_use]
-    pub fn settings(&self) -> Vec<Setting> {
+    pub fn settings(&self) -> Vec<AgentConfigEntry> {
         self.iter().cloned().collect()
     }
 
     /// Returns each file's path with its settings.
-    pub fn by_file(&self) -> impl Iterator<Item = (&str, Vec<Setting>)> {
+    pub fn by_file(&self) -> impl Iterator<Item = (&str, Vec<AgentConfigEntry>)> {
         self.files
             .iter()
             .map(|file| (file.path.as_str(), file.settings.clone()))
     }
 
-    /// Returns the empty blocks of a file: path, place. [`AgentFiles::settings`] does not contain them.
+    /// Returns the empty blocks of a file: path, place. [`MergedAgentConfig::settings`] does not contain them.
     #[must_use]
     pub fn empty_blocks(&self, path: &str) -> Vec<(String, Site)> {
         let files = self.files.iter().filter(|file| file.path == path);
@@ -374,7 +379,7 @@ impl AgentFiles {
             "server.server_join.start_join",
         ];
         let mut texts = Vec::new();
-        for Setting { value, site, .. } in keys.iter().filter_map(|key| self.get(key)) {
+        for AgentConfigEntry { value, site, .. } in keys.iter().filter_map(|key| self.get(key)) {
             for element in value.elements().unwrap_or_default() {
                 texts.extend(to_text(element).map(|text| (text, site.clone())));
             }
@@ -411,7 +416,7 @@ impl AgentFiles {
 
 /// Returns the configuration files that a systemd unit passes to the agent, if it passes only files.
 /// The agent then ignores other files in their folders.
-fn files_passed_to_agent(services: &[Service]) -> Vec<String> {
+fn files_passed_to_agent(services: &[SystemdService]) -> Vec<String> {
     let mut paths = Vec::new();
     for service in services.iter().filter(|service| !service.is_edited) {
         paths.extend(config_paths(&service.command()).unwrap_or_default());
@@ -454,7 +459,7 @@ pub(crate) fn is_agent_file(path: &str) -> bool {
     name.starts_with("nomad") && !other_purposes.iter().any(|word| name.contains(word))
 }
 
-impl Serialize for AgentFiles {
+impl Serialize for MergedAgentConfig {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self.settings().into_iter().map(|setting| {
             (
@@ -492,7 +497,7 @@ mod tests {
     #[test]
     fn file_of_returns_the_last_file_that_sets_a_key() {
         let file = |path: &str, text: &str| (path.to_owned(), text.to_owned());
-        let read = AgentFiles::of(&[
+        let read = MergedAgentConfig::of(&[
             file("/etc/nomad.d/nomad.hcl", "server {\n  enabled = false\n}\n"),
             file("/etc/nomad.d/server.hcl", "server {\n  enabled = true\n}\n"),
             file("/etc/nomad.d/server.hcl", "tls {\n  http = true\n}\n"),
@@ -511,7 +516,7 @@ mod tests {
         let read = |text: &str| {
             let nowhere = Site::start_of(std::path::Path::new("main.tf"));
             let files = crate::aws::user_data::parts::read(text).0;
-            AgentFiles::read(&files, text, &nowhere, &Places::default())
+            MergedAgentConfig::read(&files, text, &nowhere, &TextOrigins::default())
         };
         assert_eq!(read(script).joins().len(), 1);
         let edited = read(&format!("{script}sed -i s/JOIN/$IP/ /etc/nomad.d/s.hcl\n"));
@@ -525,9 +530,9 @@ mod tests {
         let script = "#!/bin/sh\ncat > /etc/nomad.d/s.hcl <<EOF\nserver {\n  enabled = true\n  encrypt = \"KEY\"\n}\nEOF\n";
         let nowhere = Site::start_of(std::path::Path::new("main.tf"));
         let written = crate::aws::user_data::parts::read(script).0;
-        let read_off = AgentFiles::read(&written, script, &nowhere, &Places::default());
+        let read_off = MergedAgentConfig::read(&written, script, &nowhere, &TextOrigins::default());
         let text = "server {\n  encrypt = \"secret\"\n  enabled = true\n}\n";
-        let left = AgentFiles::left(
+        let left = MergedAgentConfig::left(
             &[("/etc/nomad.d/s.hcl".to_owned(), text.to_owned())],
             &read_off,
         );
@@ -553,7 +558,7 @@ mod tests {
 }
 "#;
         let path = "/etc/nomad.d/a.json";
-        let files = AgentFiles::of(&[(path.to_owned(), text.to_owned())]);
+        let files = MergedAgentConfig::of(&[(path.to_owned(), text.to_owned())]);
         assert!(files.unreadable.is_empty(), "{:?}", files.unreadable);
         assert_eq!(files.role(), Some(Role::Server));
         assert_eq!(files.flag("plugin.raw_exec.config.enabled"), Some(true));
@@ -568,7 +573,8 @@ mod tests {
             empty,
             [("ports".to_owned(), 8), ("telemetry".to_owned(), 7)]
         );
-        let broken = AgentFiles::of(&[(path.to_owned(), "{\n  \"server\": ,\n}\n".to_owned())]);
+        let broken =
+            MergedAgentConfig::of(&[(path.to_owned(), "{\n  \"server\": ,\n}\n".to_owned())]);
         let reason = &broken.unreadable[0].reason;
         assert!(reason.ends_with("at line 2 column 13"), "{reason}");
     }
@@ -576,7 +582,7 @@ mod tests {
     #[test]
     fn agent_files_are_parsed_like_nomad_does() {
         let text = "client {\n  options {\n    \"driver.raw_exec.enable\" = \"1\"\n  }\n  meta { rack = \"${RACK}\" }\n}\nports { http = 5646 }\n";
-        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
+        let files = MergedAgentConfig::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
         assert!(files.unreadable.is_empty(), "{:?}", files.unreadable);
         let option = files.get("client.options.driver.raw_exec.enable").unwrap();
         assert_eq!((option.value.as_str(), option.site.line), (Some("1"), 3));
@@ -585,14 +591,14 @@ mod tests {
         let rack = files.get("client.meta.rack").unwrap().value;
         assert!(matches!(rack, Value::Unknown(_)), "{rack:?}");
         let sums = "server {\n  bootstrap_expect = 1 + 2\n}\n";
-        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), sums.to_owned())]);
+        let files = MergedAgentConfig::of(&[("nomad.hcl".to_owned(), sums.to_owned())]);
         assert_eq!(files.unreadable.len(), 1, "{:?}", files.unreadable);
     }
 
     #[test]
     fn a_key_in_a_block_with_a_label_is_found() {
         let text = "plugin \"raw_exec\" {\n  config {\n    enabled = true\n  }\n}\n\nserver {\n  enabled = false\n}\n";
-        let files = AgentFiles::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
+        let files = MergedAgentConfig::of(&[("nomad.hcl".to_owned(), text.to_owned())]);
         assert_eq!(files.flag("plugin.raw_exec.config.enabled"), Some(true));
         assert_eq!(files.flag("plugin.docker.config.enabled"), None);
         assert_eq!(files.flag("server.enabled"), Some(false));
@@ -619,7 +625,7 @@ mod tests {
         let nowhere = Site::start_of(std::path::Path::new("main.tf"));
         let text = "#cloud-config\nwrite_files:\n  - path: /etc/nomad.d/a.hcl\n    content: |\n      server {\n        retry_join = [\"10.0.0.1\"]\n      }\n";
         let written = crate::aws::user_data::parts::read(text).0;
-        let read = AgentFiles::read(&written, text, &nowhere, &Places::default());
+        let read = MergedAgentConfig::read(&written, text, &nowhere, &TextOrigins::default());
         let place = read.joins()[0].1.to_string();
         assert_eq!(
             place, "/etc/nomad.d/a.hcl:2",

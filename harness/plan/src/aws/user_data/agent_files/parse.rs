@@ -6,7 +6,7 @@ use rehearse_hcl::value::{Unknown, Value, Why};
 use rehearse_jobspec::config::hcl;
 use serde_json::Value as Json;
 
-use super::{ParsedFile, Setting};
+use super::{AgentConfigEntry, ParsedFile};
 
 /// Parses a file as the agent does. It is HCL 1, which has no expressions and allows quoted keys, or
 /// JSON. The file name does not matter.
@@ -46,7 +46,7 @@ fn add_block_settings(block: &hcl::Block, source: &Source, prefix: &str, content
             }
             value => {
                 let value = convert_value(value, &site);
-                content.settings.push(Setting { key, value, site });
+                content.settings.push(AgentConfigEntry { key, value, site });
             }
         }
     }
@@ -108,7 +108,7 @@ fn add_json_settings(
         let site = Site::line_of(&source.path, line);
         let Some(blocks) = blocks else {
             let value = from_json(value, &site);
-            content.settings.push(Setting { key, value, site });
+            content.settings.push(AgentConfigEntry { key, value, site });
             continue;
         };
         for block in blocks {

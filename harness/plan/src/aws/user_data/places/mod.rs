@@ -7,27 +7,27 @@ use std::sync::{Arc, OnceLock};
 
 use rehearse_hcl::provenance::Provenance;
 use rehearse_hcl::source::Site;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 /// The places of the lines of all texts that a configuration computes.
 #[derive(Default)]
-pub struct Places {
+pub struct TextOrigins {
     provenance: Arc<Provenance>,
     /// The place of each line without its indentation; `None` if it has several.
     lines: OnceLock<HashMap<String, Option<Site>>>,
 }
 
 /// The lines are left out, because they may contain secrets.
-impl fmt::Debug for Places {
+impl fmt::Debug for TextOrigins {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Places").finish_non_exhaustive()
     }
 }
 
-impl Places {
+impl TextOrigins {
     /// Returns the places of a configuration's texts. Its folder is not read.
     #[must_use]
-    pub fn of(configuration: &Configuration, _dir: &Path) -> Self {
+    pub fn of(configuration: &TerraformConfiguration, _dir: &Path) -> Self {
         Self {
             provenance: Arc::clone(configuration.provenance()),
             lines: OnceLock::new(),
@@ -62,7 +62,7 @@ impl Places {
         format!(" ({site})")
     }
 
-    /// Like [`Places::locate`], with the place of `user_data` for the other lines. If no line of any text is known, as
+    /// Like [`TextOrigins::locate`], with the place of `user_data` for the other lines. If no line of any text is known, as
     /// with a plan, no line gets a place.
     pub(crate) fn locate_or(&self, text: &str, user_data: &Site) -> Vec<Option<Site>> {
         let mut sites = self.locate(text);

@@ -1,4 +1,4 @@
-use rehearse_terraform::{Inputs, read};
+use rehearse_terraform::{VariableInputs, read};
 
 use super::*;
 use crate::aws::AwsCluster;
@@ -6,7 +6,7 @@ use crate::aws::AwsCluster;
 /// A configuration that was read from a temporary folder.
 struct Folder {
     dir: tempfile::TempDir,
-    configuration: Configuration,
+    configuration: TerraformConfiguration,
 }
 
 impl Folder {
@@ -15,7 +15,7 @@ impl Folder {
         for (name, text) in files {
             std::fs::write(dir.path().join(name), text).unwrap();
         }
-        let configuration = read(dir.path(), &Inputs::default()).unwrap();
+        let configuration = read(dir.path(), &VariableInputs::default()).unwrap();
         Self { dir, configuration }
     }
 
@@ -31,7 +31,7 @@ impl Folder {
     /// Returns the places of the first machine's user data, with `-` for a line without one.
     fn places(&self) -> String {
         let text = self.cluster().machines.remove(0).user_data.text.unwrap();
-        let sites = Places::of(&self.configuration, self.dir.path()).locate(&text);
+        let sites = TextOrigins::of(&self.configuration, self.dir.path()).locate(&text);
         let name = |site: Option<Site>| site.map_or("-".to_owned(), |site| self.name_of(&site));
         sites.into_iter().map(name).collect::<Vec<_>>().join(" ")
     }
@@ -178,7 +178,7 @@ fn many_equal_lines_are_located_in_order() {
 fn debug_output_contains_no_text() {
     let main = "output \"a\" {\n  value = length(\"key\\n${\"hunter\"}2\\n\")\n}\n";
     let folder = Folder::of(&[("main.tf", main)]);
-    let places = Places::of(&folder.configuration, folder.dir.path());
+    let places = TextOrigins::of(&folder.configuration, folder.dir.path());
     assert!(places.locate("hunter2")[0].is_some());
     let shown = format!("{places:?} {:?}", folder.configuration);
     assert!(!shown.contains("hunter2"), "{shown}");

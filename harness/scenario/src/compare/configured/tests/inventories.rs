@@ -9,17 +9,17 @@ use rand::{Rng as _, SeedableRng as _};
 use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::agent_config::{originals, parse_agent_self};
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::{self, Subject};
-use rehearse_nomad::setting::Path;
+use rehearse_nomad::finding::{self, RunFindingSubject};
+use rehearse_nomad::setting::SettingPath;
 use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
 
 use crate::compare::outcome::{Kind, Row};
-use crate::compare::side::{Run, Side};
-use crate::compare::{Comparison, Gate, Outcome, Tolerances};
+use crate::compare::side::{ComparisonSide, Run};
+use crate::compare::{Comparison, ComparisonOutcome, Gate, Tolerances};
 use crate::inventory::WITHOUT_RUN;
 use crate::inventory::flatten::{flatten, of_machine};
-use crate::report::inventory::{Details, Format};
+use crate::report::inventory::{InventoryDetails, InventoryFormat};
 use crate::report::{Configuration, Verdict};
 
 const LIVE: &str = "aws";
@@ -65,22 +65,22 @@ fn inventory(kind: &str, clients: &[Value]) -> Run {
         let settings = of_machine(responses["agent"].clone(), responses["node"].clone());
         rest.push((name.clone(), Role::Client, Ok((settings, Vec::new()))));
         if let Some(node) = responses["machine"].as_str() {
-            let machine = finding::Kind::Machine
+            let machine = finding::RunFindingKind::Machine
                 .with("")
-                .about(Subject::Machine(name.0));
-            findings.push(machine.about(Subject::Machine(node.to_owned())));
+                .about(RunFindingSubject::Machine(name.0));
+            findings.push(machine.about(RunFindingSubject::Machine(node.to_owned())));
         }
     }
     let parts = ["scheduler", "autopilot", "namespace", "node_pool"];
     let mut report = crate::compare::tests::report(WITHOUT_RUN, 2000.0);
     report.engine.kind = kind.to_owned();
     report.configuration = Some(Configuration::of(main));
-    let details = Details {
+    let details = InventoryDetails {
         cluster: flatten(&Value::from_iter(
             parts.map(|part| (part, clients[0][part].clone())),
         )),
         machines: Configuration::of(rest),
-        ..Details::default()
+        ..InventoryDetails::default()
     };
     Run {
         report,
@@ -100,20 +100,20 @@ fn replaced(clients: &[Value]) -> Vec<Value> {
     clients
 }
 
-fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> Outcome {
+fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> ComparisonOutcome {
     let mut tolerances = Tolerances::default();
     for text in added {
         tolerances.add(text).unwrap();
     }
-    let sides = [("a", runs[0]), ("b", runs[1])].map(|(name, run)| Side {
+    let sides = [("a", runs[0]), ("b", runs[1])].map(|(name, run)| ComparisonSide {
         name: name.to_owned(),
         runs: [(run.report.scenario.clone(), vec![run.clone()])].into(),
     });
-    Outcome::of(&sides, &tolerances, gate)
+    ComparisonOutcome::of(&sides, &tolerances, gate)
 }
 
 /// Compares with a live cluster of any size.
-fn against_live(first: &Run, live: &[Value]) -> Outcome {
+fn against_live(first: &Run, live: &[Value]) -> ComparisonOutcome {
     outcome(
         [first, &inventory(LIVE, live)],
         &["clients=free"],
@@ -121,16 +121,16 @@ fn against_live(first: &Run, live: &[Value]) -> Outcome {
     )
 }
 
-fn subjects(outcome: &Outcome, kind: Kind) -> Vec<String> {
+fn subjects(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
     outcome.all(kind).map(Row::subject).collect()
 }
 
-fn keys(outcome: &Outcome, kind: Kind) -> Vec<String> {
+fn keys(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
     outcome.all(kind).flat_map(|row| row.keys.clone()).collect()
 }
 
 /// Collects the JSON pointers of all fields that are not on the list of expected differences.
-fn fields(pointer: &str, path: &Path, value: &Value, found: &mut Vec<String>) {
+fn fields(pointer: &str, path: &SettingPath, value: &Value, found: &mut Vec<String>) {
     match value {
         _ if !path.is_stored() => {}
         Value::Object(all) => {
@@ -169,7 +169,7 @@ fn pruned(value: &Value, pointer: &str) -> Value {
 #[test]
 fn a_change_of_any_field_on_any_number_of_agents_is_reported() {
     let (mut rng, mut pointers) = (StdRng::seed_from_u64(1), Vec::new());
-    fields("", &Path::default(), &RECORDED, &mut pointers);
+    fields("", &SettingPath::default(), &RECORDED, &mut pointers);
     assert!(pointers.len() > 250, "{}", pointers.len());
     pointers.retain(|pointer| {
         let mut clients = vec![pruned(&RECORDED, &pointer[1..]); rng.random_range(1..=4)];
@@ -574,7 +574,11 @@ fn a_local_copy_has_the_settings_that_it_has_dropped() {
 #[test]
 fn settings_have_their_names_from_configuration_files() {
     let stored = of_machine(with_dropped_settings()["agent"].take(), Value::Null);
-    let mut names = Vec::from_iter(stored.keys().map(|key| Path::parse(key).name().to_owned()));
+    let mut names = Vec::from_iter(
+        stored
+            .keys()
+            .map(|key| SettingPath::parse(key).name().to_owned()),
+    );
     names.retain(|name| !Key::is_known(name));
     assert_eq!(
         names,
@@ -616,7 +620,7 @@ fn what_the_first_format_lacks_is_no_drift() {
     ])];
     let expected = ["client.meta.Name", "client.network_interface"];
     assert_eq!(keys(&against_live(&old, &new), Kind::Drift), expected);
-    old.inventory.as_mut().unwrap().format = Format::first();
+    old.inventory.as_mut().unwrap().format = InventoryFormat::first();
     assert_eq!(
         subjects(&against_live(&old, &new), Kind::NotComparable),
         expected

@@ -2,7 +2,7 @@
 
 mod inventories;
 
-use rehearse_nomad::agent_config::{self, Secrets};
+use rehearse_nomad::agent_config::{self, ServerSecrets};
 use rehearse_nomad::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
 use serde_json::{Value, json};
 
@@ -325,7 +325,7 @@ fn run_in(network: &str, set: &[(&str, &str)]) -> Report {
     let owned = |(key, value): &(&str, &str)| ((*key).to_owned(), (*value).to_owned());
     spec.set.extend(set.iter().map(owned));
     let plan = spec.plan(network.parse().unwrap());
-    let secrets = Secrets {
+    let secrets = ServerSecrets {
         gossip_key: "",
         replication_token: None,
     };

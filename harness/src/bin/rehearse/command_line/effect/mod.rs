@@ -15,12 +15,12 @@ use nomad_harness::runs;
 use rehearse_scenario::scenario::Scenario;
 
 use self::table::{IGNORED, REFUSED};
-use crate::command_line::settings::Settings;
+use crate::command_line::settings::ProjectSettings;
 
 /// A situation in which options have no effect.
 struct Rule {
     commands: &'static [&'static str],
-    when: fn(&Invocation) -> bool,
+    when: fn(&CommandInvocation) -> bool,
     options: Options,
     /// The end of the sentence "`--option` has no effect", or "cannot be used".
     why: &'static str,
@@ -52,7 +52,7 @@ pub fn name_of(arg: &Arg) -> &str {
 
 /// A command with the values of its options.
 #[derive(Clone)]
-pub struct Invocation {
+pub struct CommandInvocation {
     /// For example `job run`.
     pub name: String,
     /// Its arguments, including the global ones, with their built-in defaults.
@@ -63,8 +63,8 @@ pub struct Invocation {
     pub scenarios: Vec<Scenario>,
 }
 
-impl Invocation {
-    pub fn new(mut matches: &ArgMatches, settings: &Settings) -> Self {
+impl CommandInvocation {
+    pub fn new(mut matches: &ArgMatches, settings: &ProjectSettings) -> Self {
         let mut command: &Command = &crate::Cli::command();
         let mut args: Vec<Arg> = command.get_arguments().cloned().collect();
         let mut path = Vec::new();

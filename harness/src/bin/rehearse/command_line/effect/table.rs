@@ -6,7 +6,7 @@ use rehearse_scenario::scenario::{APP, Scenario};
 use rehearse_scenario::step::Step;
 
 use super::Options::{AllExcept, These};
-use super::{Invocation, Rule};
+use super::{CommandInvocation, Rule};
 
 const NEW_CLUSTERS: &[&str] = &["up", "run", "soak", "conformance", "job test"];
 const TEXT_ONLY: &[&str] = &[
@@ -56,7 +56,7 @@ pub(super) const REFUSED: &[Rule] = &[
     },
     Rule {
         commands: &["run"],
-        when: Invocation::is_live,
+        when: CommandInvocation::is_live,
         options: These(&["nomad-var client-files host-volume acl-policy fact"]),
         why: "on a live cluster, where jobs run as written and get no values or volumes from rehearse",
     },
@@ -92,7 +92,7 @@ pub(super) const REFUSED: &[Rule] = &[
     },
     Rule {
         commands: &["up", "soak", "conformance", "tour", "job test"],
-        when: Invocation::is_live,
+        when: CommandInvocation::is_live,
         options: These(&["target"]),
         why: "with this value: the command starts clusters on this machine, with `docker` or `process`",
     },
@@ -171,7 +171,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["run"],
-        when: Invocation::is_live,
+        when: CommandInvocation::is_live,
         options: These(&[
             SHAPE,
             AGENTS,
@@ -197,7 +197,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["heal"],
-        when: Invocation::is_live,
+        when: CommandInvocation::is_live,
         options: These(&["name cluster"]),
         why: "on a live cluster: it names a local one",
     },
@@ -349,7 +349,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: NEW_CLUSTERS,
-        when: Invocation::uses_image,
+        when: CommandInvocation::uses_image,
         options: These(&["base-image"]),
         why: "with an image that contains Nomad",
     },
@@ -371,13 +371,13 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["up", "plan", "lint", "compare"],
-        when: Invocation::reads_terraform_output,
+        when: CommandInvocation::reads_terraform_output,
         options: These(&["var var-file assume"]),
         why: "on Terraform's output, which already has its values",
     },
     Rule {
         commands: &["run"],
-        when: Invocation::reads_terraform_output,
+        when: CommandInvocation::reads_terraform_output,
         options: These(&["var-file assume"]),
         why: "on Terraform's output, which already has its values",
     },
@@ -419,7 +419,7 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["compare"],
-        when: Invocation::compares_with,
+        when: CommandInvocation::compares_with,
         options: These(&["gate tolerance slack details"]),
         why: "with `--with`, which compares no runs",
     },
@@ -437,13 +437,13 @@ pub(super) const IGNORED: &[Rule] = &[
     },
     Rule {
         commands: &["env"],
-        when: Invocation::is_json,
+        when: CommandInvocation::is_json,
         options: These(&["shell"]),
         why: "with `--format json`",
     },
     Rule {
         commands: TEXT_ONLY,
-        when: Invocation::is_json,
+        when: CommandInvocation::is_json,
         options: These(&["format"]),
         why: "here: this command prints only text",
     },

@@ -151,7 +151,7 @@ fn the_rules_name_only_options_that_exist() {
 }
 
 /// Parses a command line with the text of a `rehearse.hcl`.
-fn parse(file: &str, line: &str) -> Invocation {
+fn parse(file: &str, line: &str) -> CommandInvocation {
     static SCENARIOS: std::sync::LazyLock<Vec<Scenario>> = std::sync::LazyLock::new(built_in);
     let (command, settings) = settings::tests::without_environment(file);
     let words = std::iter::once("rehearse").chain(line.split(' '));
@@ -159,7 +159,7 @@ fn parse(file: &str, line: &str) -> Invocation {
     let named = SCENARIOS
         .iter()
         .filter(|scenario| is_in(line, &scenario.name));
-    Invocation::new(&matches, &settings).with_scenarios(named)
+    CommandInvocation::new(&matches, &settings).with_scenarios(named)
 }
 
 #[test]

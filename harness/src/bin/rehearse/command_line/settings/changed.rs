@@ -4,15 +4,19 @@ use std::path::{Path, PathBuf};
 
 use clap::CommandFactory as _;
 use nomad_harness::job_test::{ChangedOption, OldTree};
-use nomad_harness::settings::{self, Setting, key_of, variable};
+use nomad_harness::settings::{self, ProjectSetting, key_of, variable};
 
-use super::{FILE, NAMED, Settings, file, innermost, paths};
+use super::{FILE, NAMED, ProjectSettings, file, innermost, paths};
 use crate::Cli;
-use crate::command_line::effect::{Invocation, name_of};
+use crate::command_line::effect::{CommandInvocation, name_of};
 
-impl Settings {
+impl ProjectSettings {
     /// An option that the command line or the environment sets is the same on both sides.
-    pub fn changed_since(&self, tree: &OldTree, invocation: &Invocation) -> Vec<ChangedOption> {
+    pub fn changed_since(
+        &self,
+        tree: &OldTree,
+        invocation: &CommandInvocation,
+    ) -> Vec<ChangedOption> {
         let current = std::env::current_dir().unwrap_or_default();
         let file = self.file.clone().or_else(|| deleted_file(tree, &current));
         let Some(file) = file.filter(|file| tree.has_changed(file)) else {
@@ -55,7 +59,7 @@ fn deleted_file(tree: &OldTree, current: &Path) -> Option<PathBuf> {
 }
 
 /// A file that was missing or invalid has set nothing.
-fn old_entries(tree: &OldTree, file: &Path) -> Vec<Setting> {
+fn old_entries(tree: &OldTree, file: &Path) -> Vec<ProjectSetting> {
     let text = tree.find(file).and_then(|old| file::text(&old).ok());
     let read = settings::read(FILE, &text.unwrap_or_default(), &Cli::command(), &|_| None);
     read.unwrap_or_default()

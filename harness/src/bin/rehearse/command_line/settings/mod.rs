@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::failure::Failure;
 use nomad_harness::settings::{
-    self, CLUSTER, PREFIX, Setting, SettingsError, is_meant_for, key_of, variable,
+    self, CLUSTER, PREFIX, ProjectSetting, SettingsError, is_meant_for, key_of, variable,
 };
 use rehearse_hcl::nearest;
 
@@ -30,15 +30,15 @@ const CLUSTER_VARIABLE: &str = "REHEARSE_CLUSTER";
 
 /// The content of the project's file.
 #[derive(Clone, Debug, Default)]
-pub struct Settings {
+pub struct ProjectSettings {
     /// The path of the file, if there is one.
     pub file: Option<PathBuf>,
-    entries: Vec<Setting>,
+    entries: Vec<ProjectSetting>,
 }
 
 /// Where a value comes from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Origin {
+pub enum OptionOrigin {
     /// An environment variable.
     Environment(String),
     /// A position in the file: name, line and column.
@@ -47,7 +47,7 @@ pub enum Origin {
     Default,
 }
 
-impl std::fmt::Display for Origin {
+impl std::fmt::Display for OptionOrigin {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Environment(name) => write!(f, "${name}"),
@@ -60,7 +60,7 @@ impl std::fmt::Display for Origin {
 /// Reads the project's file. Returns the definition of the command line, with defaults from the file and the
 /// environment, and the content of the file. Errors in the file are returned separately, so that `--help` works
 /// anyway.
-pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
+pub fn command_line(folder: &Path) -> (Command, Result<ProjectSettings, Failure>) {
     let found = find(folder).and_then(|found| {
         found
             .map(|path| file::text(&path).map(|text| (path, text)))
@@ -76,12 +76,12 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
     }
     let command = help::command();
     let settings = found.map_err(Failure::input).and_then(|found| match found {
-        None => Ok(Settings::default()),
+        None => Ok(ProjectSettings::default()),
         Some((path, text)) => {
             let file = path.display().to_string();
             let entries = settings::read_with_positions(&file, &text, &command, &refused)
                 .map_err(|problems| Failure::of_problems(&problems, |_| Some(&text)))?;
-            Ok(Settings {
+            Ok(ProjectSettings {
                 file: Some(path),
                 entries,
             })
@@ -89,7 +89,7 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
     });
     let entries = settings.as_ref().map_or(&[][..], |s| s.entries.as_slice());
     let mut entries = entries.to_vec();
-    if let Ok(Settings {
+    if let Ok(ProjectSettings {
         file: Some(file), ..
     }) = &settings
     {
@@ -102,7 +102,7 @@ pub fn command_line(folder: &Path) -> (Command, Result<Settings, Failure>) {
 const CHECKED_ALONE: [&str; 4] = ["servers", "clients", "region", "datacenter"];
 
 /// Returns what is wrong if no cluster can be created with the value of an entry.
-fn refused(entry: &Setting) -> Option<String> {
+fn refused(entry: &ProjectSetting) -> Option<String> {
     // For `pki`, `region` is only a part of certificate names.
     let is_pki = entry.path.first().is_some_and(|command| command == "pki");
     if is_pki || !CHECKED_ALONE.contains(&entry.key.as_str()) {
@@ -182,7 +182,7 @@ fn find(folder: &Path) -> Result<Option<PathBuf>, SettingsError> {
 }
 
 /// Makes the options of a command and its subcommands use the environment, and the values of the file as defaults.
-fn with_defaults(command: Command, entries: &[Setting], path: &[String]) -> Command {
+fn with_defaults(command: Command, entries: &[ProjectSetting], path: &[String]) -> Command {
     let command = command.mut_args(|arg| with_default(arg, entries, path));
     command.mut_subcommands(|sub| {
         let below = [path, &[sub.get_name().to_owned()]].concat();
@@ -196,7 +196,7 @@ fn leak(text: String) -> &'static str {
     Box::leak(text.into_boxed_str())
 }
 
-fn with_default(mut arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
+fn with_default(mut arg: Arg, entries: &[ProjectSetting], path: &[String]) -> Arg {
     let Some(name) = variable(&arg) else {
         return arg;
     };
@@ -215,7 +215,11 @@ fn with_default(mut arg: Arg, entries: &[Setting], path: &[String]) -> Arg {
 }
 
 /// Returns the entry that applies to an option of a command: the one in the innermost block.
-fn innermost<'a>(entries: &'a [Setting], path: &[String], key: &str) -> Option<&'a Setting> {
+fn innermost<'a>(
+    entries: &'a [ProjectSetting],
+    path: &[String],
+    key: &str,
+) -> Option<&'a ProjectSetting> {
     entries
         .iter()
         .filter(|setting| setting.key == key && path.starts_with(&setting.path))
@@ -231,7 +235,7 @@ fn has_cluster(command: &Command) -> bool {
 
 /// A value that an option has before the command line is read.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Shown {
+pub struct PresetOption {
     /// The command, e.g. `job run`. Empty for all.
     pub command: String,
     /// The option, as written in the file.
@@ -239,10 +243,10 @@ pub struct Shown {
     /// Its value.
     pub value: String,
     /// Where the value is set.
-    pub origin: Origin,
+    pub origin: OptionOrigin,
 }
 
-impl Settings {
+impl ProjectSettings {
     /// Returns whether the block of this command sets an option.
     pub fn is_set_in_block(&self, path: &[&str], key: &str) -> bool {
         self.entries
@@ -251,7 +255,7 @@ impl Settings {
     }
 
     /// Returns the value of every option, and where it is set. Options without a value are left out.
-    pub fn shown(&self, environment: &dyn Fn(&str) -> Option<String>) -> Vec<Shown> {
+    pub fn shown(&self, environment: &dyn Fn(&str) -> Option<String>) -> Vec<PresetOption> {
         let mut shown = Vec::new();
         self.show(&Cli::command(), &[], environment, &mut shown);
         shown
@@ -262,7 +266,7 @@ impl Settings {
         command: &Command,
         path: &[String],
         environment: &dyn Fn(&str) -> Option<String>,
-        shown: &mut Vec<Shown>,
+        shown: &mut Vec<PresetOption>,
     ) {
         for arg in command.get_arguments() {
             // Commands that take the cluster as an argument also have `--cluster`, so do not list it twice.
@@ -288,18 +292,18 @@ impl Settings {
             let (value, origin) = if let Some(value) = environment(&variable)
                 && is_meant_for(path, &key, std::slice::from_ref(&value))
             {
-                (value, Origin::Environment(variable))
+                (value, OptionOrigin::Environment(variable))
             } else if let Some(setting) = innermost(&self.entries, path_in_file, &key) {
                 (
                     setting.values.join(", "),
-                    Origin::File(setting.place.clone()),
+                    OptionOrigin::File(setting.place.clone()),
                 )
             } else if default.is_empty() {
                 continue;
             } else {
-                (default.join(", "), Origin::Default)
+                (default.join(", "), OptionOrigin::Default)
             };
-            shown.push(Shown {
+            shown.push(PresetOption {
                 command: path.join(" "),
                 key,
                 value,
@@ -319,7 +323,7 @@ pub(crate) mod tests {
     use clap::FromArgMatches as _;
 
     /// Like [`command_line`], for the text of a file. The variables of the test's process have no effect.
-    pub fn without_environment(text: &str) -> (Command, Settings) {
+    pub fn without_environment(text: &str) -> (Command, ProjectSettings) {
         fn unset(command: Command) -> Command {
             command.mut_args(|arg| arg.env(None)).mut_subcommands(unset)
         }
@@ -327,16 +331,16 @@ pub(crate) mod tests {
         let command = unset(with_defaults(Cli::command(), &entries, &[]));
         (
             command,
-            Settings {
+            ProjectSettings {
                 file: None,
                 entries,
             },
         )
     }
 
-    fn parse(text: &str) -> Settings {
+    fn parse(text: &str) -> ProjectSettings {
         let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
-        Settings {
+        ProjectSettings {
             file: None,
             entries,
         }

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::settings::Setting;
+use nomad_harness::settings::ProjectSetting;
 
 /// Where the value of a setting has the path of an input.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -29,7 +29,7 @@ fn form(key: &str) -> Option<Form> {
 }
 
 /// Changes the paths that exist only beside `file`, so that they start at the `current` directory.
-pub(super) fn resolve(entries: &mut [Setting], file: &Path, current: &Path) {
+pub(super) fn resolve(entries: &mut [ProjectSetting], file: &Path, current: &Path) {
     let directory = file.parent().unwrap_or(file);
     // Messages and reports name these paths, so they stay relative if they can.
     let directory: PathBuf = match current.strip_prefix(directory) {

@@ -5,25 +5,26 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_first_boot::from_terraform::{BootResults, assume_roles, take_out_others};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::spec::{self, Substitution};
-use rehearse_plan::aws::{AgentFiles, AwsCluster};
+use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::lint;
 use rehearse_scenario::compare::config::{
-    self, Agent, Configurations, Difference, Setting, SourcedValue,
+    self, ComparedAgentConfig, ComparedSetting, ConfigDifference, ConfigFileComparison,
+    SourcedValue,
 };
 use rehearse_scenario::compare::drifts;
 use rehearse_scenario::runner;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use crate::context::Context;
 use crate::options::values::ValueArgs;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Returns what a comparison of configuration files cannot cover.
-fn not_covered(cluster: &DockerCluster) -> Vec<String> {
+fn not_covered(cluster: &LocalCluster) -> Vec<String> {
     let spec = &cluster.record().spec;
     let closed = spec
         .adoption
@@ -85,8 +86,8 @@ pub async fn run(
     let label = cluster.engine_info().label();
     let sides = format!("here: {label}; on AWS: {}", dir.display());
     match context.format {
-        Format::Json => output::json(&outcome),
-        Format::Text => {
+        OutputFormat::Json => output::json(&outcome),
+        OutputFormat::Text => {
             output::line(&sides);
             output::lines(drifts::to_text(&outcome).trim_end());
         }
@@ -103,7 +104,7 @@ pub async fn run(
 /// If the cluster was created with `up --from`, executes user data that has changed since then, as `up` did, so that
 /// both sides were read in the same way. Returns what could not be executed.
 async fn execute_user_data(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     (dir, values): (&Path, &ValueArgs),
     aws: &mut AwsCluster,
     context: &Context,
@@ -122,10 +123,10 @@ async fn execute_user_data(
     ))
 }
 
-fn settings(files: &AgentFiles) -> Vec<Setting> {
+fn settings(files: &MergedAgentConfig) -> Vec<ComparedSetting> {
     let settings = files.settings().into_iter();
     settings
-        .map(|setting| Setting {
+        .map(|setting| ComparedSetting {
             value: setting.value.to_json(),
             place: Some(setting.site.to_string()),
             key: setting.key,
@@ -133,7 +134,7 @@ fn settings(files: &AgentFiles) -> Vec<Setting> {
         .collect()
 }
 
-async fn agents_here(cluster: &DockerCluster) -> Result<Vec<Agent>, Failure> {
+async fn agents_here(cluster: &LocalCluster) -> Result<Vec<ComparedAgentConfig>, Failure> {
     if cluster.as_written().is_some() {
         return Err(Failure::input(
             "`--with` needs a cluster that was started without `--as-written`",
@@ -143,7 +144,7 @@ async fn agents_here(cluster: &DockerCluster) -> Result<Vec<Agent>, Failure> {
     for record in &cluster.record().agents {
         let text = cluster.configuration(&record.plan.name).await?;
         let path = format!("{}:/etc/nomad.d/nomad.hcl", record.plan.name);
-        let files = AgentFiles::of(&[(path, text)]);
+        let files = MergedAgentConfig::of(&[(path, text)]);
         // An unreadable file must not look like an empty configuration.
         if let Some(file) = files.unreadable.first() {
             return Err(Failure::environment(format!(
@@ -151,7 +152,7 @@ async fn agents_here(cluster: &DockerCluster) -> Result<Vec<Agent>, Failure> {
                 file.path, file.reason
             )));
         }
-        agents.push(Agent {
+        agents.push(ComparedAgentConfig {
             name: record.plan.name.to_string(),
             role: record.plan.role,
             settings: settings(&files),
@@ -161,12 +162,12 @@ async fn agents_here(cluster: &DockerCluster) -> Result<Vec<Agent>, Failure> {
 }
 
 /// Returns the agents on AWS, and a note about each machine without one.
-fn agents_on_aws(aws: &AwsCluster) -> (Vec<Agent>, Vec<String>) {
+fn agents_on_aws(aws: &AwsCluster) -> (Vec<ComparedAgentConfig>, Vec<String>) {
     let mut agents = Vec::new();
     let mut notes = Vec::new();
     for machine in &aws.machines {
         match machine.role.filter(|_| !machine.agent.is_empty()) {
-            Some(role) => agents.push(Agent {
+            Some(role) => agents.push(ComparedAgentConfig {
                 name: machine.name.known().cloned().unwrap_or_default(),
                 role,
                 settings: settings(&machine.agent),
@@ -181,7 +182,7 @@ fn agents_on_aws(aws: &AwsCluster) -> (Vec<Agent>, Vec<String>) {
 }
 
 /// Returns the reason for a difference that `up --from` made on purpose.
-fn known_reason(cluster: &DockerCluster, agent: &Agent, key: &str) -> Option<String> {
+fn known_reason(cluster: &LocalCluster, agent: &ComparedAgentConfig, key: &str) -> Option<String> {
     let adoption = cluster.record().spec.adoption.as_ref()?;
     let adopted = adoption
         .agents
@@ -206,10 +207,10 @@ fn sourced(value: impl ToString, place: Option<String>) -> SourcedValue {
 }
 
 fn add_version(
-    cluster: &DockerCluster,
-    configuration: &Configuration,
+    cluster: &LocalCluster,
+    configuration: &TerraformConfiguration,
     aws: &AwsCluster,
-    outcome: &mut Configurations,
+    outcome: &mut ConfigFileComparison,
 ) {
     let here = cluster.record().version.to_string();
     let Some((version, site)) = lint::nomad_version(configuration, aws) else {
@@ -225,7 +226,7 @@ fn add_version(
     let adoption = cluster.record().spec.adoption.as_ref();
     let found = adoption.and_then(|adoption| adoption.version.as_ref());
     let declared = known_version_reason(found, &version.to_string());
-    outcome.differences.push(Difference {
+    outcome.differences.push(ConfigDifference {
         key: "Nomad's version".to_owned(),
         agents: Vec::new(),
         here: sourced(here, None),
@@ -234,7 +235,7 @@ fn add_version(
     });
 }
 
-fn add_architecture(cluster: &DockerCluster, aws: &AwsCluster, outcome: &mut Configurations) {
+fn add_architecture(cluster: &LocalCluster, aws: &AwsCluster, outcome: &mut ConfigFileComparison) {
     let here = cluster.record().spec.arch;
     let Some(there) = aws.arch().filter(|there| *there != here) else {
         return;
@@ -244,7 +245,7 @@ fn add_architecture(cluster: &DockerCluster, aws: &AwsCluster, outcome: &mut Con
     } else {
         "on AWS it depends on the instance type, here on this machine"
     };
-    outcome.differences.push(Difference {
+    outcome.differences.push(ConfigDifference {
         key: "architecture".to_owned(),
         agents: Vec::new(),
         here: sourced(here, None),
@@ -255,7 +256,7 @@ fn add_architecture(cluster: &DockerCluster, aws: &AwsCluster, outcome: &mut Con
 
 #[cfg(test)]
 mod tests {
-    use rehearse_terraform::{Inputs, read};
+    use rehearse_terraform::{VariableInputs, read};
 
     use super::*;
 
@@ -288,7 +289,7 @@ resource "aws_autoscaling_group" "server" {
 }
 "##;
         std::fs::write(scratch.path().join("main.tf"), text).unwrap();
-        let configuration = read(scratch.path(), &Inputs::default()).unwrap();
+        let configuration = read(scratch.path(), &VariableInputs::default()).unwrap();
         let mut aws = AwsCluster::of(&configuration, scratch.path());
         aws.count_out();
         let (agents, notes) = agents_on_aws(&aws);

@@ -7,12 +7,12 @@ use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
 use rehearse_nomad::causes::with_causes;
-use rehearse_scenario::compare::{Gate, Outcome, Side, SideError, Tolerances};
+use rehearse_scenario::compare::{ComparisonOutcome, ComparisonSide, Gate, SideError, Tolerances};
 use rehearse_scenario::runner;
 
 use crate::context::Context;
 use crate::options::values::ValueArgs;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Compare runs: verdicts, order of events, measurements, and the agents' configuration.
 ///
@@ -21,7 +21,7 @@ use crate::print::output::{self, Format};
 /// is shown, but is not drift. Exit code: 0 without drift, 40 with drift, 31 if too little could
 /// be compared.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct CompareArgs {
     /// Directories of runs or of inventories, or files `result.json` or `results.json`. With `--with`: the name of a
     /// running cluster.
     #[arg(value_name = "DIR|FILE", required = true, num_args = 1..)]
@@ -61,7 +61,7 @@ enum GateArg {
 }
 
 /// Runs the command.
-pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: &CompareArgs, context: &Context) -> Result<ExitCode, Failure> {
     if let Some(dir) = &args.with
         && context.invocation.compares_with()
     {
@@ -87,7 +87,7 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let mut sides = Vec::new();
     for path in &args.sides {
-        match Side::read(path) {
+        match ComparisonSide::read(path) {
             Ok(side) => sides.push(side),
             // Without the cause, which would repeat the line and column.
             Err(error @ SideError::Json { .. }) => problems.push(error.to_string()),
@@ -102,11 +102,11 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         GateArg::Verdicts => Gate::Verdicts,
         GateArg::All => Gate::All,
     });
-    let outcome = Outcome::of(&sides, &tolerances, gate);
+    let outcome = ComparisonOutcome::of(&sides, &tolerances, gate);
     match context.format {
-        Format::Json => output::json(&outcome),
-        Format::Text if args.details => output::text(&outcome.to_detailed_text()),
-        Format::Text => output::text(&outcome.to_text()),
+        OutputFormat::Json => output::json(&outcome),
+        OutputFormat::Text if args.details => output::text(&outcome.to_detailed_text()),
+        OutputFormat::Text => output::text(&outcome.to_text()),
     }
     if let Some(path) = &args.html {
         runner::write_whole(path, &outcome.to_html()).map_err(Failure::environment)?;

@@ -3,23 +3,25 @@
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use nomad_harness::deploy::{UserJob, ValuesFor, flaws};
+use nomad_harness::deploy::{UserJob, VariableRecipients, flaws};
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{terraform_environment, unreadable};
 use nomad_harness::terraform;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::finding::Finding;
+use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::{advisories, escape};
 use rehearse_plan::aws::AwsCluster;
-use rehearse_plan::job_check::{self, About, CheckOptions, Checked, JobText, Severity};
-use rehearse_terraform::Inputs;
+use rehearse_plan::job_check::{
+    self, CheckOptions, CheckedJobFile, JobFindingSeverity, JobFindingSubject, JobSourceText,
+};
+use rehearse_terraform::VariableInputs;
 use semver::Version;
 
 use crate::context::Context;
 use crate::options::values::pairs;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Find mistakes in job files: syntax, fields, versions, drivers, ports.
 ///
@@ -29,7 +31,7 @@ use crate::print::output::{self, Format};
 #[command(after_help = "Example:
   rehearse job check jobs/*.nomad.hcl --nomad-version 1.3.0
   rehearse job check jobs/ingress.nomad.hcl --with terraform --with-var raw_exec=true")]
-pub struct Args {
+pub struct JobCheckArgs {
     /// Job files or their directories: HCL, or JSON as for `nomad job run -json`. Also `-` for standard input, a Terraform directory with
     /// `nomad_job` resources, or the directory of a Nomad Pack.
     #[arg(required = true)]
@@ -51,11 +53,11 @@ pub struct Args {
     #[arg(long, value_name = "FILE", requires = "with")]
     with_var_file: Vec<PathBuf>,
     #[command(flatten)]
-    variables: crate::options::job_variables::VariableArgs,
+    variables: crate::options::job_variables::JobVariableArgs,
 }
 
 /// Runs the command.
-pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: &JobCheckArgs, context: &Context) -> Result<ExitCode, Failure> {
     let aws = args
         .with
         .as_deref()
@@ -78,13 +80,13 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut jobs = Vec::new();
     let mut unread = Vec::new();
     for file in &args.files {
-        match JobText::read_all(file, &values, &terraform_environment()) {
+        match JobSourceText::read_all(file, &values, &terraform_environment()) {
             Ok(found) => jobs.extend(found),
             Err(error) => unread.push((with_causes(&error), None)),
         }
     }
     for file in &args.files {
-        output::each_message(&JobText::left_out(file, jobs.iter()));
+        output::each_message(&JobSourceText::left_out(file, jobs.iter()));
     }
     if !unread.is_empty() {
         return Err(Failure::in_files(unread));
@@ -93,7 +95,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     let mut shown = Vec::new();
     let jobs = Vec::from_iter(
         jobs.into_iter()
-            .map(|job| UserJob::of(job, &values, ValuesFor::SeveralJobs)),
+            .map(|job| UserJob::of(job, &values, VariableRecipients::SeveralJobs)),
     );
     let settings = context.settings.shown(&crate::context::variable);
     let is_simulated = settings
@@ -111,31 +113,31 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         checked.push(outcome);
     }
     match context.format {
-        Format::Json => output::json(&checked),
-        Format::Text => shown.iter().for_each(|line| output::text(line)),
+        OutputFormat::Json => output::json(&checked),
+        OutputFormat::Text => shown.iter().for_each(|line| output::text(line)),
     }
-    let refused = checked.iter().any(Checked::is_refused);
+    let refused = checked.iter().any(CheckedJobFile::is_refused);
     Ok(output::exit_if(refused, Exit::WrongInput))
 }
 
 /// Adds what `run` finds before it starts a job. Nomad accepts all of that. Returns a line for each.
-fn add_flaws(checked: &mut Checked, flaws: Vec<Finding>) -> String {
+fn add_flaws(checked: &mut CheckedJobFile, flaws: Vec<RunFinding>) -> String {
     let (mut lines, known) = (String::new(), checked.findings.len());
-    for Finding { places, text, .. } in flaws {
+    for RunFinding { places, text, .. } in flaws {
         let line = places.first().and_then(|place| place.line);
         let mut earlier = checked.findings[..known]
             .iter()
-            .filter(|other| other.severity != Severity::Note);
+            .filter(|other| other.severity != JobFindingSeverity::Note);
         if earlier.all(|other| other.place.map(|place| place.line) != line) {
-            let finding = job_check::Finding {
+            let finding = job_check::JobFinding {
                 file: places
                     .first()
                     .map_or(&checked.file, |place| &place.file)
                     .clone(),
-                place: line.map(|line| job_check::Position { line, column: 1 }),
-                severity: Severity::Warning,
+                place: line.map(|line| job_check::FilePosition { line, column: 1 }),
+                severity: JobFindingSeverity::Warning,
                 message: text,
-                about: About::Values,
+                about: JobFindingSubject::Values,
             };
             lines += &format!("{finding}\n");
             checked.findings.push(finding);
@@ -144,11 +146,11 @@ fn add_flaws(checked: &mut Checked, flaws: Vec<Finding>) -> String {
     lines
 }
 
-fn annotate(finding: &job_check::Finding) {
+fn annotate(finding: &job_check::JobFinding) {
     let level = match finding.severity {
-        Severity::Error => "error",
-        Severity::Warning => "warning",
-        Severity::Note => return,
+        JobFindingSeverity::Error => "error",
+        JobFindingSeverity::Warning => "warning",
+        JobFindingSeverity::Note => return,
     };
     output::annotate(
         level,
@@ -158,13 +160,13 @@ fn annotate(finding: &job_check::Finding) {
     );
 }
 
-fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
-    let inputs = Inputs {
+fn read_aws(dir: &Path, args: &JobCheckArgs) -> Result<AwsCluster, Failure> {
+    let inputs = VariableInputs {
         var_files: args.with_var_file.clone(),
         vars: pairs(&args.with_var)?,
         environment: terraform_environment(),
         missing_is_unknown: true,
-        ..Inputs::default()
+        ..VariableInputs::default()
     };
     let configuration =
         rehearse_terraform::read(dir, &inputs).map_err(|error| unreadable(&error, "--with-var"))?;
@@ -172,12 +174,13 @@ fn read_aws(dir: &Path, args: &Args) -> Result<AwsCluster, Failure> {
 }
 
 /// Moves the findings to where their lines were written. Returns a line for each, and an excerpt for each error.
-fn findings(checked: &mut Checked, job: &JobText) -> String {
+fn findings(checked: &mut CheckedJobFile, job: &JobSourceText) -> String {
     let mut excerpts = Excerpts::default();
     let lines = checked.findings.iter_mut().flat_map(|finding| {
-        let before = finding
-            .place
-            .filter(|_| finding.severity == Severity::Error && finding.about != About::Variable);
+        let before = finding.place.filter(|_| {
+            finding.severity == JobFindingSeverity::Error
+                && finding.about != JobFindingSubject::Variable
+        });
         job.relocate(finding);
         // The number of the line would be another one.
         let place = before.filter(|place| finding.place.is_some_and(|now| now.line == place.line));
@@ -188,14 +191,14 @@ fn findings(checked: &mut Checked, job: &JobText) -> String {
 }
 
 /// Returns the last line for a file.
-fn result(checked: &Checked) -> String {
+fn result(checked: &CheckedJobFile) -> String {
     let Some(job) = checked.job.as_deref() else {
         let mut errors = checked
             .findings
             .iter()
-            .filter(|finding| finding.severity == Severity::Error);
+            .filter(|finding| finding.severity == JobFindingSeverity::Error);
         return escape::line(
-            &if errors.all(|finding| finding.about == About::Rehearsal) {
+            &if errors.all(|finding| finding.about == JobFindingSubject::Rehearsal) {
                 format!("not checked: {}", checked.file)
             } else {
                 format!("refused: {}: not a valid job file", checked.file)

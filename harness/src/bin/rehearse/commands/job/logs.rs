@@ -8,7 +8,7 @@ use futures::future::try_join_all;
 use nomad_harness::failure::Failure;
 use rehearse_nomad::client::types::AllocStub;
 use rehearse_nomad::client::{Api, ApiError, Stream, cause};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::AgentName;
 
@@ -25,7 +25,7 @@ use crate::print::output;
 #[command(after_help = "Example:
   rehearse job logs whoami
   rehearse job logs whoami --task server -n 20 -f")]
-pub struct Args {
+pub struct JobLogsArgs {
     /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
@@ -43,7 +43,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobLogsArgs, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
     let (name, servers) = locate(&args.job, &servers).await?;
     let id = &name.id;
@@ -110,7 +110,11 @@ fn outputs(mut allocs: Vec<AllocStub>, task: Option<&str>) -> Vec<Output> {
 
 impl Output {
     /// Prints the existing lines and, with `--follow`, new ones.
-    async fn print_all(&self, servers: &Directory, args: &Args) -> Result<(), ApiError> {
+    async fn print_all(
+        &self,
+        servers: &AgentDirectory,
+        args: &JobLogsArgs,
+    ) -> Result<(), ApiError> {
         let read =
             |api: Api| async move { api.task_output(&self.alloc, &self.task, self.stream).await };
         let text = self.ask(servers, read).await?;
@@ -126,7 +130,7 @@ impl Output {
     /// cut off. A client that loses its server during the call responds with an empty log, so it must have one first.
     async fn ask<T, Response>(
         &self,
-        agents: &Directory,
+        agents: &AgentDirectory,
         call: impl Fn(Api) -> Response,
     ) -> Result<T, ApiError>
     where

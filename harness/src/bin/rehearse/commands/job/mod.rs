@@ -18,24 +18,24 @@ use crate::context::Context;
 ///
 /// Replaces `nomad job` if you do not have that command.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct JobCommandArgs {
     #[command(subcommand)]
     command: Command,
 }
 
 #[derive(Subcommand)]
 enum Command {
-    Check(check::Args),
-    Test(Box<test::Args>),
-    Run(run::Args),
-    Status(status::Args),
-    Logs(logs::Args),
-    Promote(promote::Args),
-    Stop(status::StopArgs),
+    Check(check::JobCheckArgs),
+    Test(Box<test::JobTestArgs>),
+    Run(run::JobRunArgs),
+    Status(status::JobStatusArgs),
+    Logs(logs::JobLogsArgs),
+    Promote(promote::JobPromoteArgs),
+    Stop(status::JobStopArgs),
 }
 
 /// Runs a subcommand.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobCommandArgs, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Check(args) => check::run(&args, context),
         Command::Test(args) => Box::pin(test::run(*args, context)).await,

@@ -10,13 +10,13 @@ use rehearse_nomad::escape;
 use super::run::{locate, servers};
 use crate::context::Context;
 use crate::options::names;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Promote the canaries of a job's deployment, so that the other instances are updated.
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job promote canary")]
-pub struct Args {
+pub struct JobPromoteArgs {
     /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
@@ -25,7 +25,7 @@ pub struct Args {
 }
 
 /// Runs the command, for the newest deployment.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobPromoteArgs, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
     let job = &args.job;
     let (name, servers) = locate(job, &servers).await?;
@@ -44,8 +44,8 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     servers.ask_leader(promote).await?;
     let version = deployment.job_version;
     match context.format {
-        Format::Json => output::json(&serde_json::json!({ "promoted": deployment.id })),
-        Format::Text => output::line(&format!("job `{job}`: version {version} is promoted")),
+        OutputFormat::Json => output::json(&serde_json::json!({ "promoted": deployment.id })),
+        OutputFormat::Text => output::line(&format!("job `{job}`: version {version} is promoted")),
     }
     Ok(ExitCode::SUCCESS)
 }

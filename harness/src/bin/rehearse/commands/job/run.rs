@@ -5,10 +5,13 @@ use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use nomad_harness::deploy::launch::{self, JobCluster};
-use nomad_harness::deploy::{self, Candidate, Ending, Files, Jobs, UserJob, ValuesFor, exit_code};
+use nomad_harness::deploy::{
+    self, FittedUserJob, FollowedJobResult, JobsToStart, UserJob, UserJobFiles, VariableRecipients,
+    exit_code,
+};
 use nomad_harness::failure::Failure;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::exit::Exit;
 use rehearse_scenario::guard::JobName;
 use rehearse_scenario::scenario::duration_or_seconds;
@@ -30,14 +33,14 @@ use crate::print::output;
 #[command(after_help = "Example:
   rehearse job run jobs/whoami.nomad.hcl
   rehearse job run jobs/canary.nomad.hcl -var version=2 --cluster demo")]
-pub struct Args {
+pub struct JobRunArgs {
     /// The job file, or a directory with several; `-` for standard input.
     file: PathBuf,
     /// The cluster.
     #[arg(long, value_name = "NAME", default_value = names::default_cluster())]
     cluster: String,
     #[command(flatten)]
-    variables: crate::options::job_variables::VariableArgs,
+    variables: crate::options::job_variables::JobVariableArgs,
     /// How long to wait, e.g. `90s` or `5m`.
     #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
     timeout: Duration,
@@ -46,15 +49,18 @@ pub struct Args {
 }
 
 /// Opens a cluster, and returns the agents of its first region.
-pub async fn servers(name: &str, context: &Context) -> Result<Directory, Failure> {
+pub async fn servers(name: &str, context: &Context) -> Result<AgentDirectory, Failure> {
     let cluster = context.open_any(name.to_owned()).await?;
     cluster.check_reach().await?;
-    Ok(Directory::of(&cluster).of_region(None))
+    Ok(AgentDirectory::of(&cluster).of_region(None))
 }
 
 /// Finds the job `ID` or `ID@NAMESPACE`, and returns the agents of its namespace. As in scenarios and with `nomad`, an ID
 /// alone prefers the job in `default`.
-pub async fn locate(written: &str, servers: &Directory) -> Result<(JobName, Directory), Failure> {
+pub async fn locate(
+    written: &str,
+    servers: &AgentDirectory,
+) -> Result<(JobName, AgentDirectory), Failure> {
     let all = deploy::all_jobs(servers).await?;
     let name = match all.get(&JobName::new(DEFAULT_NAMESPACE, written)) {
         Some(in_default) => in_default.clone(),
@@ -67,10 +73,10 @@ pub async fn locate(written: &str, servers: &Directory) -> Result<(JobName, Dire
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobRunArgs, context: &Context) -> Result<ExitCode, Failure> {
     let given = args.production.inputs(args.variables.values()?)?;
-    let files = Files {
-        jobs: UserJob::read(&args.file, &given, ValuesFor::at(&args.file))?,
+    let files = UserJobFiles {
+        jobs: UserJob::read(&args.file, &given, VariableRecipients::at(&args.file))?,
         given,
     };
     output::each_message(&files.left_out(&[&args.file]));
@@ -80,7 +86,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let cluster = context.open(&name).await?;
     if files.jobs.len() > 1 {
-        let outcomes = Jobs {
+        let outcomes = JobsToStart {
             files,
             within: args.timeout,
         }
@@ -122,7 +128,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 async fn follow(
     site: &JobCluster<'_>,
     file: &str,
-    candidate: &Candidate,
+    candidate: &FittedUserJob,
     timeout: Duration,
 ) -> Result<Exit, Failure> {
     let launched = launch::register(site, file, candidate).await?;
@@ -139,7 +145,7 @@ async fn follow(
     }
     let ending = deploy::follow(&site.servers, &launched, timeout, &output::line).await;
     Ok(match ending {
-        Ending::Succeeded => {
+        FollowedJobResult::Succeeded => {
             if !candidate.fitted.stand_ins.is_empty() {
                 let tasks = candidate.fitted.stand_ins.join("`, `");
                 output::line(&format!(
@@ -148,17 +154,17 @@ async fn follow(
             }
             Exit::Passed
         }
-        Ending::WaitsForPromotion => {
+        FollowedJobResult::WaitsForPromotion => {
             output::line(&format!(
                 "the canaries are healthy; to update the other instances: rehearse job promote {id}"
             ));
             Exit::Passed
         }
-        Ending::Failed { reason, .. } => {
+        FollowedJobResult::Failed { reason, .. } => {
             output::line(&format!("job `{id}`: failed: {reason}"));
             Exit::Failed
         }
-        Ending::Unknown(why) => {
+        FollowedJobResult::Unknown(why) => {
             output::line(&why);
             Exit::Inconclusive
         }

@@ -6,7 +6,7 @@ use nomad_harness::deploy::PURGE_WITHIN;
 use nomad_harness::failure::Failure;
 use rehearse_nomad::client::types::{AllocStub, Deployment, Job};
 use rehearse_nomad::client::{Api, Query, cause};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
 use rehearse_scenario::guard::JobName;
 use serde::Serialize;
@@ -15,13 +15,13 @@ use super::run::{locate, servers};
 use crate::context::Context;
 use crate::options::names;
 use crate::print::lists::{JobStub, jobs_table};
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// List the jobs, or show one with its version, deployment and allocations.
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job status whoami")]
-pub struct Args {
+pub struct JobStatusArgs {
     /// The job, as `ID` or `ID@NAMESPACE` [default: list all].
     job: Option<String>,
     /// The cluster.
@@ -33,7 +33,7 @@ pub struct Args {
 #[derive(clap::Args)]
 #[command(after_help = "Example:
   rehearse job stop whoami --purge")]
-pub struct StopArgs {
+pub struct JobStopArgs {
     /// The job, as `ID` or `ID@NAMESPACE`.
     job: String,
     /// The cluster.
@@ -53,7 +53,7 @@ struct Shown {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobStatusArgs, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
     let Some(written) = &args.job else {
         return list(&servers, context.format).await;
@@ -69,25 +69,25 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     };
     let shown = servers.ask_leader(read).await?;
     match context.format {
-        Format::Json => output::json(&shown),
-        Format::Text => output::text(&shown.text(&name)),
+        OutputFormat::Json => output::json(&shown),
+        OutputFormat::Text => output::text(&shown.text(&name)),
     }
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list(servers: &Directory, format: Format) -> Result<ExitCode, Failure> {
+async fn list(servers: &AgentDirectory, format: OutputFormat) -> Result<ExitCode, Failure> {
     let read = |api: Api| async move { api.in_namespace("*").get("jobs", &Query::default()).await };
     let jobs: Vec<JobStub> = servers.ask_leader(read).await?.value;
     match format {
-        Format::Json => output::json(&jobs),
-        Format::Text if jobs.is_empty() => output::text("no jobs"),
-        Format::Text => output::text(&jobs_table(&jobs)),
+        OutputFormat::Json => output::json(&jobs),
+        OutputFormat::Text if jobs.is_empty() => output::text("no jobs"),
+        OutputFormat::Text => output::text(&jobs_table(&jobs)),
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Runs `rehearse job stop`.
-pub async fn stop(args: StopArgs, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn stop(args: JobStopArgs, context: &Context) -> Result<ExitCode, Failure> {
     let servers = servers(&args.cluster, context).await?;
     let (name, servers) = locate(&args.job, &servers).await?;
     let id = &name.id;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use clap::Arg;
 use clap::builder::FalseyValueParser;
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::Watched;
+use nomad_harness::job_test::JobsUnderTest;
 use nomad_harness::runs::{self, ClusterSource, NewClusters, Reporter, RunOptions, ScenarioRun};
 use rehearse_cluster::engine::gateway::AllowedHost;
 use rehearse_cluster::engine::{DEFAULT_VERSION, EngineKind};
@@ -20,10 +20,10 @@ use crate::command_line::repeat;
 use crate::context::Context;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines::{self, TargetArgs};
-use crate::options::job_variables::VariableArgs;
+use crate::options::job_variables::JobVariableArgs;
 use crate::options::jobs::WatchArgs;
-use crate::options::network::{Network, NetworkArgs};
-use crate::print::terminal::{self, StepArgs, Terminal};
+use crate::options::network::{JobNetworkChoice, NetworkArgs};
+use crate::print::terminal::{self, StepArgs, TerminalPrinter};
 use crate::{app, signals};
 
 /// Test job files on a new cluster: each passes, fails, or is not tested.
@@ -37,7 +37,7 @@ use crate::{app, signals};
     mut_arg("job_files", as_paths),
     mut_arg("since", |arg| arg.help("Test only what has changed since your branch left this commit of git"))
 )]
-pub struct Args {
+pub struct JobTestArgs {
     #[command(flatten)]
     watched: WatchArgs,
     /// Let tasks reach this host. It is a name or an IPv4 address. May be repeated.
@@ -46,7 +46,7 @@ pub struct Args {
     #[command(flatten)]
     network: NetworkArgs,
     #[command(flatten)]
-    variables: VariableArgs,
+    variables: JobVariableArgs,
     /// Seed for random choices; the same seed repeats them [default: random, printed].
     #[arg(long)]
     seed: Option<u64>,
@@ -94,7 +94,7 @@ fn host(text: &str) -> Result<AllowedHost, &'static str> {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failure> {
     runs::prepare_folder(&args.report)?;
     let (mut watched, selection) = args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
@@ -106,9 +106,9 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     watched.keep_affected();
     let request = cluster_request(&args, &watched, context)?;
-    let terminal = Terminal {
+    let terminal = TerminalPrinter {
         mode: watched.mode,
-        ..Terminal::new(context.format, args.steps)
+        ..TerminalPrinter::new(context.format, args.steps)
     };
     let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     let mut jobs = watched.outcomes(&secrets);
@@ -149,13 +149,13 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 fn cluster_request(
-    args: &Args,
-    watched: &Watched,
+    args: &JobTestArgs,
+    watched: &JobsUnderTest,
     context: &Context,
 ) -> Result<ClusterRequest, Failure> {
     let mut request = args.cluster.checked_request()?;
     request.runtime = engines::runtime(args.target.target)?;
-    request.job_network = args.network.chosen(Some(Network::Closed), context);
+    request.job_network = args.network.chosen(Some(JobNetworkChoice::Closed), context);
     // No server gets a fault in the runs for a change.
     if watched.has_since() && request.fixed_count(Role::Server).is_none() {
         request.fix_count(Role::Server, 1);
@@ -167,7 +167,7 @@ fn cluster_request(
 /// `None` if only the cluster will show the version.
 async fn expected_nomad(
     request: &ClusterRequest,
-    watched: &Watched,
+    watched: &JobsUnderTest,
     context: &Context,
 ) -> Option<(Version, bool)> {
     let engine = &request.engine;

@@ -9,22 +9,21 @@ use clap::ValueEnum;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::report_missing;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::listing::{self, Reason};
-use rehearse_plan::job_check::JobFile;
-use rehearse_plan::job_check::is_job_file;
-use rehearse_plan::lint::{self, Finding, Severity};
+use rehearse_nomad::listing::{self, UnreadFileReason};
+use rehearse_plan::job_check::{JobFileToCheck, is_job_file};
+use rehearse_plan::lint::{self, LintFinding, LintSeverity};
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
-use crate::print::output::{self, Format};
-use crate::print::terminal::Terminal;
+use crate::print::output::{self, OutputFormat};
+use crate::print::terminal::TerminalPrinter;
 
 /// Find mistakes in a Terraform configuration for AWS and in its jobs.
 ///
 /// To accept a finding, put this comment on its line or the line above: `# rehearse:ignore RULE
 /// reason`. Exit code 40 if there are errors; see `--fail-on`.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct LintArgs {
     #[command(flatten)]
     source: SourceArgs,
     /// Also check these job files, or those in this directory. May be repeated. Job files in DIR and
@@ -59,7 +58,7 @@ enum FailOn {
 }
 
 /// Runs the command.
-pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: &LintArgs, context: &Context) -> Result<ExitCode, Failure> {
     if args.rules {
         list(context.format);
         return Ok(ExitCode::SUCCESS);
@@ -67,7 +66,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     // Missing values are allowed: only rules that depend on them are skipped.
     let (configuration, cluster) = args.source.read(true)?;
     if args.source.dir.is_dir() {
-        report_missing(&configuration, &args.source.dir, &Terminal::DETAILED);
+        report_missing(&configuration, &args.source.dir, &TerminalPrinter::DETAILED);
     }
     let mut findings = lint::check(&configuration, &cluster, &jobs(args)?);
     if args.validate {
@@ -80,19 +79,23 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     match context.format {
         _ if args.sarif => output::json(&lint::sarif(&findings)),
-        Format::Json => output::json(&findings),
-        Format::Text if args.notes => output::lines(lint::text(&findings).trim_end()),
-        Format::Text => show(&findings),
+        OutputFormat::Json => output::json(&findings),
+        OutputFormat::Text if args.notes => output::lines(lint::text(&findings).trim_end()),
+        OutputFormat::Text => show(&findings),
     }
-    if !args.validate && !args.sarif && context.format == Format::Text && args.source.dir.is_dir() {
+    if !args.validate
+        && !args.sarif
+        && context.format == OutputFormat::Text
+        && args.source.dir.is_dir()
+    {
         output::line(
             "`terraform validate` did not run, so most arguments were not checked: add --validate",
         );
     }
     let fails = findings.iter().any(|finding| match args.fail_on {
         FailOn::Broken => finding.is_broken(),
-        FailOn::Error => finding.severity == Severity::Error,
-        FailOn::Warning => finding.severity <= Severity::Warning,
+        FailOn::Error => finding.severity == LintSeverity::Error,
+        FailOn::Warning => finding.severity <= LintSeverity::Warning,
     });
     Ok(output::exit_if(fails, Exit::Findings))
 }
@@ -101,7 +104,7 @@ pub fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
 const UNKNOWN_VALUE: [&str; 2] = ["variable-without-value", "not-evaluated"];
 
 /// Prints the findings. Unknown values are only counted.
-fn show(findings: &[Finding]) {
+fn show(findings: &[LintFinding]) {
     let (unknown, others): (Vec<_>, Vec<_>) = findings
         .iter()
         .cloned()
@@ -124,17 +127,17 @@ fn show(findings: &[Finding]) {
     output::lines(text.trim_end());
 }
 
-fn jobs(args: &Args) -> Result<Vec<JobFile>, Failure> {
+fn jobs(args: &LintArgs) -> Result<Vec<JobFileToCheck>, Failure> {
     let dir = Some(&args.source.dir).filter(|dir| dir.is_dir());
-    let mut jobs: Vec<JobFile> = Vec::new();
+    let mut jobs: Vec<JobFileToCheck> = Vec::new();
     for path in dir.into_iter().chain(&args.job) {
         // A Terraform folder usually has policies and agents' files.
         let names_all = args.notes || args.job.contains(path);
         output::each_message(&listing::left_out(path, |file| {
             let reason = is_job_file(file).err();
-            reason.filter(|reason| names_all || *reason != Reason::NoJob)
+            reason.filter(|reason| names_all || *reason != UnreadFileReason::NoJob)
         }));
-        for job in JobFile::find(path).map_err(Failure::input)? {
+        for job in JobFileToCheck::find(path).map_err(Failure::input)? {
             if !jobs.iter().any(|known| known.path == job.path) {
                 jobs.push(job);
             }
@@ -143,9 +146,9 @@ fn jobs(args: &Args) -> Result<Vec<JobFile>, Failure> {
     Ok(jobs)
 }
 
-fn list(format: Format) {
+fn list(format: OutputFormat) {
     let rules: Vec<_> = lint::rules().collect();
-    if format == Format::Json {
+    if format == OutputFormat::Json {
         let rules: Vec<_> = rules
             .iter()
             .map(|rule| serde_json::json!({ "rule": rule.id, "severity": rule.severity, "why": rule.why, "mend": rule.mend }))
@@ -156,9 +159,9 @@ fn list(format: Format) {
     let mut rows = Vec::new();
     for rule in rules {
         let severity = match rule.severity {
-            Severity::Error => "error",
-            Severity::Warning => "warning",
-            Severity::Note => "note",
+            LintSeverity::Error => "error",
+            LintSeverity::Warning => "warning",
+            LintSeverity::Note => "note",
         };
         rows.push(vec![rule.id.into(), severity.into(), rule.why.into()]);
     }

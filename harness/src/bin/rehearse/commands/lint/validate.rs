@@ -5,11 +5,11 @@ use std::process::Command;
 
 use rehearse_hcl::source::Site;
 use rehearse_nomad::environment::Environment;
-use rehearse_plan::lint::{self, Finding};
+use rehearse_plan::lint::{self, LintFinding};
 use serde::Deserialize;
 
 #[derive(Deserialize)]
-struct Answer {
+struct TerraformValidateOutput {
     diagnostics: Vec<Diagnostic>,
 }
 
@@ -35,7 +35,7 @@ struct Position {
 }
 
 /// Returns its errors, or why it could not check the folder. It downloads nothing.
-pub(super) fn findings(dir: &Path, environment: &Environment) -> Result<Vec<Finding>, String> {
+pub(super) fn findings(dir: &Path, environment: &Environment) -> Result<Vec<LintFinding>, String> {
     let mut names = ["terraform", "tofu"];
     if dir
         .join(".terraform/providers/registry.opentofu.org")
@@ -52,7 +52,7 @@ pub(super) fn findings(dir: &Path, environment: &Environment) -> Result<Vec<Find
         .current_dir(dir)
         .output()
         .map_err(|error| error.to_string())?;
-    let answer: Answer = serde_json::from_slice(&output.stdout)
+    let answer: TerraformValidateOutput = serde_json::from_slice(&output.stdout)
         .map_err(|_| format!("it gave no result, and ended with {}", output.status))?;
     let rule = lint::rules()
         .find(|rule| rule.id == "configuration-refused")
@@ -75,7 +75,7 @@ pub(super) fn findings(dir: &Path, environment: &Environment) -> Result<Vec<Find
             line: range.start.line,
             column: range.start.column,
         };
-        findings.push(Finding {
+        findings.push(LintFinding {
             rule: rule.id,
             severity: rule.severity,
             effect: rule.effect,

@@ -11,21 +11,21 @@ use nomad_harness::from::values::read_terraform_output;
 use rehearse_first_boot::BootOptions;
 use rehearse_nomad::exit::Exit;
 use rehearse_plan::aws::AwsCluster;
-use rehearse_plan::lint::{self, Severity};
+use rehearse_plan::lint::{self, LintSeverity};
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::scenario::duration_or_seconds;
-use rehearse_terraform::Configuration;
+use rehearse_terraform::TerraformConfiguration;
 
 use crate::context::Context;
 use crate::options::values::SourceArgs;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Show what a Terraform configuration would create on AWS. Needs no Terraform, account or network.
 ///
 /// Shows the machines with their roles, user data, tags and open ports, each with file and line.
 /// Values that only AWS knows are listed, never guessed.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct PlanArgs {
     #[command(flatten)]
     source: SourceArgs,
     /// Also list each attribute that AWS chooses.
@@ -57,7 +57,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: &PlanArgs, context: &Context) -> Result<ExitCode, Failure> {
     if args.run {
         let source = &args.source;
         let (values, host) = (source.values.values()?, context.host());
@@ -85,18 +85,18 @@ pub async fn run(args: &Args, context: &Context) -> Result<ExitCode, Failure> {
         return print_user_data(&cluster, wanted);
     }
     match context.format {
-        Format::Json => output::json(&cluster),
-        Format::Text => output::lines(cluster.to_text(args.all).trim_end()),
+        OutputFormat::Json => output::json(&cluster),
+        OutputFormat::Text => output::lines(cluster.to_text(args.all).trim_end()),
     }
     Ok(ExitCode::SUCCESS)
 }
 
 /// Says if the installed version of Nomad is unknown, or does not read the settings that are shown.
-fn report_version(configuration: &Configuration, cluster: &AwsCluster) {
+fn report_version(configuration: &TerraformConfiguration, cluster: &AwsCluster) {
     for finding in lint::check_version(configuration, cluster) {
         let kind = match finding.severity {
-            Severity::Note => "note",
-            Severity::Warning | Severity::Error => "warning",
+            LintSeverity::Note => "note",
+            LintSeverity::Warning | LintSeverity::Error => "warning",
         };
         output::message(&format!("{kind}: {}: {}", finding.site, finding.message));
     }
@@ -104,12 +104,12 @@ fn report_version(configuration: &Configuration, cluster: &AwsCluster) {
 
 /// Compares the configuration with Terraform's output. If they differ, the output is old, or this program reads the
 /// configuration wrongly.
-fn against(cluster: &AwsCluster, other: &Path, format: Format) -> Result<ExitCode, Failure> {
+fn against(cluster: &AwsCluster, other: &Path, format: OutputFormat) -> Result<ExitCode, Failure> {
     let configuration = read_terraform_output(other)?;
     let comparison = cluster.against(&AwsCluster::of(&configuration, other));
     match format {
-        Format::Json => output::json(&comparison),
-        Format::Text => {
+        OutputFormat::Json => output::json(&comparison),
+        OutputFormat::Text => {
             for difference in &comparison.differences {
                 output::line(&format!("drift: {difference}"));
             }

@@ -4,32 +4,38 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::from::user_data::Workbench;
+use nomad_harness::from::user_data::UserDataHost;
 use rehearse_first_boot::machines::boot_machines;
-use rehearse_first_boot::{self, BootOptions, Booted};
+use rehearse_first_boot::{self, BootOptions, BootedMachine};
 use rehearse_nomad::exit::Exit;
 use rehearse_plan::aws::AwsCluster;
 
 use crate::context::Context;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// Runs the user data of every machine of the configuration in `dir`, and prints the results.
 pub async fn run(
     cluster: &AwsCluster,
     dir: &Path,
-    bench: &Workbench<'_>,
+    bench: &UserDataHost<'_>,
     options: &BootOptions,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let runs = boot_machines(cluster, dir, &*bench.docker, options, |booted: &Booted| {
-        if context.format == Format::Text {
-            output::lines(&rehearse_first_boot::render(booted));
-        }
-    });
+    let runs = boot_machines(
+        cluster,
+        dir,
+        &*bench.docker,
+        options,
+        |booted: &BootedMachine| {
+            if context.format == OutputFormat::Text {
+                output::lines(&rehearse_first_boot::render(booted));
+            }
+        },
+    );
     let outcome = bench.unless_interrupted(&options.run, runs).await??;
     match context.format {
-        Format::Json => output::json(&outcome),
-        Format::Text => {
+        OutputFormat::Json => output::json(&outcome),
+        OutputFormat::Text => {
             for reason in &outcome.not_run {
                 output::line(&format!("not run: {reason}"));
             }

@@ -18,7 +18,7 @@ const INDEX: &str = "index.html";
 
 /// Show the reports of runs.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ReportArgs {
     #[command(subcommand)]
     command: Command,
 }
@@ -42,7 +42,7 @@ enum Command {
     },
 }
 
-pub async fn run(args: Args) -> Result<ExitCode, Failure> {
+pub async fn run(args: ReportArgs) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Open { dir } => open(&page_of(&dir)?).await,
         Command::Serve { dir, port } => {

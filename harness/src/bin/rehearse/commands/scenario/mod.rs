@@ -9,15 +9,15 @@ use nomad_harness::runs::SCENARIO_FOLDER;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_nomad::listing::Depth;
+use rehearse_nomad::listing::ListingDepth;
 use rehearse_plan::lists::quoted;
 use rehearse_scenario::scenario::{self, Scenario};
 use rehearse_scenario::step::Step;
 
 use crate::context::Context;
-use crate::options::scenarios::Which;
+use crate::options::scenarios::ScenarioArgs;
 use crate::print::lists;
-use crate::print::output::{self, Format};
+use crate::print::output::{self, OutputFormat};
 
 /// The content of a new scenario file.
 const TEMPLATE: &str = include_str!("template.scenario.hcl");
@@ -27,7 +27,7 @@ const TEMPLATE: &str = include_str!("template.scenario.hcl");
 /// A scenario is a script in HCL; `docs/writing-scenarios.md` explains the language. Name a
 /// built-in scenario, one in `./scenarios`, or the path of a file.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct ScenarioCommandArgs {
     #[command(subcommand)]
     command: Command,
 }
@@ -37,14 +37,14 @@ enum Command {
     /// Find mistakes in scenarios, without running them.
     Check {
         #[command(flatten)]
-        which: Which,
+        which: ScenarioArgs,
     },
     /// List the scenarios.
     List,
     /// Describe what scenarios do, step by step.
     Show {
         #[command(flatten)]
-        which: Which,
+        which: ScenarioArgs,
         /// Print the script instead.
         #[arg(long)]
         source: bool,
@@ -68,7 +68,7 @@ enum Command {
     },
 }
 
-pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub fn run(args: ScenarioCommandArgs, context: &Context) -> Result<ExitCode, Failure> {
     match args.command {
         Command::Check { which } => {
             let scenarios = which.check()?;
@@ -76,9 +76,11 @@ pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
                 output::message(&format!("note: {why}"));
             }
             match context.format {
-                Format::Json => output::json(&scenarios),
-                Format::Text if scenarios.len() == 1 => output::text("1 scenario is valid"),
-                Format::Text => output::line(&format!("{} scenarios are valid", scenarios.len())),
+                OutputFormat::Json => output::json(&scenarios),
+                OutputFormat::Text if scenarios.len() == 1 => output::text("1 scenario is valid"),
+                OutputFormat::Text => {
+                    output::line(&format!("{} scenarios are valid", scenarios.len()))
+                }
             }
         }
         Command::List => list(context.format)?,
@@ -90,19 +92,19 @@ pub fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 /// Lists the valid scenarios, and then fails if there are others.
-fn list(format: Format) -> Result<(), Failure> {
-    let (valid, outcome) = match Which::default().read() {
+fn list(format: OutputFormat) -> Result<(), Failure> {
+    let (valid, outcome) = match ScenarioArgs::default().read() {
         Ok(all) => (all, Ok(())),
         Err(failure) => (scenario::valid(Path::new(SCENARIO_FOLDER)), Err(failure)),
     };
     lists::print_scenarios(&valid, format);
-    if format == Format::Text {
+    if format == OutputFormat::Text {
         lists::print_groups();
     }
     outcome
 }
 
-fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
+fn show(which: &ScenarioArgs, source: bool, format: OutputFormat) -> Result<(), Failure> {
     if source {
         for (script, _) in which.scripts()?.all {
             output::document(&format!("{}\n", script.text.trim_end()));
@@ -111,8 +113,8 @@ fn show(which: &Which, source: bool, format: Format) -> Result<(), Failure> {
     }
     let scenarios = which.read()?;
     match format {
-        Format::Json => output::json(&scenarios),
-        Format::Text => {
+        OutputFormat::Json => output::json(&scenarios),
+        OutputFormat::Text => {
             let texts: Vec<_> = scenarios.iter().map(description).collect();
             output::text(&texts.join("\n\n"));
         }
@@ -238,7 +240,7 @@ fn own_file(path: PathBuf) -> PathBuf {
 }
 
 fn files_in(folder: &Path) -> Result<Vec<PathBuf>, Failure> {
-    output::each_message(&scenario::left_out(folder, Depth::Top));
+    output::each_message(&scenario::left_out(folder, ListingDepth::Top));
     let scripts = scenario::scripts(folder);
     let scripts = scripts.map_err(|error| Failure::input(with_causes(&error)))?;
     let own = scripts.into_iter().filter(|script| script.folder.is_some());
@@ -254,7 +256,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a temporary folder");
         new("mine", folder.path()).expect("it can be written");
         let path = folder.path().join("mine.scenario.hcl");
-        let script = scenario::Script::at(&path).expect("it was written");
+        let script = scenario::ScenarioSource::at(&path).expect("it was written");
         let scenario = script.read(&Default::default()).expect("it is valid");
         assert_eq!(scenario.name, "mine");
         let formatted = scenario::format("x", &script.text).expect("it is HCL");

@@ -9,13 +9,13 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use nomad_harness::failure::Failure;
-use nomad_harness::fleet::Spread;
+use nomad_harness::fleet::FleetRuns;
 use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_command};
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
-use rehearse_scenario::scenario::{self, ENDING, Script};
-use rehearse_scenario::soak::{self, Plan};
+use rehearse_scenario::scenario::{self, ENDING, ScenarioSource};
+use rehearse_scenario::soak::{self, SoakPlan};
 use rehearse_scenario::{grammar, runner};
 
 use crate::context::Context;
@@ -23,7 +23,7 @@ use crate::fleet::{self, FleetArgs};
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines::TargetArgs;
 use crate::print::output;
-use crate::print::terminal::{StepArgs, Terminal};
+use crate::print::terminal::{StepArgs, TerminalPrinter};
 use crate::signals;
 
 /// Inject random faults into a busy cluster, and check that Nomad keeps its guarantees.
@@ -32,7 +32,7 @@ use crate::signals;
 /// of the servers runs; after each fault, the cluster recovers. The seed determines the faults. They
 /// are saved beside the report as a scenario that `rehearse run` can repeat.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct SoakArgs {
     /// How long to inject faults, e.g. `30m`. The last fault is still healed and checked.
     #[arg(long = "for", value_name = "TIME", value_parser = scenario::duration, required_unless_present = "shrink")]
     lasting: Option<Duration>,
@@ -83,7 +83,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: SoakArgs, context: &Context) -> Result<ExitCode, Failure> {
     if let Some(result) = &args.shrink {
         return shrink::run(result, args.on, &args.report, context).await;
     }
@@ -102,7 +102,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
         return Err(needs_real_nomad());
     }
     let scripts = seeds.map(|seed| Ok((seed, schedule(&args, seed)?)));
-    let scripts: Vec<(u64, Script)> = scripts.collect::<Result<_, Failure>>()?;
+    let scripts: Vec<(u64, ScenarioSource)> = scripts.collect::<Result<_, Failure>>()?;
     let runs = runs(&scripts, &args.report)?;
     if args.fleet.fleet {
         if args.yes {
@@ -112,7 +112,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
     }
     let runs = args.fleet.part_of(runs);
     save_schedules(&scripts, &runs, &args.report)?;
-    let terminal = Terminal::new(context.format, args.steps);
+    let terminal = TerminalPrinter::new(context.format, args.steps);
     let reporter = Reporter::open(&args.report, &runs, context.secrets(), terminal);
     for run in &runs {
         let again = repeat_command(&run.argument, run.seed, &context.repeat_options);
@@ -128,7 +128,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 /// Returns a run for each generated scenario. Their files are written beside the reports.
-fn runs(scripts: &[(u64, Script)], reports: &Path) -> Result<Vec<ScenarioRun>, Failure> {
+fn runs(scripts: &[(u64, ScenarioSource)], reports: &Path) -> Result<Vec<ScenarioRun>, Failure> {
     let mut runs = Vec::new();
     for (seed, script) in scripts {
         let scenario = script.read(&BTreeMap::new()).map_err(Failure::input)?;
@@ -140,7 +140,7 @@ fn runs(scripts: &[(u64, Script)], reports: &Path) -> Result<Vec<ScenarioRun>, F
 
 /// Writes the schedules of these runs to the report folder, where `--shrink` and `rehearse run` read them.
 fn save_schedules(
-    scripts: &[(u64, Script)],
+    scripts: &[(u64, ScenarioSource)],
     runs: &[ScenarioRun],
     reports: &Path,
 ) -> Result<(), Failure> {
@@ -156,12 +156,12 @@ fn save_schedules(
 
 /// Distributes the soaks over the user's own Nomad cluster.
 async fn spread(
-    args: &Args,
+    args: &SoakArgs,
     runs: Vec<ScenarioRun>,
     first: u64,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let spread = Spread {
+    let spread = FleetRuns {
         command: fleet::command(
             "soak",
             context,
@@ -178,7 +178,7 @@ async fn spread(
 
 /// Runs the soaks on a cluster on this machine.
 async fn run_here(
-    args: Args,
+    args: SoakArgs,
     runs: Vec<ScenarioRun>,
     reporter: &Reporter,
     context: &Context,
@@ -212,7 +212,7 @@ fn needs_real_nomad() -> Failure {
 }
 
 /// Generates the scenario with the faults for a seed.
-fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
+fn schedule(args: &SoakArgs, seed: u64) -> Result<ScenarioSource, Failure> {
     let (mut known, mut longest) = (soak::faults(), soak::LASTING_MAX);
     if args.scheduler {
         known.extend(soak::scheduler::faults());
@@ -228,7 +228,7 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
     if !unknown.is_empty() {
         return Err(Failure::input(escape::joined(&unknown)));
     }
-    let plan = Plan {
+    let plan = SoakPlan {
         seed,
         lasting: args.lasting.unwrap_or_default(),
         without: args.without.iter().cloned().collect::<BTreeSet<_>>(),
@@ -257,7 +257,7 @@ fn schedule(args: &Args, seed: u64) -> Result<Script, Failure> {
         })?
     };
     let name = soak::name(seed);
-    Ok(Script {
+    Ok(ScenarioSource {
         file: format!("{name}{ENDING}"),
         name,
         text,

@@ -9,9 +9,9 @@ use rehearse_cluster::engine::{EngineKind, parse_binary};
 use rehearse_nomad::target::EngineInfo;
 use rehearse_scenario::report::Report;
 
-use crate::command_line::effect::{Invocation, is_in};
+use crate::command_line::effect::{CommandInvocation, is_in};
 use crate::command_line::repeat;
-use crate::command_line::settings::Settings;
+use crate::command_line::settings::ProjectSettings;
 use crate::options::cluster::ClusterArgs;
 use crate::options::engines;
 
@@ -27,7 +27,7 @@ type Options = BTreeMap<String, Vec<Option<String>>>;
 
 /// The options for the runs of `--shrink`.
 pub struct SameCluster {
-    pub invocation: Invocation,
+    pub invocation: CommandInvocation,
     /// How the cluster may differ from that of the failed run.
     pub warnings: Vec<String>,
 }
@@ -35,7 +35,7 @@ pub struct SameCluster {
 /// Combines the options of a failed run with those of the command. `variable` reads the environment.
 pub fn options(
     failed: &Report,
-    given: &Invocation,
+    given: &CommandInvocation,
     variable: &dyn Fn(&str) -> Option<String>,
 ) -> SameCluster {
     let mut warnings = Vec::new();
@@ -64,7 +64,7 @@ fn recorded(
         warnings.push("the report does not have the settings of the failed run".to_owned());
         return Ok(Options::new());
     };
-    let run = Invocation::new(&parse(words)?, &Settings::default());
+    let run = CommandInvocation::new(&parse(words)?, &ProjectSettings::default());
     if let Some(name) = run.get::<String>("on") {
         warnings.push(format!(
             "the failed run used the cluster `{name}`, whose size and settings a new one may not have: add `--on {name}`"
@@ -94,7 +94,7 @@ fn recorded(
 fn combine(
     mut options: Options,
     failed: &Report,
-    given: &Invocation,
+    given: &CommandInvocation,
     warnings: &mut Vec<String>,
 ) -> Options {
     let own = cluster_options(given);
@@ -132,7 +132,7 @@ fn combine(
 }
 
 /// Returns whether a typed option names the program that the failed run got without that option.
-fn is_true_of(engine: &EngineInfo, option: &str, given: &Invocation) -> bool {
+fn is_true_of(engine: &EngineInfo, option: &str, given: &CommandInvocation) -> bool {
     match option {
         "engine" => given.get::<EngineKind>(option) == engine.kind.parse().ok(),
         "nomad-version" => given.get::<semver::Version>(option) == engine.version.parse().ok(),
@@ -183,7 +183,7 @@ fn cluster_option_names() -> Vec<String> {
 }
 
 /// Returns the options of a command that describe its clusters, and differ from their built-in defaults.
-fn cluster_options(invocation: &Invocation) -> Options {
+fn cluster_options(invocation: &CommandInvocation) -> Options {
     let names = cluster_option_names();
     let mut options = Options::new();
     for (option, value) in repeat::changed_options(invocation) {
@@ -195,7 +195,7 @@ fn cluster_options(invocation: &Invocation) -> Options {
 }
 
 /// Fails if no cluster can be created with these options.
-fn to_invocation(options: &Options) -> Result<Invocation, Failure> {
+fn to_invocation(options: &Options) -> Result<CommandInvocation, Failure> {
     let mut words = Vec::from(["rehearse", "soak", "--shrink=result"].map(str::to_owned));
     for (option, values) in options {
         for value in values {
@@ -205,13 +205,13 @@ fn to_invocation(options: &Options) -> Result<Invocation, Failure> {
             });
         }
     }
-    let invocation = Invocation::new(&parse(words)?, &Settings::default());
+    let invocation = CommandInvocation::new(&parse(words)?, &ProjectSettings::default());
     cluster_args(&invocation)?.checked_request()?;
     engines::runtime(invocation.get("target"))?;
     Ok(invocation)
 }
 
-pub fn cluster_args(invocation: &Invocation) -> Result<ClusterArgs, Failure> {
+pub fn cluster_args(invocation: &CommandInvocation) -> Result<ClusterArgs, Failure> {
     ClusterArgs::from_arg_matches(&invocation.matches).map_err(Failure::input)
 }
 
@@ -242,7 +242,7 @@ mod tests {
         let (command, settings) = without_environment(file);
         let line = format!("rehearse soak --shrink folder {typed}");
         let matches = command.try_get_matches_from(line.split_whitespace());
-        let given = Invocation::new(&matches.unwrap(), &settings);
+        let given = CommandInvocation::new(&matches.unwrap(), &settings);
         let variable = |name: &str| (name == "SECRET_A_TOKEN").then(|| "OpenSesame42".to_owned());
         let same = options(&failed, &given, &variable);
         let mut words = Vec::new();

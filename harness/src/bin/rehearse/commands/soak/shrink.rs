@@ -8,22 +8,22 @@ use hcl_edit::Decorate as _;
 use nomad_harness::failure::Failure;
 use nomad_harness::host::Printer;
 use nomad_harness::runs::{self, ClusterSource, Reporter, RunOptions, ScenarioRun, repeat_command};
-use rehearse_cluster::progress::Progress;
+use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{EngineInfo, Target};
-use rehearse_nomad::timeline::Listener;
+use rehearse_nomad::timeline::TimelineListener;
 use rehearse_scenario::report::{FullReport, Report};
 use rehearse_scenario::runner::write_whole;
 use rehearse_scenario::scenario::{self, ENDING};
-use rehearse_scenario::shrink::{self, BrokenRule, Steps};
+use rehearse_scenario::shrink::{self, SettledFailure, ShrinkableScript};
 
 use super::same_cluster;
 use crate::command_line::repeat;
 use crate::context::{self, Context};
-use crate::print::output::{self, Format};
-use crate::print::terminal::{StepArgs, Terminal};
+use crate::print::output::{self, OutputFormat};
+use crate::print::terminal::{StepArgs, TerminalPrinter};
 use crate::signals;
 
 /// How often the whole scenario is run first, to see whether it always fails.
@@ -106,7 +106,7 @@ async fn shorten(
     let file = failing.file.display().to_string();
     let folder = failing.file.parent();
     scenario::read(&file, &failing.text, folder, &BTreeMap::new()).map_err(Failure::input)?;
-    let steps = Steps::of(&file, &failing.text).map_err(Failure::input)?;
+    let steps = ShrinkableScript::of(&file, &failing.text).map_err(Failure::input)?;
     let mut trials = Trials {
         steps: &steps,
         source: failing,
@@ -117,7 +117,7 @@ async fn shorten(
         tries: 1,
         known: BTreeMap::new(),
         smallest: (0..steps.count()).collect(),
-        rule: failing.report.as_ref().and_then(BrokenRule::of),
+        rule: failing.report.as_ref().and_then(SettledFailure::of),
         have_passed: BTreeSet::new(),
         failing: 0,
         runs: 0,
@@ -161,10 +161,10 @@ fn save_small(trials: &Trials<'_>, kept: &[usize]) -> Result<ExitCode, Failure> 
     );
     let (left, all) = (kept.len(), steps.count());
     match context.format {
-        Format::Json => output::json(&serde_json::json!({
+        OutputFormat::Json => output::json(&serde_json::json!({
             "scenario": small, "steps": left, "of": all, "runs": runs, "again": command,
         })),
-        Format::Text => {
+        OutputFormat::Text => {
             output::lines(text.trim_end());
             output::line(&format!(
                 "{left} of {all} steps remain after {runs} runs: {}",
@@ -248,7 +248,7 @@ fn read_text(path: &Path) -> Result<String, Failure> {
 
 /// Prints no steps, but says which program the agents of the first run have.
 struct TrialPrinter {
-    terminal: Terminal,
+    terminal: TerminalPrinter,
     is_first: bool,
     /// The program of the failed run.
     expected: Option<EngineInfo>,
@@ -263,11 +263,11 @@ impl Printer for TrialPrinter {
         self.terminal.progress(line);
     }
 
-    fn view(&self) -> Box<dyn AsRef<Progress> + Send + Sync> {
+    fn view(&self) -> Box<dyn AsRef<ProgressReporter> + Send + Sync> {
         self.terminal.view()
     }
 
-    fn listener(&self, _: &str, cluster: &dyn Target) -> Option<Listener> {
+    fn listener(&self, _: &str, cluster: &dyn Target) -> Option<TimelineListener> {
         if self.is_first {
             output::each_message(&about_engine(cluster.engine(), self.expected.as_ref()));
         }
@@ -288,7 +288,7 @@ fn about_engine(engine: &EngineInfo, expected: Option<&EngineInfo>) -> Vec<Strin
 
 /// Runs parts of a scenario.
 struct Trials<'t> {
-    steps: &'t Steps,
+    steps: &'t ShrinkableScript,
     source: &'t Failing,
     clusters: &'t ClusterSource,
     reports: &'t Path,
@@ -299,7 +299,7 @@ struct Trials<'t> {
     /// Whether a part without its faults passes. Each is run only once.
     known: BTreeMap<Vec<usize>, bool>,
     /// The rule that must break again, if the failure is one of `expect "settled"`.
-    rule: Option<BrokenRule>,
+    rule: Option<SettledFailure>,
     /// The parts that did not fail in that way.
     have_passed: BTreeSet<Vec<usize>>,
     /// The last part that failed.
@@ -353,7 +353,7 @@ impl Trials<'_> {
     }
 
     /// Finds a first part that breaks a rule again, and removes the jobs that it does not need.
-    async fn reproduce_rule(&mut self, rule: BrokenRule) -> Result<Option<String>, Failure> {
+    async fn reproduce_rule(&mut self, rule: SettledFailure) -> Result<Option<String>, Failure> {
         let (steps, expected) = (self.steps, &rule.signature);
         output::message(&format!(
             "shrinking the failure of `{}`: {expected}",
@@ -464,7 +464,7 @@ impl Trials<'_> {
         let runs = vec![ScenarioRun::alone(scenario, name, self.source.seed)];
         let failed = self.source.report.as_ref();
         let printer = TrialPrinter {
-            terminal: Terminal::new(Format::Json, StepArgs::default()),
+            terminal: TerminalPrinter::new(OutputFormat::Json, StepArgs::default()),
             is_first: self.runs == 0,
             expected: failed.map(|failed| failed.engine.clone()),
         };
@@ -485,7 +485,7 @@ impl Trials<'_> {
         let report = reporter.first();
         self.steps_run = report.as_ref().map_or(0, |report| report.steps.len());
         if self.rule.is_none() && kept.len() == self.steps.count() {
-            self.rule = report.as_ref().and_then(BrokenRule::of);
+            self.rule = report.as_ref().and_then(SettledFailure::of);
         }
         let failure = report.as_ref().and_then(|report| match &self.rule {
             Some(rule) if rule.is_in(report) => Some(rule.signature.clone()),

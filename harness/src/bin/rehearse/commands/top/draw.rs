@@ -4,7 +4,7 @@
 use crossterm::style::{ContentStyle, Stylize as _};
 
 use super::columns::{Column, fit, shorten};
-use super::line::Line;
+use super::line::StyledLine;
 use super::state::ClusterState;
 use crate::print::output::wrap;
 
@@ -63,25 +63,25 @@ struct Area {
 }
 
 /// Returns the lines that fill a terminal. The last one also shows the available keys.
-pub fn screen(state: &ClusterState, width: usize, height: usize) -> Vec<Line> {
+pub fn screen(state: &ClusterState, width: usize, height: usize) -> Vec<StyledLine> {
     let mut lines = all(state, width, height);
     if let Some(last) = lines.pop() {
-        lines.push(last.with_right(Line::new(" q: quit ", plain().dim()), width));
+        lines.push(last.with_right(StyledLine::new(" q: quit ", plain().dim()), width));
     }
     lines
 }
 
 /// Returns `height` lines of `width` columns.
-fn all(state: &ClusterState, width: usize, height: usize) -> Vec<Line> {
+fn all(state: &ClusterState, width: usize, height: usize) -> Vec<StyledLine> {
     let mut lines = head_of(state, width);
     let heights = section_heights(state, height.saturating_sub(lines.len()));
     let sections = [agents, allocations, deployments_of, events];
     for (section, height) in sections.into_iter().zip(heights) {
         let end = lines.len() + height;
         lines.extend(section(Area { width, height }, state));
-        lines.resize(end, Line::default());
+        lines.resize(end, StyledLine::default());
     }
-    lines.resize(height, Line::default());
+    lines.resize(height, StyledLine::default());
     let fitted = lines.into_iter().map(|line| line.fitted(width, " "));
     fitted.collect()
 }
@@ -145,16 +145,16 @@ pub fn text(state: &ClusterState, width: usize) -> String {
 }
 
 /// The lines above the sections.
-fn head_of(state: &ClusterState, width: usize) -> Vec<Line> {
-    let name = Line::new(&state.cluster, plain().bold()).with("  ", plain());
+fn head_of(state: &ClusterState, width: usize) -> Vec<StyledLine> {
+    let name = StyledLine::new(&state.cluster, plain().bold()).with("  ", plain());
     let left = match &state.leader {
         Some(leader) => name.with(&format!("leader {leader}"), plain()),
         None => name.with("no leader", style(true)),
     };
-    let mut lines = vec![left.with_right(Line::new(&state.time, plain()), width)];
+    let mut lines = vec![left.with_right(StyledLine::new(&state.time, plain()), width)];
     // On separate lines, so that the word SIMULATED is never cut off.
     let engine = wrap(&state.engine, width.max(1));
-    lines.extend(engine.iter().map(|text| Line::new(text, plain())));
+    lines.extend(engine.iter().map(|text| StyledLine::new(text, plain())));
     lines
 }
 
@@ -166,8 +166,8 @@ fn allocations_shown(state: &ClusterState) -> usize {
     (live.len() + finished.len().min(FINISHED + 1)).max(1)
 }
 
-fn title_line(title: &str, area: Area) -> Line {
-    Line::new(title, plain().bold()).fitted(area.width, "─")
+fn title_line(title: &str, area: Area) -> StyledLine {
+    StyledLine::new(title, plain().bold()).fitted(area.width, "─")
 }
 
 fn plain() -> ContentStyle {
@@ -189,7 +189,7 @@ fn section(
     title: &str,
     columns: &[Column],
     rows: Vec<(Vec<String>, bool)>,
-) -> Vec<Line> {
+) -> Vec<StyledLine> {
     let (cells, has_problem): (Vec<Vec<String>>, Vec<bool>) = rows.into_iter().unzip();
     let shown = fit(columns, &cells, area.width);
     let height = area.height.saturating_sub(TITLE);
@@ -198,18 +198,18 @@ fn section(
         lines.push(row_line(row, &shown, has_problem));
     }
     if cells.len() > height && height > 0 {
-        lines[height] = Line::new(&format!("… {} more", cells.len() - height + 1), plain());
+        lines[height] = StyledLine::new(&format!("… {} more", cells.len() - height + 1), plain());
     }
     lines
 }
 
 /// `shown` has the index and the width of each column that fits.
-fn row_line(cells: &[String], shown: &[(usize, usize)], has_problem: bool) -> Line {
-    let mut line = Line::default();
+fn row_line(cells: &[String], shown: &[(usize, usize)], has_problem: bool) -> StyledLine {
+    let mut line = StyledLine::default();
     for (index, &(column, width)) in shown.iter().enumerate() {
         let cell = match column {
-            0 => Line::new(&shorten(&cells[column], width), style(has_problem)),
-            _ => Line::new(&cells[column], style(has_problem)),
+            0 => StyledLine::new(&shorten(&cells[column], width), style(has_problem)),
+            _ => StyledLine::new(&cells[column], style(has_problem)),
         };
         // The last column gets the remaining width.
         line = if index + 1 == shown.len() {
@@ -221,7 +221,7 @@ fn row_line(cells: &[String], shown: &[(usize, usize)], has_problem: bool) -> Li
     line
 }
 
-fn agents(area: Area, state: &ClusterState) -> Vec<Line> {
+fn agents(area: Area, state: &ClusterState) -> Vec<StyledLine> {
     let title = match &state.error {
         None => "Agents ".to_owned(),
         Some(error) => format!("Agents (some information is missing: {error}) "),
@@ -240,7 +240,7 @@ fn agents(area: Area, state: &ClusterState) -> Vec<Line> {
     section(area, &title, &AGENTS, rows.collect())
 }
 
-fn allocations(area: Area, state: &ClusterState) -> Vec<Line> {
+fn allocations(area: Area, state: &ClusterState) -> Vec<StyledLine> {
     let running = state
         .allocations
         .iter()
@@ -264,7 +264,7 @@ fn allocations(area: Area, state: &ClusterState) -> Vec<Line> {
     section(area, &title, &ALLOCATIONS, rows.collect())
 }
 
-fn deployments_of(area: Area, state: &ClusterState) -> Vec<Line> {
+fn deployments_of(area: Area, state: &ClusterState) -> Vec<StyledLine> {
     let rows = state.deployments.iter().map(|deployment| {
         let cells = [
             deployment.job.clone(),
@@ -278,23 +278,23 @@ fn deployments_of(area: Area, state: &ClusterState) -> Vec<Line> {
 }
 
 /// Draws the last events that fit, the newest last.
-fn events(area: Area, state: &ClusterState) -> Vec<Line> {
+fn events(area: Area, state: &ClusterState) -> Vec<StyledLine> {
     let room = area.height.saturating_sub(TITLE);
     let mut lines = vec![title_line("Events ", area)];
     for text in &state.events[state.events.len().saturating_sub(room)..] {
-        lines.push(Line::new(text, plain()));
+        lines.push(StyledLine::new(text, plain()));
     }
     lines
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::state::{Agent, Allocation, Deployment};
+    use super::super::state::{TopAgent, TopAllocation, TopDeployment};
     use super::*;
 
-    fn agent(name: &str, process: &str, rest: [&str; 3], has_problem: bool) -> Agent {
+    fn agent(name: &str, process: &str, rest: [&str; 3], has_problem: bool) -> TopAgent {
         let [status, role, health] = rest.map(str::to_owned);
-        Agent {
+        TopAgent {
             name: name.to_owned(),
             process: process.to_owned(),
             platform: "amd64".to_owned(),
@@ -306,7 +306,7 @@ mod tests {
     }
 
     fn state() -> ClusterState {
-        let allocation = |n: u64, status: &str, health: &str| Allocation {
+        let allocation = |n: u64, status: &str, health: &str| TopAllocation {
             name: format!("a-service-with-a-long-name.web[{n}]"),
             id: format!("0123456{n}"),
             node: "client-1".to_owned(),
@@ -342,7 +342,7 @@ mod tests {
                 allocation(1, "running, stopping", "healthy"),
                 allocation(2, "failed", "unhealthy"),
             ],
-            deployments: vec![Deployment {
+            deployments: vec![TopDeployment {
                 job: "a-service-with-a-long-name".to_owned(),
                 version: 1,
                 status: "running".to_owned(),
@@ -368,7 +368,7 @@ mod tests {
     #[test]
     fn only_some_finished_allocations_are_shown() {
         let mut state = state();
-        let over = Allocation {
+        let over = TopAllocation {
             status: "complete".to_owned(),
             is_live: false,
             ..state.allocations[0].clone()
@@ -404,7 +404,10 @@ mod tests {
         let mut state = state();
         state.agents = [state.agents.clone(), state.agents].concat();
         state.deployments[0].status = "successful".to_owned();
-        let shown: String = screen(&state, 80, 15).iter().map(Line::text).collect();
+        let shown: String = screen(&state, 80, 15)
+            .iter()
+            .map(StyledLine::text)
+            .collect();
         for part in ["Allocations: 2 of 3", "stopping", "Events", "q: quit"] {
             assert!(shown.contains(part), "{part}: {shown}");
         }
@@ -419,7 +422,7 @@ mod tests {
         let lines = all(&state, 80, 14);
         let quoted = lines.iter().map(|line| format!("\"{}\"\n", line.text()));
         insta::assert_snapshot!(quoted.collect::<String>());
-        let is_red = |line: &Line, name: &str| {
+        let is_red = |line: &StyledLine, name: &str| {
             line.to_string()
                 .starts_with(&format!("{}", name.dark_red()))
         };

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use rehearse_nomad::client::{Api, ApiError, Exchange};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll;
 use rehearse_scenario::mutex::lock;
 use serde_json::Value;
@@ -59,7 +59,7 @@ impl RecentEvents {
 }
 
 /// Follows the event stream of the leader. Reconnects forever.
-pub async fn follow(servers: &Directory, events: &Mutex<RecentEvents>) {
+pub async fn follow(servers: &AgentDirectory, events: &Mutex<RecentEvents>) {
     loop {
         // Whatever ended the stream, the next one continues after the last event.
         drop(servers.ask_leader(|api| read_stream(api, events)).await);

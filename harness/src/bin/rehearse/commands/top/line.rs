@@ -7,9 +7,9 @@ use unicode_width::UnicodeWidthChar as _;
 
 /// Pieces of text with their styles. It contains no control characters, because the text comes from users' jobs.
 #[derive(Clone, Debug, Default)]
-pub struct Line(Vec<StyledContent<String>>);
+pub struct StyledLine(Vec<StyledContent<String>>);
 
-impl Line {
+impl StyledLine {
     /// Returns a line in one style.
     pub fn new(text: &str, style: ContentStyle) -> Self {
         Self::default().with(text, style)
@@ -62,7 +62,7 @@ impl Line {
 }
 
 /// Writes the text with the terminal's codes for its styles.
-impl fmt::Display for Line {
+impl fmt::Display for StyledLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.iter().try_for_each(|piece| piece.fmt(f))
     }
@@ -76,8 +76,8 @@ fn columns(c: char) -> usize {
 mod tests {
     use super::*;
 
-    fn line(text: &str) -> Line {
-        Line::new(text, ContentStyle::new())
+    fn line(text: &str) -> StyledLine {
+        StyledLine::new(text, ContentStyle::new())
     }
 
     #[test]

@@ -18,8 +18,8 @@ use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
 use nomad_harness::failure::Failure;
-use rehearse_cluster::local::DockerCluster;
-use rehearse_nomad::directory::Directory;
+use rehearse_cluster::local::LocalCluster;
+use rehearse_nomad::directory::AgentDirectory;
 
 use crate::context::Context;
 use crate::options::names;
@@ -37,7 +37,7 @@ const WIDTH: usize = 80;
 
 /// Watch a cluster live: agents, nodes, allocations, deployments, events. Press `q` to quit.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct TopArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
     /// Print once, and exit.
@@ -46,11 +46,11 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: TopArgs, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.cluster_name(&args.cluster)?;
     let name = context.or_only_cluster(name);
     let cluster = context.open(&name).await?;
-    let servers = Directory::of(&cluster).of_region(None);
+    let servers = AgentDirectory::of(&cluster).of_region(None);
     let events = Arc::new(Mutex::new(RecentEvents::default()));
     if args.once {
         if let Ok(server) = servers.wait_for_server().await {
@@ -77,7 +77,7 @@ pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
 }
 
 async fn show(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     events: &Mutex<RecentEvents>,
     mut screen: Screen,
 ) -> Result<(), Failure> {

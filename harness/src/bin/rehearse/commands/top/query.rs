@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rehearse_cluster::local::DockerCluster;
+use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::client::types::{AllocStub, Deployment as Stub, NodeStub};
 use rehearse_nomad::client::{Api, ApiError, Query};
-use rehearse_nomad::directory::Directory;
+use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::{AgentInfo, AgentState, Target as _};
 use rehearse_scenario::mutex::lock;
 use time::OffsetDateTime;
 
 use super::events::RecentEvents;
-use super::state::{Agent, Allocation, ClusterState, Deployment};
+use super::state::{ClusterState, TopAgent, TopAllocation, TopDeployment};
 
 /// How long a server may take to answer. Nomad delays some replies by 5 s while there is no leader, which would be
 /// too old for a live view.
@@ -33,7 +33,7 @@ struct Answers {
 }
 
 /// Returns the current state.
-pub async fn cluster_state(cluster: &DockerCluster, events: &Mutex<RecentEvents>) -> ClusterState {
+pub async fn cluster_state(cluster: &LocalCluster, events: &Mutex<RecentEvents>) -> ClusterState {
     let mut processes = Vec::new();
     for info in cluster.agents() {
         let state = cluster.state(&info.name).await;
@@ -68,7 +68,7 @@ pub async fn cluster_state(cluster: &DockerCluster, events: &Mutex<RecentEvents>
 
 /// Asks the leader of a region, or without one any server that responds. A live view does not wait for an election.
 async fn query_region(
-    cluster: &DockerCluster,
+    cluster: &LocalCluster,
     processes: &[(AgentInfo, AgentState)],
     region: Option<&str>,
 ) -> Answers {
@@ -77,7 +77,9 @@ async fn query_region(
         .filter(|(_, state)| *state != AgentState::Running)
         .map(|(info, _)| info.name.clone())
         .collect();
-    let servers = Directory::of(cluster).of_region(region).without(&stopped);
+    let servers = AgentDirectory::of(cluster)
+        .of_region(region)
+        .without(&stopped);
     let answers = match servers.choose_server().await {
         Ok(server) => query(&server.into_value().api.stale().timeout(ANSWER_MAX)).await,
         Err(error) => Err(error),
@@ -161,7 +163,7 @@ impl Answers {
         Some(host)
     }
 
-    fn agent(&self, info: &AgentInfo, state: &AgentState) -> Agent {
+    fn agent(&self, info: &AgentInfo, state: &AgentState) -> TopAgent {
         let in_nomad = match info.role {
             Role::Server => self.servers.get(&info.address.to_string()).cloned(),
             Role::Client => self.node(&info.name.to_string()),
@@ -171,7 +173,7 @@ impl Answers {
             && ["alive", "ready"].contains(&status.as_str())
             && !["not healthy", "unknown"].contains(&health.as_str())
             && role != "ineligible";
-        Agent {
+        TopAgent {
             name: info.name.to_string(),
             process: crate::print::lists::process_text(state),
             platform: info.platform(),
@@ -200,14 +202,14 @@ impl Answers {
         Some((node.status.clone(), eligibility, count))
     }
 
-    fn allocations(&self) -> Vec<Allocation> {
+    fn allocations(&self) -> Vec<TopAllocation> {
         let mut stubs: Vec<&AllocStub> = self.allocations.iter().collect();
         // Running and pending ones come first.
         stubs.sort_by_key(|stub| (!is_live(stub), std::cmp::Reverse(stub.modify_index)));
         stubs.into_iter().map(allocation).collect()
     }
 
-    fn deployments(&self) -> Vec<Deployment> {
+    fn deployments(&self) -> Vec<TopDeployment> {
         let mut stubs: Vec<&Stub> = self.deployments.iter().collect();
         stubs.sort_by_key(|stub| std::cmp::Reverse(stub.create_index));
         stubs.into_iter().map(deployment).collect()
@@ -218,7 +220,7 @@ fn is_live(stub: &AllocStub) -> bool {
     ["running", "pending"].contains(&stub.client_status.as_str())
 }
 
-fn allocation(stub: &AllocStub) -> Allocation {
+fn allocation(stub: &AllocStub) -> TopAllocation {
     let mut status = stub.client_status.clone();
     if stub.is_told_to_stop() && is_live(stub) {
         status.push_str(", stopping");
@@ -232,7 +234,7 @@ fn allocation(stub: &AllocStub) -> Allocation {
         Some(false) => "unhealthy",
         None => "",
     };
-    Allocation {
+    TopAllocation {
         name: stub.name.clone(),
         id: stub.id.chars().take(8).collect(),
         node: stub.node_name.clone(),
@@ -245,14 +247,14 @@ fn allocation(stub: &AllocStub) -> Allocation {
     }
 }
 
-fn deployment(stub: &Stub) -> Deployment {
+fn deployment(stub: &Stub) -> TopDeployment {
     let groups = stub.task_groups.iter().map(|(name, group)| {
         format!(
             "{name} {} of {} healthy",
             group.healthy_allocs, group.desired_total
         )
     });
-    Deployment {
+    TopDeployment {
         job: stub.job_id.clone(),
         version: stub.job_version,
         status: stub.status.clone(),

@@ -4,11 +4,12 @@ use std::io::{self, Write as _};
 
 use crossterm::cursor::{Hide, MoveTo, Show};
 use crossterm::style::Print;
-use crossterm::terminal::{self, DisableLineWrap, EnableLineWrap};
-use crossterm::terminal::{EnterAlternateScreen, LeaveAlternateScreen};
+use crossterm::terminal::{
+    self, DisableLineWrap, EnableLineWrap, EnterAlternateScreen, LeaveAlternateScreen,
+};
 use crossterm::{execute, queue};
 
-use super::line::Line;
+use super::line::StyledLine;
 
 /// The terminal's second screen. Keys arrive at once, and are not shown. Dropping it restores the terminal.
 pub struct Screen {
@@ -34,10 +35,10 @@ impl Screen {
     }
 
     /// Draws the lines that `lines` returns for the terminal's width and height. They must fill the terminal.
-    pub fn draw(&mut self, lines: impl FnOnce(usize, usize) -> Vec<Line>) -> io::Result<()> {
+    pub fn draw(&mut self, lines: impl FnOnce(usize, usize) -> Vec<StyledLine>) -> io::Result<()> {
         let size = terminal::size()?;
         let lines = lines(size.0.into(), size.1.into());
-        let lines: Vec<String> = lines.iter().map(Line::to_string).collect();
+        let lines: Vec<String> = lines.iter().map(StyledLine::to_string).collect();
         let mut codes = Vec::new();
         for (row, line) in (0..size.1).zip(&lines) {
             // Writing a line again would remove the user's selection in it.

@@ -14,18 +14,18 @@ pub struct ClusterState {
     /// The error, if some information is missing.
     pub error: Option<String>,
     /// Servers first.
-    pub agents: Vec<Agent>,
+    pub agents: Vec<TopAgent>,
     /// Running and pending ones first, then the newest first.
-    pub allocations: Vec<Allocation>,
+    pub allocations: Vec<TopAllocation>,
     /// The newest first.
-    pub deployments: Vec<Deployment>,
+    pub deployments: Vec<TopDeployment>,
     /// The newest last.
     pub events: Vec<String>,
 }
 
 /// An agent: its process, and its state in Nomad.
 #[derive(Clone, Debug, Default)]
-pub struct Agent {
+pub struct TopAgent {
     /// E.g. `server-1`.
     pub name: String,
     /// State of its process.
@@ -44,7 +44,7 @@ pub struct Agent {
 
 /// An allocation.
 #[derive(Clone, Debug, Default)]
-pub struct Allocation {
+pub struct TopAllocation {
     /// E.g. `whoami.web[0]`.
     pub name: String,
     /// The first characters of its ID.
@@ -65,7 +65,7 @@ pub struct Allocation {
 
 /// A deployment.
 #[derive(Clone, Debug, Default)]
-pub struct Deployment {
+pub struct TopDeployment {
     /// The job.
     pub job: String,
     /// The job's version.

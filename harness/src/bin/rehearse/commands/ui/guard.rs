@@ -64,7 +64,7 @@ impl Guard {
     }
 
     /// Returns the filter that gives the allowed requests this token.
-    pub fn into_filter(self, token: Option<HeaderValue>) -> proxy::Filter {
+    pub fn into_filter(self, token: Option<HeaderValue>) -> proxy::ProxyFilter {
         Box::new(move |request| match self.check(request) {
             Access::First { cookie } => {
                 let page = Response::builder()

@@ -22,7 +22,7 @@ use crate::signals;
 /// It is served on 127.0.0.1 until you press Ctrl-C, with the cluster's certificate and management
 /// token. The link works once: only the browser that opens it gets access.
 #[derive(clap::Args)]
-pub struct Args {
+pub struct UiArgs {
     #[command(flatten)]
     cluster: names::ClusterName,
     /// Only print the link.
@@ -31,7 +31,7 @@ pub struct Args {
 }
 
 /// Runs the command.
-pub async fn run(args: Args, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(args: UiArgs, context: &Context) -> Result<ExitCode, Failure> {
     let name = context.cluster_name(&args.cluster)?;
     let cluster = context.open_any(name).await?;
     if cluster.engine().simulated {
