@@ -188,8 +188,8 @@ impl Rehearsal {
         let mut inputs = self.read(true)?;
         let test = TestHost::new(self.builder.clone().unwrap_or_default().into_setup()?);
         let request = &test.setup.request;
-        if let Some(watched) = &mut inputs.watched {
-            watched.check_for(request).await?;
+        if let Some(jobs_under_test) = &mut inputs.watched {
+            jobs_under_test.check_for(request).await?;
         }
         let mut new = Box::new(NewClusters::like(request.clone()));
         if let Some(terraform) = &self.terraform {
@@ -197,12 +197,12 @@ impl Rehearsal {
             inputs.agent_files =
                 Box::pin(new.boot(terraform, request.options.keep, &test.host())).await?;
         }
-        if let Some(watched) = inputs
+        if let Some(jobs_under_test) = inputs
             .watched
             .as_ref()
-            .filter(|watched| watched.mode.is_app())
+            .filter(|jobs_under_test| jobs_under_test.mode.is_app())
         {
-            watched.files.add_companions(&new.request);
+            jobs_under_test.files.add_companions(&new.request);
         }
         let weak_boot = new.weak_boot();
         let (engine, mut test) = (test.setup.connect().await?, test);
@@ -232,10 +232,10 @@ impl Rehearsal {
             ));
         }
         let (mut inputs, test) = (self.read(false)?, TestHost::new(cluster.setup().clone()));
-        if let Some(watched) = &mut inputs.watched {
-            watched.check_for(&test.setup.request).await?;
+        if let Some(jobs_under_test) = &mut inputs.watched {
+            jobs_under_test.check_for(&test.setup.request).await?;
             cluster
-                .add_secrets(&watched.files.secrets())
+                .add_secrets(&jobs_under_test.files.secrets())
                 .map_err(Failure::environment)?;
         }
         let clusters = ClusterSource::Existing {
@@ -270,17 +270,17 @@ impl Rehearsal {
             }
             runs.push(ScenarioRun::alone(scenario, argument, seed));
         }
-        let mut watched = self.read_jobs(mode)?;
-        if let Some(watched) = &mut watched {
-            watched.changes_templates =
+        let mut jobs_under_test = self.read_jobs(mode)?;
+        if let Some(jobs_under_test) = &mut jobs_under_test {
+            jobs_under_test.changes_templates =
                 is_cluster_new && runs.iter().any(|run| run.argument == JOB_TEMPLATE);
             if mode.is_app() {
-                runs = crate::job_test::plan_app(runs, watched, false);
+                runs = crate::job_test::plan_app(runs, jobs_under_test, false);
             }
         }
         Ok(RehearsalInputs {
             runs,
-            watched,
+            watched: jobs_under_test,
             agent_files: Vec::new(),
         })
     }

@@ -197,8 +197,8 @@ impl UserJobFiles {
         )
         .await?;
         for result in &mut results {
-            if let Ok(candidate) = result
-                && let Err(failure) = Box::pin(self.provide(site, candidate, &offer)).await
+            if let Ok(fitted_job) = result
+                && let Err(failure) = Box::pin(self.provide(site, fitted_job, &offer)).await
             {
                 *result = Err(failure);
             }
@@ -219,18 +219,18 @@ impl UserJobFiles {
     async fn provide(
         &self,
         site: &JobCluster<'_>,
-        candidate: &mut FittedUserJob,
+        fitted_job: &mut FittedUserJob,
         offer: &ClusterFeatures,
     ) -> Result<(), Failure> {
-        launch::provide(site, &mut candidate.fitted, offer).await?;
-        candidate.check(&self.given)?;
+        launch::provide(site, &mut fitted_job.fitted, offer).await?;
+        fitted_job.check(&self.given)?;
         if offer.is_closed {
-            launch::provide_artifacts(site, &mut candidate.fitted).await;
+            launch::provide_artifacts(site, &mut fitted_job.fitted).await;
         }
-        candidate.collect_substitutes();
+        fitted_job.collect_substitutes();
         // A job with a mistake is never registered, so nothing would remove its policies.
-        if candidate.mistakes().is_empty() {
-            launch::attach_policies(site, &mut candidate.fitted, offer).await?;
+        if fitted_job.mistakes().is_empty() {
+            launch::attach_policies(site, &mut fitted_job.fitted, offer).await?;
         }
         Ok(())
     }
@@ -243,20 +243,20 @@ impl UserJobFiles {
     ) -> Result<(), Failure> {
         let (mut first, mut next, mut lines) = (Vec::new(), Vec::new(), Vec::new());
         for (index, result) in results.iter_mut().enumerate() {
-            let Ok(candidate) = result else { continue };
+            let Ok(fitted_job) = result else { continue };
             let version = if index < self.jobs.len() {
                 &mut first
             } else {
                 &mut next
             };
-            version.push((files[index].name(), &mut candidate.fitted));
-            lines.push(&candidate.lines);
+            version.push((files[index].name(), &mut fitted_job.fitted));
+            lines.push(&fitted_job.lines);
         }
         adapt::fit_to_each_other(&mut first, offer);
         adapt::fit_to_each_other(&mut next, offer);
         let mut jobs: Vec<_> = first.into_iter().chain(next).map(|(_, job)| job).collect();
-        adapt::check_services(&mut jobs, offer, &|index, spot| {
-            lines[index].outline.place(spot).to_owned()
+        adapt::check_services(&mut jobs, offer, &|index, setting_path| {
+            lines[index].outline.place(setting_path).to_owned()
         });
         let ids = jobs.iter().map(|job| job.id());
         match offer

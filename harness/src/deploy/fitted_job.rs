@@ -40,7 +40,7 @@ pub fn flaws(jobs: &[UserJob]) -> Vec<Vec<RunFinding>> {
     adapt::check_services(
         &mut Vec::from_iter(&mut fitted),
         &features,
-        &|index, spot| lines[index].outline.place(spot).to_owned(),
+        &|index, setting_path| lines[index].outline.place(setting_path).to_owned(),
     );
     let mut flaws = Vec::new();
     for (fitted, lines) in fitted.into_iter().zip(lines) {
@@ -105,9 +105,9 @@ impl FittedUserJob {
         given: &JobInputs,
     ) {
         let old = old.map(|old| &old.fitted);
-        for (spot, fact) in self.fitted.new_assumptions(old, diff) {
+        for (setting_path, fact) in self.fitted.new_assumptions(old, diff) {
             if !fact.is_confirmed_by(&given.production.facts) {
-                let mut warning = fact.finding(diff.place_near(&spot));
+                let mut warning = fact.finding(diff.place_near(&setting_path));
                 warning.kind = RunFindingKind::Warning;
                 self.remarks.push(warning.after("the change assumes that "));
             }
@@ -186,9 +186,9 @@ impl FittedUserJob {
                 _ => None,
             })
             .collect();
-        for (spot, why) in replaced {
+        for (setting_path, why) in replaced {
             self.fitted.changes.mistake(
-                spot,
+                setting_path,
                 format!("the old version runs, but the new one lacks {why}"),
             );
         }
@@ -231,7 +231,7 @@ impl FittedUserJob {
     ) -> Option<(String, Vec<String>)> {
         let job = ScenarioJob::new(self.fitted.job.clone(), None, &[], 1)
             .with_lines(self.lines.clone(), JobSettingLocations::default());
-        let application = ScenarioJobs {
+        let scenario_jobs = ScenarioJobs {
             jobs: vec![job],
             mistakes: self.mistakes(),
             ..ScenarioJobs::default()
@@ -239,7 +239,7 @@ impl FittedUserJob {
         let mut secrets = given.secrets();
         crate::secrets::add_names(&mut secrets, &self.fitted.job);
         let request = RunRequest {
-            application: Some(application),
+            scenario_jobs: Some(scenario_jobs),
             secrets,
             may_be_secret,
             ..RunRequest::default()

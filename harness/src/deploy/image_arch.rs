@@ -60,14 +60,17 @@ pub(super) async fn check_job(
         let Some(mismatch) = mismatch(cluster, image).await else {
             continue;
         };
-        for spot in job.spots_of_image(&image.name) {
+        for setting_path in job.paths_of_image(&image.name) {
             match &mismatch {
                 // Production may have the image's architecture. The pull has failed, so the task has a stand-in.
                 Mismatch::Mistake(_) if !is_named => {}
-                Mismatch::Mistake(why) => job.changes.mistake(spot, why),
+                Mismatch::Mistake(why) => job.changes.mistake(setting_path, why),
                 Mismatch::Assumption(_)
-                    if job.stand_ins.iter().any(|task| task == spot.owner()) => {}
-                Mismatch::Assumption(fact) => job.changes.assume(spot, fact.clone(), ""),
+                    if job
+                        .stand_ins
+                        .iter()
+                        .any(|task| task == setting_path.owner()) => {}
+                Mismatch::Assumption(fact) => job.changes.assume(setting_path, fact.clone(), ""),
             }
         }
     }

@@ -358,19 +358,20 @@ pub(super) async fn provide_files(
 /// Downloads the artifacts of a job on a closed cluster. One that stays as it is needs `--allow-host`.
 pub(super) async fn provide_artifacts(site: &JobCluster<'_>, fitted: &mut FittedJob) {
     let mut failures = Vec::new();
-    for (spot, source, setting) in fitted.artifacts_mut() {
+    for (setting_path, source, setting) in fitted.artifacts_mut() {
         let source = site.offer.with_attributes(&source);
         match site.target.provide_artifact(&source).await {
             Ok(Some(inside)) => *setting = inside.into(),
             Ok(None) => {}
-            Err(error) => {
-                failures.push((spot, rehearse_nomad::causes::with_causes(error.as_ref())))
-            }
+            Err(error) => failures.push((
+                setting_path,
+                rehearse_nomad::causes::with_causes(error.as_ref()),
+            )),
         }
     }
-    for (spot, why) in failures {
+    for (setting_path, why) in failures {
         let why = format!("this artifact was not downloaded: {why}");
-        fitted.changes.warn(spot, why);
+        fitted.changes.warn(setting_path, why);
     }
 }
 

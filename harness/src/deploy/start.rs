@@ -102,25 +102,25 @@ impl JobsToStart {
         &self,
         site: &JobCluster<'_>,
         file: &UserJob,
-        candidate: FittedUserJob,
+        fitted_job: FittedUserJob,
         outcome: &mut JobStartOutcome,
     ) -> Result<(), Failure> {
-        let (adapted, given) = (&candidate.fitted, &self.files.given);
+        let (adapted, given) = (&fitted_job.fitted, &self.files.given);
         outcome.job = adapted.job["ID"].as_str().map(str::to_owned);
         outcome.namespace = Some(adapted.namespace().to_owned());
         outcome.stand_ins.clone_from(&adapted.stand_ins);
         outcome.differences = adapted.changes.differences();
-        let assumptions = candidate.assumptions(given).into_iter();
+        let assumptions = fitted_job.assumptions(given).into_iter();
         outcome.assumptions = assumptions.map(|assumed| assumed.text).collect();
-        for warning in candidate.warnings() {
+        for warning in fitted_job.warnings() {
             outcome.details.push(format!("  {warning}"));
         }
-        if !candidate.mistakes().is_empty() {
-            outcome.explain(candidate.explain(site, given, Duration::ZERO).await);
+        if !fitted_job.mistakes().is_empty() {
+            outcome.explain(fitted_job.explain(site, given, Duration::ZERO).await);
             return Ok(());
         }
         let start = Instant::now();
-        let launched = launch::register(site, file.name(), &candidate).await?;
+        let launched = launch::register(site, file.name(), &fitted_job).await?;
         if launched.reply.eval_id.is_empty() {
             outcome.state = State::Registered;
             return Ok(());
@@ -142,7 +142,7 @@ impl JobsToStart {
             FollowedJobResult::Unknown(why) => (State::NotSettled, Some(why)),
         };
         if outcome.state != State::Up {
-            outcome.explain(candidate.explain(site, given, start.elapsed()).await);
+            outcome.explain(fitted_job.explain(site, given, start.elapsed()).await);
         }
         Ok(())
     }

@@ -36,7 +36,7 @@ pub(crate) fn broken_old_versions(
     let mut broken = Vec::new();
     if options
         .watched
-        .is_none_or(|watched| watched.since.is_none())
+        .is_none_or(|jobs_under_test| jobs_under_test.since.is_none())
         || options.interrupt.is_raised()
     {
         return broken;

@@ -64,7 +64,7 @@ impl PreparedRun {
     /// Puts the jobs into a scenario. `findings` are about them, and count only if the scenario runs them.
     pub(crate) fn of(
         scenario: &Scenario,
-        application: Option<ScenarioJobs>,
+        scenario_jobs: Option<ScenarioJobs>,
         findings: Vec<RunFinding>,
     ) -> Self {
         let mut scenario = scenario.clone();
@@ -73,10 +73,10 @@ impl PreparedRun {
             findings,
             ..RunRequest::default()
         };
-        if let Some(mut application) = application {
-            application.only_starts = scenario.name == JOB_START;
-            match application.put_into(&scenario) {
-                Ok(changed) => (scenario, request.application) = (changed, Some(application)),
+        if let Some(mut scenario_jobs) = scenario_jobs {
+            scenario_jobs.only_starts = scenario.name == JOB_START;
+            match scenario_jobs.put_into(&scenario) {
+                Ok(changed) => (scenario, request.scenario_jobs) = (changed, Some(scenario_jobs)),
                 Err(why) => {
                     request.ignores_jobs = true;
                     request.findings = vec![RunFindingKind::Note.with(why)];
@@ -140,19 +140,19 @@ impl Versions {
         target: &dyn Target,
     ) -> Result<ScenarioJobs, Failure> {
         let clients = crate::deploy::nodes(target).len();
-        let mut application = tests.clone();
+        let mut scenario_jobs = tests.clone();
         for (job, lines) in self.first {
             let next = self.next.iter().find(|(next, _)| next["ID"] == job["ID"]);
             let (next, next_lines) = next.cloned().unzip();
             let job = ScenarioJob::new(job, next, &[], clients);
-            application
+            scenario_jobs
                 .jobs
                 .push(job.with_lines(lines, next_lines.unwrap_or_default()));
         }
-        if application.mistakes.is_empty() {
-            application.check_names().map_err(Failure::input)?;
+        if scenario_jobs.mistakes.is_empty() {
+            scenario_jobs.check_names().map_err(Failure::input)?;
         }
-        Ok(application)
+        Ok(scenario_jobs)
     }
 }
 
@@ -322,9 +322,9 @@ impl JobsUnderTest {
         let is_history = |job: &FittedUserJob| {
             self.since.is_some() && next.iter().any(|new| new.fitted.id() == job.fitted.id())
         };
-        for candidate in first.iter().filter(|job| !is_history(job)).chain(&next) {
-            tests.mistakes.extend(candidate.mistakes());
-            for finding in candidate.findings(&self.files.given) {
+        for fitted_job in first.iter().filter(|job| !is_history(job)).chain(&next) {
+            tests.mistakes.extend(fitted_job.mistakes());
+            for finding in fitted_job.findings(&self.files.given) {
                 if !findings.contains(&finding) {
                     findings.push(finding);
                 }
@@ -360,8 +360,8 @@ impl JobsUnderTest {
                 job.lines,
             )?;
         }
-        let mut application = versions.into_application(&tests, cluster)?;
-        for (job, profile) in application.jobs.iter_mut().zip(&profiles) {
+        let mut scenario_jobs = versions.into_application(&tests, cluster)?;
+        for (job, profile) in scenario_jobs.jobs.iter_mut().zip(&profiles) {
             job.needs = profile.needs(&profiles);
             // Nobody expects it to run without being asked, so it must not reach anything.
             if site.offer.is_closed {
@@ -369,8 +369,8 @@ impl JobsUnderTest {
             }
             job.template_changes = changes.remove(&job.id).unwrap_or_default();
         }
-        self.mark_old_versions(&mut application);
-        Ok((application, findings))
+        self.mark_old_versions(&mut scenario_jobs);
+        Ok((scenario_jobs, findings))
     }
 
     /// In `app`, a file that is refused becomes an empty job with a mistake.
@@ -475,9 +475,12 @@ fn names_files(name: &str) -> bool {
 }
 
 /// Adds the values that the jobs of a run get.
-pub fn add_job_secrets(mut secrets: RunSecrets, watched: Option<&JobsUnderTest>) -> RunSecrets {
-    if let Some(watched) = watched {
-        secrets.add_all(&watched.files.secrets());
+pub fn add_job_secrets(
+    mut secrets: RunSecrets,
+    jobs_under_test: Option<&JobsUnderTest>,
+) -> RunSecrets {
+    if let Some(jobs_under_test) = jobs_under_test {
+        secrets.add_all(&jobs_under_test.files.secrets());
     }
     secrets
 }

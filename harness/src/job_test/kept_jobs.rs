@@ -22,17 +22,17 @@ const INTERVAL: Duration = Duration::from_millis(200);
 /// Chooses the client for a fault on the first of `aims`. Adds those of the `waiting` jobs that run there, too.
 /// Returns whether the job has instances that could take over, if it runs already.
 pub(crate) async fn choose_node(
-    application: &mut ScenarioJobs,
+    scenario_jobs: &mut ScenarioJobs,
     aims: &mut Vec<String>,
     waiting: &[String],
     target: &dyn Target,
 ) -> Option<bool> {
-    if application.at_start == JobsAtStart::Absent {
+    if scenario_jobs.at_start == JobsAtStart::Absent {
         return None;
     }
     // The jobs on each client that should survive its loss, and those that have an only instance there.
     let mut nodes = BTreeMap::<_, (BTreeSet<String>, Vec<String>)>::new();
-    for job in application.jobs.iter().filter(|job| job.is_service()) {
+    for job in scenario_jobs.jobs.iter().filter(|job| job.is_service()) {
         for (group, running) in running_by_group(&AgentDirectory::of(target), &job.id).await? {
             // A system job may have only one client.
             let is_single = running.len() == 1;
@@ -48,14 +48,17 @@ pub(crate) async fn choose_node(
             }
         }
     }
-    let first = application.jobs.iter().find(|job| aims.contains(&job.id))?;
+    let first = scenario_jobs
+        .jobs
+        .iter()
+        .find(|job| aims.contains(&job.id))?;
     nodes.retain(|_, (survivors, _)| survivors.contains(&first.id));
     if nodes.is_empty() {
         return Some(!first.is_system());
     }
     let (node, (survivors, singles)) =
         nodes.into_iter().min_by_key(|(_, (survivors, singles))| {
-            let is_needed = |id: &String| application.has_tests() || first.needs.contains(id);
+            let is_needed = |id: &String| scenario_jobs.has_tests() || first.needs.contains(id);
             (
                 singles.iter().any(is_needed),
                 std::cmp::Reverse(survivors.len()),
@@ -63,13 +66,13 @@ pub(crate) async fn choose_node(
             )
         })?;
     *aims = Vec::from_iter(survivors);
-    (application.node, application.singles_on_node) = (Some(node), singles);
+    (scenario_jobs.node, scenario_jobs.singles_on_node) = (Some(node), singles);
     Some(true)
 }
 
 /// Notes the system jobs that have only one client here, which therefore pause when they are updated.
-pub(crate) async fn note_lone_instances(application: &mut ScenarioJobs, target: &dyn Target) {
-    for job in application.jobs.iter_mut().filter(|job| job.is_system()) {
+pub(crate) async fn note_lone_instances(scenario_jobs: &mut ScenarioJobs, target: &dyn Target) {
+    for job in scenario_jobs.jobs.iter_mut().filter(|job| job.is_system()) {
         if let Some(mut groups) = running_by_group(&AgentDirectory::of(target), &job.id).await {
             groups.retain(|_, running| running.len() == 1);
             job.set_groups_on_one_client(groups.into_keys().collect());
@@ -80,16 +83,16 @@ pub(crate) async fn note_lone_instances(application: &mut ScenarioJobs, target: 
 /// The jobs that earlier runs have left running on a worker's cluster.
 #[derive(Clone)]
 pub(crate) struct RunningJobs {
-    pub(crate) application: ScenarioJobs,
+    pub(crate) scenario_jobs: ScenarioJobs,
     pub(crate) findings: Vec<RunFinding>,
     /// The jobs and groups that Nomad has put on several nodes without a fault of ours.
     spread: BTreeSet<(String, String)>,
 }
 
 impl RunningJobs {
-    pub(crate) fn new((application, findings): (ScenarioJobs, Vec<RunFinding>)) -> Self {
+    pub(crate) fn new((scenario_jobs, findings): (ScenarioJobs, Vec<RunFinding>)) -> Self {
         Self {
-            application,
+            scenario_jobs,
             findings,
             spread: BTreeSet::new(),
         }
@@ -110,7 +113,7 @@ impl RunningJobs {
                     Some(Step::StopAll | Step::Measure { .. })
                 )
         });
-        let has_bad_version = self.application.jobs.iter().any(|job| {
+        let has_bad_version = self.scenario_jobs.jobs.iter().any(|job| {
             job.has_next()
                 && !report.has_passed(&job.id)
                 && matches!(part, RunPurpose::Rollout(jobs) if jobs.contains(&job.id))
@@ -125,10 +128,10 @@ impl RunningJobs {
         }
         // A run that has started the jobs itself has not seen them before its fault.
         let is_known =
-            self.application.at_start == JobsAtStart::Running || *part == RunPurpose::Start;
-        self.application.at_start = JobsAtStart::Running;
+            self.scenario_jobs.at_start == JobsAtStart::Running || *part == RunPurpose::Start;
+        self.scenario_jobs.at_start = JobsAtStart::Running;
         let agents = AgentDirectory::of(target);
-        for job in &mut self.application.jobs {
+        for job in &mut self.scenario_jobs.jobs {
             let id = &job.id;
             if let Some(observed) = report
                 .observed
@@ -147,10 +150,15 @@ impl RunningJobs {
                 job.require_open_ports(&agents).await;
             }
         }
-        self.application
+        self.scenario_jobs
             .jobs
             .retain(|job| *part != RunPurpose::Start || report.has_passed(&job.id));
-        for job in self.application.jobs.iter().filter(|job| job.is_service()) {
+        for job in self
+            .scenario_jobs
+            .jobs
+            .iter()
+            .filter(|job| job.is_service())
+        {
             for (group, running) in running_by_group(&agents, &job.id).await? {
                 let key = (job.id.clone(), group);
                 let is_spread = running

@@ -53,7 +53,7 @@ impl RunPurpose {
     /// Aims the run at its jobs. Those in `rolled_out` have their next version already.
     pub(crate) fn apply(
         &self,
-        application: &mut ScenarioJobs,
+        scenario_jobs: &mut ScenarioJobs,
         rolled_out: &BTreeSet<String>,
         target: &dyn Target,
     ) {
@@ -61,13 +61,13 @@ impl RunPurpose {
             return;
         }
         let clients = crate::deploy::nodes(target).len();
-        (application.aim, application.aims) = (None, self.aims().to_vec());
-        application.mode = if target.is_live() {
+        (scenario_jobs.aim, scenario_jobs.aims) = (None, self.aims().to_vec());
+        scenario_jobs.mode = if target.is_live() {
             JobTestMode::LiveApp
         } else {
             JobTestMode::App
         };
-        for job in &mut application.jobs {
+        for job in &mut scenario_jobs.jobs {
             let keeps_next = *self == Self::Start
                 || matches!(self, Self::Rollout(jobs) if jobs.contains(&job.id));
             if !keeps_next || rolled_out.contains(&job.id) {
@@ -80,12 +80,12 @@ impl RunPurpose {
 /// Repeats or leaves out the scenarios of `app`. Other scenarios follow.
 pub fn plan_app(
     mut runs: Vec<ScenarioRun>,
-    watched: &JobsUnderTest,
+    jobs_under_test: &JobsUnderTest,
     is_live: bool,
 ) -> Vec<ScenarioRun> {
-    let (all, [_, rollout, .., failover]) = (watched.profiles(), APP_SCENARIOS);
-    let aimed = Vec::from_iter(all.iter().filter(|job| watched.is_aimed_at(job)));
-    let is_one_by_one = is_live || watched.tests.has_tests();
+    let (all, [_, rollout, .., failover]) = (jobs_under_test.profiles(), APP_SCENARIOS);
+    let aimed = Vec::from_iter(all.iter().filter(|job| jobs_under_test.is_aimed_at(job)));
+    let is_one_by_one = is_live || jobs_under_test.tests.has_tests();
     let parts = |part: fn(Vec<String>) -> RunPurpose, is_wanted: &dyn Fn(&JobProfile) -> bool| {
         Vec::from_iter(waves(&all, is_wanted, is_one_by_one).into_iter().map(part))
     };
@@ -96,16 +96,18 @@ pub fn plan_app(
             _ if position(&run).is_none() => vec![RunPurpose::Alone],
             JOB_START => vec![RunPurpose::Start],
             name if name == rollout => parts(RunPurpose::Rollout, &|job| {
-                watched.is_aimed_at(job) || watched.has_next(&job.id)
+                jobs_under_test.is_aimed_at(job) || jobs_under_test.has_next(&job.id)
             }),
             JOB_RESTART => parts(RunPurpose::Restart, &|job| {
-                watched.is_aimed_at(job) && job.has_single && !is_live
+                jobs_under_test.is_aimed_at(job) && job.has_single && !is_live
             }),
             JOB_TEMPLATE => parts(RunPurpose::Templates, &|job| {
-                watched.is_aimed_at(job) && job.follows_changes && watched.changes_templates
+                jobs_under_test.is_aimed_at(job)
+                    && job.follows_changes
+                    && jobs_under_test.changes_templates
             }),
             // These would also disturb the jobs that have not changed.
-            _ if aimed.is_empty() || watched.since.is_some() => Vec::new(),
+            _ if aimed.is_empty() || jobs_under_test.since.is_some() => Vec::new(),
             name if name == failover => vec![RunPurpose::Failover],
             _ => aimed
                 .iter()

@@ -30,8 +30,10 @@ pub(crate) struct RunQueue {
 }
 
 impl RunQueue {
-    pub(crate) fn new(runs: Vec<ScenarioRun>, watched: Option<&JobsUnderTest>) -> Self {
-        let jobs = watched.map(JobsUnderTest::profiles).unwrap_or_default();
+    pub(crate) fn new(runs: Vec<ScenarioRun>, jobs_under_test: Option<&JobsUnderTest>) -> Self {
+        let jobs = jobs_under_test
+            .map(JobsUnderTest::profiles)
+            .unwrap_or_default();
         let needs = jobs
             .iter()
             .map(|job| (job.id.clone(), job.needs(&jobs)))
@@ -41,7 +43,9 @@ impl RunQueue {
             runs: runs.into_iter().enumerate().collect(),
             services: services.map(|job| job.id).collect(),
             needs,
-            mode: watched.map(|watched| watched.mode).unwrap_or_default(),
+            mode: jobs_under_test
+                .map(|jobs_under_test| jobs_under_test.mode)
+                .unwrap_or_default(),
             ..Self::default()
         }
     }
@@ -156,13 +160,13 @@ impl RunQueue {
     }
 
     /// Removes the jobs that a run must not start again.
-    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, application: &mut ScenarioJobs) {
+    pub(crate) fn leave_out_absent(&self, run: &ScenarioRun, scenario_jobs: &mut ScenarioJobs) {
         let outcomes = self.outcomes.get(&run.seed);
         let is_absent = |job: &str| {
             self.elsewhere.contains(job) || outcomes.is_some_and(|all| all.has_failed_to_start(job))
         };
-        application.jobs.retain(|job| !is_absent(&job.id));
-        application
+        scenario_jobs.jobs.retain(|job| !is_absent(&job.id));
+        scenario_jobs
             .mistakes
             .retain(|mistake| !mistake.jobs().any(is_absent));
     }

@@ -344,21 +344,21 @@ impl JobsUnderTest {
     }
 
     /// Marks the jobs whose start shows how they were before the change.
-    pub(crate) fn mark_old_versions(&self, application: &mut ScenarioJobs) {
+    pub(crate) fn mark_old_versions(&self, scenario_jobs: &mut ScenarioJobs) {
         let Some(since) = &self.since else {
-            for job in &mut application.jobs {
+            for job in &mut scenario_jobs.jobs {
                 job.is_baseline = self.is_baseline;
             }
             return;
         };
         let mut differing = Vec::from_iter(since.changed_ids().chain(&since.deleted));
         differing.retain(|id| {
-            !application
+            !scenario_jobs
                 .jobs
                 .iter()
                 .any(|job| job.id == **id && job.has_next())
         });
-        for job in &mut application.jobs {
+        for job in &mut scenario_jobs.jobs {
             let old = since.old_profiles.iter().find(|old| old.id == job.id);
             let needed = old
                 .map(|old| old.needs(&since.old_profiles))
@@ -449,18 +449,18 @@ mod tests {
 
     fn compared(pattern: &Path, commit: &str) -> Result<JobsUnderTest, Failure> {
         let patterns = [pattern.display().to_string()];
-        let mut watched = JobsUnderTest {
+        let mut jobs_under_test = JobsUnderTest {
             files: UserJobFiles::find(&patterns, JobInputs::default())?,
             ..JobsUnderTest::default()
         };
         let tree = OldTree::of(commit, &patterns)?;
-        let warnings = watched.compare_with(tree, &OldOptions::default(), &patterns)?;
+        let warnings = jobs_under_test.compare_with(tree, &OldOptions::default(), &patterns)?;
         assert_eq!(warnings, [""; 0]);
-        Ok(watched)
+        Ok(jobs_under_test)
     }
 
-    fn ids(watched: &JobsUnderTest) -> String {
-        Vec::from_iter(watched.profiles().into_iter().map(|job| job.id)).join(" ")
+    fn ids(jobs_under_test: &JobsUnderTest) -> String {
+        Vec::from_iter(jobs_under_test.profiles().into_iter().map(|job| job.id)).join(" ")
     }
 
     #[test]
@@ -492,10 +492,10 @@ mod tests {
             let folder = repository();
             shell(folder.path(), &change);
             for pattern in [folder.path().to_owned(), folder.path().join("*.hcl")] {
-                let mut watched = compared(&pattern, "main").unwrap();
-                watched.keep_affected();
-                assert_eq!(ids(&watched), now, "{change}");
-                let old = ids(&watched.before_change().unwrap());
+                let mut jobs_under_test = compared(&pattern, "main").unwrap();
+                jobs_under_test.keep_affected();
+                assert_eq!(ids(&jobs_under_test), now, "{change}");
+                let old = ids(&jobs_under_test.before_change().unwrap());
                 let mut old = Vec::from_iter(old.split_whitespace());
                 old.sort_unstable();
                 assert_eq!(old.join(" "), before, "{change}");
@@ -515,7 +515,7 @@ mod tests {
         let failure = compared(clone.path(), "origin/main").err().unwrap();
         let text = failure.to_string();
         shell(clone.path(), text.split_once("hint: ").expect(&text).1);
-        let watched = compared(clone.path(), "origin/main").unwrap();
-        assert_eq!(watched.affected(), Some(Vec::new()));
+        let jobs_under_test = compared(clone.path(), "origin/main").unwrap();
+        assert_eq!(jobs_under_test.affected(), Some(Vec::new()));
     }
 }

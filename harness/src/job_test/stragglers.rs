@@ -27,12 +27,12 @@ pub(crate) async fn run(
     mut request: RunRequest,
 ) -> Result<FullReport, Failure> {
     let (sender, mut stragglers) = mpsc::channel(1);
-    if let Some(application) = &mut request.application
+    if let Some(scenario_jobs) = &mut request.scenario_jobs
         && matches!(run.part, RunPurpose::Start | RunPurpose::Rollout(_))
-        && !application.has_tests()
+        && !scenario_jobs.has_tests()
         && lock(queue).may_split
     {
-        application.stragglers = Some(sender);
+        scenario_jobs.stragglers = Some(sender);
     }
     let (is_running, ended) = oneshot::channel::<()>();
     let own = runner::run_with(scenario, cluster, request).inspect(|_| drop(is_running));

@@ -101,11 +101,14 @@ fn read(file: &Path) -> Result<BTreeMap<String, DryRun>, String> {
 
 /// Returns a digest of each run's steps and jobs, as the user has given them. The planned steps would not do: they have
 /// random names, and depend on the cluster.
-fn digests(runs: &[ScenarioRun], watched: Option<&JobsUnderTest>) -> Result<Vec<String>, Failure> {
+fn digests(
+    runs: &[ScenarioRun],
+    jobs_under_test: Option<&JobsUnderTest>,
+) -> Result<Vec<String>, Failure> {
     let (mut of_jobs, mut aim) = (Sha256::new(), None);
-    if let Some(watched) = watched {
-        let tests = &watched.tests;
-        of_jobs.update(json!([watched.texts()?, tests.requests, tests.check]).to_string());
+    if let Some(jobs_under_test) = jobs_under_test {
+        let tests = &jobs_under_test.tests;
+        of_jobs.update(json!([jobs_under_test.texts()?, tests.requests, tests.check]).to_string());
         aim = tests.aim.as_ref();
     }
     let mut digests = Vec::new();
@@ -178,9 +181,9 @@ impl LiveSession<'_> {
     fn command(&self, runs: &[ScenarioRun]) -> Command {
         let request = &self.request;
         let jobs = self
-            .application
+            .scenario_jobs
             .iter()
-            .flat_map(|application| &application.jobs);
+            .flat_map(|scenario_jobs| &scenario_jobs.jobs);
         Command {
             scenarios: runs.iter().map(|run| run.scenario.name.clone()).collect(),
             options: Options {

@@ -58,17 +58,17 @@ impl HealOutcome {
 }
 
 /// Returns a line for each change that [`heal_by_address`] would undo.
-pub async fn to_undo_by_address(survey: &DiscoveredCluster) -> Result<Vec<String>, Failure> {
-    to_undo(&survey.folder, None, Some(survey)).await
+pub async fn to_undo_by_address(discovered: &DiscoveredCluster) -> Result<Vec<String>, Failure> {
+    to_undo(&discovered.folder, None, Some(discovered)).await
 }
 
 /// Returns a line for each change that [`heal_on_aws`] would undo.
 pub async fn to_undo_on_aws(attached: &AttachedMachines) -> Result<Vec<String>, Failure> {
-    let (machines, survey) = (attached.machines()?, attached.survey_again(&[]).await);
+    let (machines, discovered) = (attached.machines()?, attached.survey_again(&[]).await);
     let (found, _) = machines.find_unrecorded(&attached.discovery).await;
     let mut lines = Vec::from_iter(found.iter().map(|(agent, done)| unrecorded(agent, done)));
-    lines.extend(to_undo(&attached.folder, Some(&machines), survey.as_ref().ok()).await?);
-    if let Err(AttachError::Environment { .. }) = survey {
+    lines.extend(to_undo(&attached.folder, Some(&machines), discovered.as_ref().ok()).await?);
+    if let Err(AttachError::Environment { .. }) = discovered {
         lines.push(
             "look for the drains and jobs of other computers, once Nomad responds".to_owned(),
         );
@@ -79,7 +79,7 @@ pub async fn to_undo_on_aws(attached: &AttachedMachines) -> Result<Vec<String>, 
 async fn to_undo(
     folder: &LiveClusterFolder,
     machines: Option<&LiveMachines>,
-    survey: Option<&DiscoveredCluster>,
+    discovered: Option<&DiscoveredCluster>,
 ) -> Result<Vec<String>, Failure> {
     let entries = machines.map(LiveMachines::unhealed).unwrap_or_default();
     let mut lines: Vec<String> = entries.iter().map(description).collect();
@@ -98,8 +98,8 @@ async fn to_undo(
         }
     }
     let mut more = own_changes(folder)?.unwrap_or_default().to_undo();
-    if let Some(survey) = survey {
-        let stored = Lease::check(&survey.api, LeasePurpose::Heal).await;
+    if let Some(discovered) = discovered {
+        let stored = Lease::check(&discovered.api, LeasePurpose::Heal).await;
         more.extend(stored.map_err(lease_failure)?.to_undo());
     }
     for line in more {
@@ -115,10 +115,10 @@ pub async fn heal_by_address(
     operator: &OperatorAccess,
     forget: bool,
 ) -> Result<HealOutcome, Failure> {
-    let survey = DiscoveredCluster::of_address(operator).await?;
-    let _lock = survey.lock()?;
+    let discovered = DiscoveredCluster::of_address(operator).await?;
+    let _lock = discovered.lock()?;
     let mut outcome = HealOutcome::default();
-    heal_in_nomad(&survey, None, forget, &mut outcome).await?;
+    heal_in_nomad(&discovered, None, forget, &mut outcome).await?;
     Ok(outcome)
 }
 
@@ -128,9 +128,10 @@ pub async fn heal_on_aws(
     forget: bool,
 ) -> Result<HealOutcome, Failure> {
     let machines = attached.machines()?;
-    let mut survey = attached.survey_again(&[]).await;
-    if let Ok(survey) = &survey
-        && let Err(held @ LeaseError::Held(_)) = Lease::check(&survey.api, LeasePurpose::Heal).await
+    let mut discovered = attached.survey_again(&[]).await;
+    if let Ok(discovered) = &discovered
+        && let Err(held @ LeaseError::Held(_)) =
+            Lease::check(&discovered.api, LeasePurpose::Heal).await
     {
         return Err(lease_failure(held));
     }
@@ -158,11 +159,17 @@ pub async fn heal_on_aws(
     let has_run = !journal::look::<RunEntry>(&attached.folder.run_journal())?.is_empty();
     let needs_nomad = has_run || attached.folder.changes_file().exists() || !drains.is_empty();
     if needs_nomad || !found.is_empty() {
-        survey = wait_for_nomad(attached, &drains).await;
+        discovered = wait_for_nomad(attached, &drains).await;
     }
-    let healed = match survey {
-        Ok(survey) => {
-            heal_in_nomad(&survey, Some((&machines, &drains)), forget, &mut outcome).await
+    let healed = match discovered {
+        Ok(discovered) => {
+            heal_in_nomad(
+                &discovered,
+                Some((&machines, &drains)),
+                forget,
+                &mut outcome,
+            )
+            .await
         }
         Err(error @ AttachError::Environment { .. }) if !found.is_empty() => Err(error.into()),
         Err(error) if needs_nomad => Err(error.into()),
@@ -254,7 +261,7 @@ async fn wait_for_nomad(
     // Without the lease's list of nodes, a drain is undone by the name of its agent.
     let mut drained = Vec::from_iter(drains.iter().map(|entry| entry.agent.clone()));
     drained.retain(|_| !attached.folder.changes_file().exists());
-    let survey = poll::eventually(
+    let discovered = poll::eventually(
         ANSWERS_WITHIN,
         Duration::from_secs(1),
         "Nomad responds",
@@ -263,14 +270,14 @@ async fn wait_for_nomad(
                 Err(error @ AttachError::Access(_)) => PollOutcome::Done(Err(error)),
                 Err(error) => PollOutcome::NotYet(with_causes(&error)),
                 // A server that has just started needs a moment until it can decrypt variables.
-                Ok(survey) => match Lease::check(&survey.api, LeasePurpose::Lever).await {
+                Ok(discovered) => match Lease::check(&discovered.api, LeasePurpose::Lever).await {
                     Err(LeaseError::Api(error)) => PollOutcome::NotYet(error.to_string()),
-                    _ => PollOutcome::Done(Ok(survey)),
+                    _ => PollOutcome::Done(Ok(discovered)),
                 },
             }
         },
     );
-    survey.await.map_err(|error| AttachError::Environment {
+    discovered.await.map_err(|error| AttachError::Environment {
         problem: error.to_string(),
         hint: "nomad server members".to_owned(),
     })?
@@ -280,17 +287,19 @@ async fn wait_for_nomad(
 type Drains<'a> = Option<(&'a LiveMachines, &'a [MachineJournalEntry])>;
 
 async fn heal_in_nomad(
-    survey: &DiscoveredCluster,
+    discovered: &DiscoveredCluster,
     drains: Drains<'_>,
     forget: bool,
     outcome: &mut HealOutcome,
 ) -> Result<(), Failure> {
-    let cluster = survey.connect(&survey.recorded_namespace()?).await?;
+    let cluster = discovered
+        .connect(&discovered.recorded_namespace()?)
+        .await?;
     let (agents, who) = (AgentDirectory::of(&cluster), super::who("heal"));
-    let lease = Lease::take(&survey.api, &agents, &who, LeasePurpose::Heal).await;
+    let lease = Lease::take(&discovered.api, &agents, &who, LeasePurpose::Heal).await;
     let lease = lease.map_err(lease_failure)?;
     let mut healer = Healer {
-        survey,
+        survey: discovered,
         cluster,
         lease,
         forget,
@@ -298,7 +307,10 @@ async fn heal_in_nomad(
     };
     let healed = healer.undo_all(drains).await;
     healed.and(healer.lease.release().await.map_err(lease_failure))?;
-    for (name, id) in marked_nodes(&survey.api).await.map_err(AttachError::from)? {
+    for (name, id) in marked_nodes(&discovered.api)
+        .await
+        .map_err(AttachError::from)?
+    {
         outcome.kept.push(format!(
             "the node `{name}` is ineligible, and a run was the last to drain it. Unless somebody needs that: nomad node drain -disable {}",
             escape::shell(&id)

@@ -28,25 +28,29 @@ impl HealthBeforeAction {
         agent: &AttachedAgent,
         attached: &AttachedMachines,
     ) -> Result<Self, Failure> {
-        let survey = match attached.survey_again(&[]).await {
-            Ok(survey) => survey,
+        let discovered = match attached.survey_again(&[]).await {
+            Ok(discovered) => discovered,
             Err(error) => return Ok(Self::unknown(&error)),
         };
-        let (cluster, census) = match futures::try_join!(
-            ClusterHealth::read(&survey.api),
-            ExistingJobs::take(&survey.api)
+        let (cluster, existing_jobs) = match futures::try_join!(
+            ClusterHealth::read(&discovered.api),
+            ExistingJobs::take(&discovered.api)
         ) {
             Ok(answers) => answers,
             Err(error) => return Ok(Self::unknown(&error.into())),
         };
-        Lease::check(&survey.api, LeasePurpose::Lever)
+        Lease::check(&discovered.api, LeasePurpose::Lever)
             .await
             .map_err(|error| super::lease_failure(error, "rehearse heal"))?;
-        refuse_protected_jobs(&census, survey.node_on(&agent.instance_id), agent)?;
+        refuse_protected_jobs(
+            &existing_jobs,
+            discovered.node_on(&agent.instance_id),
+            agent,
+        )?;
         let mut health = Self {
             problems: cluster.problems(&cluster.old_nodes(Some(&attached.addresses))),
-            warning: protected::warning(&census),
-            costs_majority: survey
+            warning: protected::warning(&existing_jobs),
+            costs_majority: discovered
                 .server_on(&agent.instance_id)
                 .is_some_and(|id| cluster.majority_needs(id)),
             drains_itself: false,
@@ -56,7 +60,7 @@ impl HealthBeforeAction {
             health.problems.push(problem);
         }
         if agent.role == Role::Client {
-            let settings = read_settings(&survey.connect(survey.namespace()).await?).await;
+            let settings = read_settings(&discovered.connect(discovered.namespace()).await?).await;
             health.drains_itself = settings.contains(&(agent.name.clone(), OnStop::Drains));
         }
         Ok(health)
@@ -75,12 +79,12 @@ impl HealthBeforeAction {
 }
 
 fn refuse_protected_jobs(
-    census: &ExistingJobs,
+    existing_jobs: &ExistingJobs,
     node: Option<&str>,
     agent: &AttachedAgent,
 ) -> Result<(), Failure> {
     let mut names = Vec::new();
-    for (name, job) in protected::jobs(census) {
+    for (name, job) in protected::jobs(existing_jobs) {
         if job
             .placed()
             .any(|alloc| Some(alloc.node_id.as_str()) == node)

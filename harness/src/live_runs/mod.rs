@@ -75,12 +75,12 @@ pub struct LiveSession<'a> {
     cluster: AttachedCluster,
     survey: DiscoveredCluster,
     request: LiveRunRequest<'a>,
-    application: Option<ScenarioJobs>,
+    scenario_jobs: Option<ScenarioJobs>,
     inventory: Inventory,
     has_acls: bool,
     has_variables: bool,
     /// What ran there before the next scenario.
-    census: ExistingJobs,
+    existing_jobs: ExistingJobs,
     /// What is wrong with the servers and the nodes.
     problems: Vec<String>,
     /// See [`ClusterHealth::old_nodes`].
@@ -101,45 +101,52 @@ impl<'a> LiveSession<'a> {
         let machines = attached.machines()?;
         machines.permit(&attached.discovery)?;
         refuse_leftovers(&attached.folder, &request)?;
-        let survey = match attached.survey().await {
-            Ok(survey) => survey,
+        let discovered = match attached.survey().await {
+            Ok(discovered) => discovered,
             Err(error) => {
                 // Another run may be the reason why an agent is missing.
-                if let Ok(survey) = attached.survey_again(&[]).await {
-                    check_lease(&survey, &request).await?;
+                if let Ok(discovered) = attached.survey_again(&[]).await {
+                    check_lease(&discovered, &request).await?;
                 }
                 return Err(error.into());
             }
         };
-        check_lease(&survey, &request).await?;
+        check_lease(&discovered, &request).await?;
         if !request.is_dry_run && !attached.is_declared {
-            survey.check_listed()?;
+            discovered.check_listed()?;
         }
-        let (jobs, namespace) = read_jobs(&survey, &request).await?;
-        let nomad = survey.connect(&namespace).await?;
+        let (jobs, namespace) = read_jobs(&discovered, &request).await?;
+        let nomad = discovered.connect(&namespace).await?;
         let cluster = attached.live(machines, nomad).await;
-        Self::new(cluster, survey, Some(&attached.addresses), jobs, request).await
+        Self::new(
+            cluster,
+            discovered,
+            Some(&attached.addresses),
+            jobs,
+            request,
+        )
+        .await
     }
 
     /// Connects to the cluster at `NOMAD_ADDR`.
     pub async fn by_address(
-        survey: DiscoveredCluster,
+        discovered: DiscoveredCluster,
         request: LiveRunRequest<'a>,
     ) -> Result<Self, Failure> {
-        let lock = survey.lock()?;
-        refuse_leftovers(&survey.folder, &request)?;
-        check_lease(&survey, &request).await?;
+        let lock = discovered.lock()?;
+        refuse_leftovers(&discovered.folder, &request)?;
+        check_lease(&discovered, &request).await?;
         if !request.is_dry_run {
-            survey.check_listed()?;
+            discovered.check_listed()?;
         }
-        let (jobs, namespace) = read_jobs(&survey, &request).await?;
-        let mut nomad = survey.connect(&namespace).await?;
+        let (jobs, namespace) = read_jobs(&discovered, &request).await?;
+        let mut nomad = discovered.connect(&namespace).await?;
         if let Some(program) = &request.local_program {
             nomad.set_program(program.clone());
         }
         Self::new(
             AttachedCluster::Nomad(Box::new(nomad), lock),
-            survey,
+            discovered,
             None,
             jobs,
             request,
@@ -149,14 +156,14 @@ impl<'a> LiveSession<'a> {
 
     async fn new(
         cluster: AttachedCluster,
-        survey: DiscoveredCluster,
+        discovered: DiscoveredCluster,
         addresses: Option<&BTreeSet<Ipv4Addr>>,
         jobs: Option<WrittenJobs>,
         request: LiveRunRequest<'a>,
     ) -> Result<Self, Failure> {
         let target = cluster.target();
-        let application = jobs.map(|jobs| jobs.into_application(target)).transpose()?;
-        let agent = survey
+        let scenario_jobs = jobs.map(|jobs| jobs.into_application(target)).transpose()?;
+        let agent = discovered
             .api
             .agent_self_whole()
             .await
@@ -170,40 +177,41 @@ impl<'a> LiveSession<'a> {
                     .hint("nomad operator autopilot health; nomad node status"),
             );
         }
-        let health = ClusterHealth::read(&survey.api).await;
+        let health = ClusterHealth::read(&discovered.api).await;
         let health = health.map_err(AttachError::from)?;
         let old_nodes = health.old_nodes(addresses);
-        survey.save(cluster.nomad().namespace(), request.is_dry_run)?;
+        discovered.save(cluster.nomad().namespace(), request.is_dry_run)?;
         let mut settings = Vec::new();
         if cluster.machines().is_some() {
             settings = risk::read_settings(target).await;
         }
-        let readable = Box::pin(ReadableCluster::of_run(&survey, cluster.nomad())).await?;
+        let readable = Box::pin(ReadableCluster::of_run(&discovered, cluster.nomad())).await?;
         let mut session = Self {
-            has_variables: Lease::is_possible(&survey.api)
+            has_variables: Lease::is_possible(&discovered.api)
                 .await
                 .map_err(AttachError::from)?,
             inventory: Box::pin(Inventory::read(&readable)).await,
-            census: ExistingJobs::default(),
+            existing_jobs: ExistingJobs::default(),
             problems: health.problems(&old_nodes),
             old_nodes,
             without_sticky_disk: BTreeSet::new(),
             settings,
             run_word: format!("{:06x}", rand::random::<u32>() >> 8),
             cluster,
-            survey,
+            survey: discovered,
             request,
-            application,
+            scenario_jobs,
             has_acls: agent["config"]["ACL"]["Enabled"] == true,
         };
         session.take_census().await?;
-        session.without_sticky_disk = risk::read_disks(&session.survey.api, &session.census).await;
+        session.without_sticky_disk =
+            risk::read_disks(&session.survey.api, &session.existing_jobs).await;
         Ok(session)
     }
 
     async fn take_census(&mut self) -> Result<(), Failure> {
-        let census = self.ask(async |api| ExistingJobs::take(&api).await).await;
-        self.census = census.map_err(AttachError::from)?;
+        let existing_jobs = self.ask(async |api| ExistingJobs::take(&api).await).await;
+        self.existing_jobs = existing_jobs.map_err(AttachError::from)?;
         if self.has_reason_to_keep_machines_on() {
             self.keep_machines_on();
         }
@@ -211,7 +219,7 @@ impl<'a> LiveSession<'a> {
     }
 
     fn has_reason_to_keep_machines_on(&self) -> bool {
-        !self.census.jobs.is_empty() && !self.request.stop_machines
+        !self.existing_jobs.jobs.is_empty() && !self.request.stop_machines
     }
 
     fn keep_machines_on(&mut self) {
@@ -232,14 +240,14 @@ impl<'a> LiveSession<'a> {
     /// Returns what the user should know about the cluster.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = self.problems.clone();
-        warnings.extend(protected::warning(&self.census));
+        warnings.extend(protected::warning(&self.existing_jobs));
         warnings
     }
 
     /// Returns a line for each job that is there: where its allocations run.
     pub fn other_jobs(&self) -> Vec<String> {
         let mut lines = Vec::new();
-        for (name, job) in &self.census.jobs {
+        for (name, job) in &self.existing_jobs.jobs {
             let mut nodes = Vec::from_iter(job.running().map(|alloc| alloc.node_name.as_str()));
             let count = nodes.len();
             nodes.sort_by_key(|node| (node.len(), *node));
@@ -396,10 +404,10 @@ impl<'a> LiveSession<'a> {
 }
 
 async fn check_lease(
-    survey: &DiscoveredCluster,
+    discovered: &DiscoveredCluster,
     request: &LiveRunRequest<'_>,
 ) -> Result<(), Failure> {
-    let checked = Lease::check(&survey.api, LeasePurpose::Run).await;
+    let checked = Lease::check(&discovered.api, LeasePurpose::Run).await;
     checked
         .map(drop)
         .map_err(|error| lease_failure(error, request.heal_command))
@@ -447,14 +455,14 @@ fn refuse_leftovers(
 
 /// Returns the user's jobs, and the namespace of the whole run.
 async fn read_jobs(
-    survey: &DiscoveredCluster,
+    discovered: &DiscoveredCluster,
     request: &LiveRunRequest<'_>,
 ) -> Result<(Option<WrittenJobs>, String), Failure> {
-    let Some(watched) = request.watched else {
-        return Ok((None, survey.namespace().to_owned()));
+    let Some(jobs_under_test) = request.watched else {
+        return Ok((None, discovered.namespace().to_owned()));
     };
-    let jobs = watched
-        .as_written(&survey.api, survey.region(), survey.namespace())
+    let jobs = jobs_under_test
+        .as_written(&discovered.api, discovered.region(), discovered.namespace())
         .await?;
     let namespace = jobs.namespace.clone();
     Ok((Some(jobs), namespace))

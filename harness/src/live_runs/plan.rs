@@ -109,7 +109,7 @@ impl LiveSession<'_> {
             .set_sample_clients(run.scenario.clients);
         // A user's scenario may name its jobs anywhere, also in a command.
         let mut suffix = String::new();
-        if is_built_in && plan.request.application.is_none() {
+        if is_built_in && plan.request.scenario_jobs.is_none() {
             suffix = format!("-{}", self.run_word);
             own_names::add_suffix(&mut plan.scenario.steps, &suffix);
         }
@@ -155,7 +155,7 @@ impl LiveSession<'_> {
     /// Describes what the scenario puts at risk, or returns why it does not run.
     fn weigh(&self, plan: &mut PlannedRun, run: &ScenarioRun) -> Option<String> {
         let (steps, no_machines) = (plan.scenario.all_steps(), MachineCapabilities::default());
-        let has_only_samples = run.is_built_in() && plan.request.application.is_none();
+        let has_only_samples = run.is_built_in() && plan.request.scenario_jobs.is_none();
         let mut agents = self.agents(has_only_samples);
         plan.limits.spared = self.spared(plan);
         // Nomad may place the user's own jobs on none of the free nodes.
@@ -200,7 +200,7 @@ impl LiveSession<'_> {
         }
         let hit = risk.announced().into_iter().map(|(name, _)| name);
         let replaced = self
-            .census
+            .existing_jobs
             .jobs
             .keys()
             .filter(|name| !plan.others.jobs.contains_key(name));
@@ -239,15 +239,16 @@ impl LiveSession<'_> {
     }
 
     fn prepare(&self, run: &ScenarioRun, is_built_in: bool) -> PlannedRun {
-        let mut application = self.application.clone();
-        if let Some(application) = &mut application {
+        let mut scenario_jobs = self.scenario_jobs.clone();
+        if let Some(scenario_jobs) = &mut scenario_jobs {
             // Each run removes its jobs, so none is rolled out when the next one begins.
-            run.part.apply(application, &BTreeSet::new(), self.target());
+            run.part
+                .apply(scenario_jobs, &BTreeSet::new(), self.target());
         }
         let PreparedRun {
             mut scenario,
             mut request,
-        } = PreparedRun::of(&run.scenario, application, Vec::new());
+        } = PreparedRun::of(&run.scenario, scenario_jobs, Vec::new());
         let mut notes = Vec::new();
         request.replaceable_jobs = Some(self.request.replaceable.to_vec());
         let nomad = self.cluster.nomad();
@@ -275,7 +276,7 @@ impl LiveSession<'_> {
         PlannedRun {
             scenario,
             request,
-            others: self.census.clone(),
+            others: self.existing_jobs.clone(),
             limits: DryRunLimits::default(),
             effects: Vec::new(),
             notes,

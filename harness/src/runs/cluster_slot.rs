@@ -80,10 +80,10 @@ impl<'o> ClusterSlot<'o> {
                 .folder
                 .join(format!("killed-{}", request.spec.name)),
         );
-        if let Some(watched) = self.options.watched
+        if let Some(jobs_under_test) = self.options.watched
             && (size.clients > 0 || size.is_adopted)
         {
-            watched.files.adapt_cluster(&mut request);
+            jobs_under_test.files.adapt_cluster(&mut request);
         }
         if let Some(processes) = self.options.clusters.engine().processes()
             && new.request.spec.data_size.is_none()

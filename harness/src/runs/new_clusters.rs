@@ -83,12 +83,16 @@ impl NewClusters {
     }
 
     /// Gives all clusters the newest release instead of the default, if a job or a scenario needs that.
-    pub(super) fn fit_version(&self, runs: &[ScenarioRun], watched: Option<&JobsUnderTest>) {
+    pub(super) fn fit_version(
+        &self,
+        runs: &[ScenarioRun],
+        jobs_under_test: Option<&JobsUnderTest>,
+    ) {
         let engine = &self.request.engine;
         if engine.names_nomad() || !matches!(engine.kind, EngineKind::Auto | EngineKind::Release) {
             return;
         }
-        let of_jobs = watched.and_then(JobsUnderTest::why_newer_nomad);
+        let of_jobs = jobs_under_test.and_then(JobsUnderTest::why_newer_nomad);
         let mut scenarios = runs.iter().map(|run| &run.scenario);
         if let Some(why) = of_jobs.or_else(|| scenarios.find_map(newer_nomad::for_scenario)) {
             self.why_newer.get_or_init(|| why);

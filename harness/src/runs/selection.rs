@@ -82,9 +82,15 @@ impl ScenarioSelection {
     /// Selects the scenarios of `job test`, with the values that are not only for the jobs.
     pub fn for_job_test(
         values: BTreeMap<String, String>,
-        watched: &JobsUnderTest,
+        jobs_under_test: &JobsUnderTest,
     ) -> Result<Self, Failure> {
-        let jobs = Vec::from_iter(watched.files.jobs.iter().chain(&watched.next_versions));
+        let jobs = Vec::from_iter(
+            jobs_under_test
+                .files
+                .jobs
+                .iter()
+                .chain(&jobs_under_test.next_versions),
+        );
         let of_jobs = BTreeSet::from_iter(jobs.iter().flat_map(|job| &job.file.declared));
         // The variables of a pack, of Terraform and of a broken file are not known.
         let may_have_others = jobs

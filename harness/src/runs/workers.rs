@@ -283,12 +283,12 @@ async fn run_one(
         }
         cluster => cluster?,
     };
-    if let Some(watched) = options.watched
+    if let Some(jobs_under_test) = options.watched
         && jobs.is_none()
         && run.scenario.exact_cluster().clients != Some(0)
         && !cluster.has_snapshot()
     {
-        jobs = Some(Box::pin(fit_jobs(options, watched, cluster)).await?);
+        jobs = Some(Box::pin(fit_jobs(options, jobs_under_test, cluster)).await?);
     }
     let mut aimed = jobs.clone();
     if let Some(aimed) = aimed.as_mut().filter(|_| run.part != RunPurpose::Alone) {
@@ -355,7 +355,7 @@ async fn give_up_cluster(
 /// Adapts the user's jobs to a cluster on which they do not run yet.
 async fn fit_jobs(
     options: &RunOptions<'_>,
-    watched: &JobsUnderTest,
+    jobs_under_test: &JobsUnderTest,
     cluster: &LocalCluster,
 ) -> Result<RunningJobs, Failure> {
     if !options.accepts_open_network
@@ -364,9 +364,10 @@ async fn fit_jobs(
         options.reporter.message(warning);
     }
     let progress = |line: &str| options.reporter.printer().progress(line);
-    let fitted = watched.application(cluster, &progress).await;
+    let fitted = jobs_under_test.application(cluster, &progress).await;
     if options.reporter.mode() == JobTestMode::JobTest {
-        watched.add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
+        jobs_under_test
+            .add_rejections(&mut options.reporter.outcomes(), options.reporter.secrets());
     }
     Ok(RunningJobs::new(fitted?))
 }
@@ -378,28 +379,30 @@ async fn aim(
     jobs: &mut RunningJobs,
     cluster: &LocalCluster,
 ) -> bool {
-    let application = &mut jobs.application;
-    lock(queue).leave_out_absent(run, application);
+    let scenario_jobs = &mut jobs.scenario_jobs;
+    lock(queue).leave_out_absent(run, scenario_jobs);
     let rolled_out = lock(queue).rolled_out(run).clone();
     let waiting = lock(queue).waiting_for(run);
     let is_needed = match &mut run.part {
-        RunPurpose::NodeFault(aims) => kept_jobs::choose_node(application, aims, &waiting, cluster)
-            .await
-            .unwrap_or(true),
+        RunPurpose::NodeFault(aims) => {
+            kept_jobs::choose_node(scenario_jobs, aims, &waiting, cluster)
+                .await
+                .unwrap_or(true)
+        }
         part @ RunPurpose::Templates(_) => part.retain(|id| {
-            application
+            scenario_jobs
                 .jobs
                 .iter()
                 .any(|job| job.id == *id && !job.template_changes.is_empty())
         }),
         part @ RunPurpose::Restart(_) => part.retain(|id| {
-            let mut jobs = application.jobs.iter();
+            let mut jobs = scenario_jobs.jobs.iter();
             jobs.any(|job| job.id == *id && job.is_worth_restarting())
         }),
         _ => true,
     };
-    run.part.apply(application, &rolled_out, cluster);
-    kept_jobs::note_lone_instances(application, cluster).await;
+    run.part.apply(scenario_jobs, &rolled_out, cluster);
+    kept_jobs::note_lone_instances(scenario_jobs, cluster).await;
     is_needed
 }
 
@@ -446,11 +449,15 @@ async fn with_jobs(
     jobs: Option<RunningJobs>,
 ) -> Result<PreparedRun, Failure> {
     let mut with_jobs = match jobs {
-        Some(jobs) => PreparedRun::of(scenario, Some(jobs.application), jobs.findings),
+        Some(jobs) => PreparedRun::of(scenario, Some(jobs.scenario_jobs), jobs.findings),
         None => PreparedRun::of(scenario, None, Vec::new()),
     };
     let request = &mut with_jobs.request;
-    if request.application.is_none() && options.watched.is_some_and(|watched| watched.must_run) {
+    if request.scenario_jobs.is_none()
+        && options
+            .watched
+            .is_some_and(|jobs_under_test| jobs_under_test.must_run)
+    {
         let findings = request.findings.iter();
         let why: String = findings.map(|finding| format!(": {finding}")).collect();
         return Err(Failure::input(format!(

@@ -413,8 +413,8 @@ pub(super) mod tests {
 
     /// Returns a roster with a server at 10.0.0.1, and clients at the next addresses.
     pub(in crate::attach) fn roster(clients: u8) -> LiveAgents {
-        let mut roster = LiveAgents::default();
-        roster.agents.push(LiveAgentInfo::new(
+        let mut live_agents = LiveAgents::default();
+        live_agents.agents.push(LiveAgentInfo::new(
             "boss",
             Role::Server,
             [10, 0, 0, 1].into(),
@@ -428,13 +428,13 @@ pub(super) mod tests {
                 takes_work: true,
                 ..NodeFacts::default()
             };
-            roster.add_client(LiveAgentInfo {
+            live_agents.add_client(LiveAgentInfo {
                 id: node.id.clone(),
                 node: Some(node),
                 ..LiveAgentInfo::new(&format!("ip-{last}"), Role::Client, [10, 0, 0, last].into())
             });
         }
-        roster
+        live_agents
     }
 
     fn machine(last: u8) -> Ec2Instance {
@@ -451,22 +451,22 @@ pub(super) mod tests {
     }
 
     /// Names the agents on these machines, and returns those that may be touched.
-    fn listed(roster: &mut LiveAgents, known: Names, machines: &[u8]) -> Vec<String> {
+    fn listed(live_agents: &mut LiveAgents, known: Names, machines: &[u8]) -> Vec<String> {
         let machines = Vec::from_iter(machines.iter().copied().map(machine));
-        roster.match_with(&machines).unwrap();
-        roster.number_agents(
+        live_agents.match_with(&machines).unwrap();
+        live_agents.number_agents(
             known,
             &machines.into_iter().map(|machine| machine.id).collect(),
         );
-        let agents = roster.agents.iter();
+        let agents = live_agents.agents.iter();
         agents
             .map(|agent| format!("{} {}", agent.name, agent.host().id))
             .collect()
     }
 
-    fn take_down(roster: &mut LiveAgents, index: usize) {
-        let agent = roster.agents.remove(index);
-        roster.down.push(LiveAgentInfo::of_stub(NodeStub {
+    fn take_down(live_agents: &mut LiveAgents, index: usize) {
+        let agent = live_agents.agents.remove(index);
+        live_agents.down.push(LiveAgentInfo::of_stub(NodeStub {
             id: agent.id,
             name: agent.nomad_name,
             address: agent.address.to_string(),
@@ -477,12 +477,12 @@ pub(super) mod tests {
 
     #[test]
     fn only_eligible_nodes_on_known_machines_are_listed_and_no_name_depends_on_that() {
-        let mut roster = roster(4);
-        roster.agents[1].node.as_mut().unwrap().takes_work = false;
-        take_down(&mut roster, 3);
-        let listed = listed(&mut roster, Names::new(), &[1, 2, 4, 5, 9]);
+        let mut live_agents = roster(4);
+        live_agents.agents[1].node.as_mut().unwrap().takes_work = false;
+        take_down(&mut live_agents, 3);
+        let listed = listed(&mut live_agents, Names::new(), &[1, 2, 4, 5, 9]);
         assert_eq!(listed, ["server-1 i-1", "client-3 i-5"]);
-        assert_eq!(roster.left_out.len(), 3);
+        assert_eq!(live_agents.left_out.len(), 3);
     }
 
     #[test]

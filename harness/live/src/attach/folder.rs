@@ -121,7 +121,7 @@ impl LiveClusterFolder {
     }
 
     /// Refuses an agent that the last dry run did not list under this name.
-    pub(super) fn check_listed(&self, roster: &LiveAgents) -> Result<(), AttachError> {
+    pub(super) fn check_listed(&self, live_agents: &LiveAgents) -> Result<(), AttachError> {
         let Some(Record {
             listed: Some(listed),
             listed_names,
@@ -130,7 +130,7 @@ impl LiveClusterFolder {
         else {
             return Ok(());
         };
-        for agent in &roster.agents {
+        for agent in &live_agents.agents {
             let id = agent.host().id;
             let moved = listed_names
                 .iter()
@@ -157,12 +157,12 @@ impl LiveClusterFolder {
     /// Stores the agents. The journal of the machines must be open.
     pub(super) fn save(
         &self,
-        roster: &LiveAgents,
+        live_agents: &LiveAgents,
         namespace: &str,
         is_dry_run: bool,
     ) -> Result<(), AttachError> {
         let (listed, listed_names) = if is_dry_run {
-            (Some(roster.machine_ids()), roster.listed_names())
+            (Some(live_agents.machine_ids()), live_agents.listed_names())
         } else {
             let record = self.record()?;
             record
@@ -171,7 +171,7 @@ impl LiveClusterFolder {
         };
         let record = Record {
             format: FORMAT,
-            roster: roster.clone(),
+            roster: live_agents.clone(),
             namespace: namespace.to_owned(),
             listed,
             listed_names,
@@ -231,9 +231,9 @@ mod tests {
     }
 
     fn numbered(clients: u8, known: Names) -> LiveAgents {
-        let mut roster = roster(clients);
-        roster.number_without_machines(known);
-        roster
+        let mut live_agents = roster(clients);
+        live_agents.number_without_machines(known);
+        live_agents
     }
 
     #[test]

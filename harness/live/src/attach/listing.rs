@@ -34,24 +34,24 @@ impl LiveAgents {
         let explain = |error| intent.explain(error);
         let members: Members = api.get("agent/members").await.map_err(explain)?;
         intent.check_name("region", &members.server_region)?;
-        let mut roster = Self {
+        let mut live_agents = Self {
             region: members.server_region.clone(),
             ..Self::default()
         };
         // A server that has just come back is a peer before gossip knows that it is alive.
         let peers = peer_names(api, &members, intent).await.map_err(explain)?;
         for member in members.own() {
-            let server = LiveAgentInfo::of_member(member, &roster.region, intent);
+            let server = LiveAgentInfo::of_member(member, &live_agents.region, intent);
             if member.status == "alive" || peers.contains(&member.name) {
-                roster.agents.push(server?);
+                live_agents.agents.push(server?);
             } else {
-                roster.down.extend(server.ok());
-                roster
+                live_agents.down.extend(server.ok());
+                live_agents
                     .left_out
                     .push(format!("the server `{}` is down or has left", member.name));
             }
         }
-        if roster.agents.is_empty() {
+        if live_agents.agents.is_empty() {
             return Err(AttachError::environment(
                 "Nomad lists no server that is alive",
                 "nomad server members",
@@ -59,15 +59,15 @@ impl LiveAgents {
         }
         let mut stubs: Vec<NodeStub> = api.get("nodes").await.map_err(explain)?;
         let down = stubs.extract_if(.., |node| node.status == "down");
-        roster.down.extend(down.map(LiveAgentInfo::of_stub));
+        live_agents.down.extend(down.map(LiveAgentInfo::of_stub));
         intent.check_size(stubs.len())?;
         let mut clients = stream::iter(stubs)
             .map(|stub| read_client(api, stub, intent))
             .buffered(ReadOnlyApi::AT_ONCE);
         while let Some(client) = clients.next().await {
-            roster.add_client(client?);
+            live_agents.add_client(client?);
         }
-        Ok(roster)
+        Ok(live_agents)
     }
 }
 

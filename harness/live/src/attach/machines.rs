@@ -144,12 +144,12 @@ impl AttachedMachines {
             LiveClusterFolder::of_machines(&ids, folder_named(first, &account, &aws, operator).0);
         let ssh = operator.ssh(&folder)?;
         // Nomad may not answer until the changes are undone.
-        let (roster, survey) = match folder.record_of_changes()? {
+        let (live_agents, discovered) = match folder.record_of_changes()? {
             Some(record) => (record.roster, None),
             None => match survey(&attachment, &machines, &folder, &ssh, operator).await {
-                Ok(mut survey) => {
-                    survey.roster.number_agents(folder.names()?, &ids);
-                    (survey.roster.clone(), Some(survey))
+                Ok(mut discovered) => {
+                    discovered.roster.number_agents(folder.names()?, &ids);
+                    (discovered.roster.clone(), Some(discovered))
                 }
                 Err(AttachError::Environment { .. }) if source.is_for_healing => {
                     (LiveAgents::default(), None)
@@ -157,10 +157,10 @@ impl AttachedMachines {
                 Err(error) => return Err(error),
             },
         };
-        attachment.nomad_version = roster.version();
-        attachment.agents = attached_agents(&roster, &machines);
+        attachment.nomad_version = live_agents.version();
+        attachment.agents = attached_agents(&live_agents, &machines);
         if source.is_for_healing {
-            attachment.agents.extend(unlisted(&roster, &machines));
+            attachment.agents.extend(unlisted(&live_agents, &machines));
         }
         let discovery = discover(&attachment, &aws).await?;
         let addresses = machines.iter().filter_map(|machine| machine.private_ip);
@@ -174,7 +174,7 @@ impl AttachedMachines {
             addresses: addresses.collect(),
             operator: operator.clone(),
             ssh,
-            survey,
+            survey: discovered,
         })
     }
 
@@ -192,19 +192,22 @@ impl AttachedMachines {
 
     /// Stores the agents' names before a single action, so that `heal` needs no answer from Nomad.
     pub fn save_names(&self, is_dry_run: bool) -> Result<(), AttachError> {
-        let Some(survey) = &self.survey else {
+        let Some(discovered) = &self.survey else {
             return Ok(());
         };
-        let _lock = survey.lock()?;
+        let _lock = discovered.lock()?;
         if !is_dry_run {
-            survey.check_listed()?;
+            discovered.check_listed()?;
         }
-        survey.save(survey.namespace(), is_dry_run)
+        discovered.save(discovered.namespace(), is_dry_run)
     }
 
     /// Returns whether this is the name of a machine whose agent is down or takes no work.
     pub fn is_left_alone(&self, agent: &AgentName) -> bool {
-        let names = self.survey.as_ref().map(|survey| survey.roster.names());
+        let names = self
+            .survey
+            .as_ref()
+            .map(|discovered| discovered.roster.names());
         self.attachment.agent(agent).is_none()
             && names.unwrap_or_default().values().any(|name| name == agent)
     }
@@ -221,14 +224,14 @@ impl AttachedMachines {
 
     /// Asks Nomad for the agents on the machines. All must run.
     pub async fn survey(&mut self) -> Result<DiscoveredCluster, AttachError> {
-        if let Some(survey) = self.survey.take() {
-            return Ok(survey);
+        if let Some(discovered) = self.survey.take() {
+            return Ok(discovered);
         }
         let mut machines = Vec::new();
         for agent in &self.attachment.agents {
             machines.push(running_machine(&self.discovery, &agent.name)?.clone());
         }
-        let mut survey = survey(
+        let mut discovered = survey(
             &self.attachment,
             &machines,
             &self.folder,
@@ -236,9 +239,9 @@ impl AttachedMachines {
             &self.operator,
         )
         .await?;
-        survey.roster.name_agents_as_in(&self.attachment)?;
-        self.attachment.nomad_version = survey.roster.version();
-        Ok(survey)
+        discovered.roster.name_agents_as_in(&self.attachment)?;
+        self.attachment.nomad_version = discovered.roster.version();
+        Ok(discovered)
     }
 
     /// Like [`Self::survey`], after machines were healed. They may have new addresses, and only the `needed` agents
@@ -261,19 +264,20 @@ impl AttachedMachines {
         {
             operator.variables.remove("NOMAD_ADDR");
         }
-        let mut survey = survey(&attachment, &machines, &self.folder, &self.ssh, &operator).await?;
-        let running = survey.roster.machine_ids();
+        let mut discovered =
+            survey(&attachment, &machines, &self.folder, &self.ssh, &operator).await?;
+        let running = discovered.roster.machine_ids();
         attachment
             .agents
             .retain(|agent| running.contains(&agent.instance_id) || needed.contains(&agent.name));
         for agent in &mut attachment.agents {
-            if survey.server_on(&agent.instance_id).is_some() {
+            if discovered.server_on(&agent.instance_id).is_some() {
                 agent.role = Role::Server;
             }
         }
         attachment.agents.sort_by_key(|agent| agent.role);
-        survey.roster.name_agents_as_in(&attachment)?;
-        Ok(survey)
+        discovered.roster.name_agents_as_in(&attachment)?;
+        Ok(discovered)
     }
 
     /// Joins the machines and the agents, and finds out which faults work.
@@ -436,9 +440,9 @@ async fn candidates(
     Ok(machines)
 }
 
-fn attached_agents(roster: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
+fn attached_agents(live_agents: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
     let mut agents = Vec::new();
-    for agent in &roster.agents {
+    for agent in &live_agents.agents {
         let instance_id = agent.host().id;
         let machine = machines.iter().find(|machine| machine.id == instance_id);
         agents.push(AttachedAgent {
@@ -454,8 +458,8 @@ fn attached_agents(roster: &LiveAgents, machines: &[Ec2Instance]) -> Vec<Attache
 }
 
 /// Returns the machines that the roster lacks. They count as clients until Nomad says otherwise.
-fn unlisted(roster: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
-    let listed = roster.machine_ids();
+fn unlisted(live_agents: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
+    let listed = live_agents.machine_ids();
     let others = machines
         .iter()
         .filter(|machine| !listed.contains(&machine.id));
@@ -480,14 +484,14 @@ async fn survey(
 ) -> Result<DiscoveredCluster, AttachError> {
     let mut keys = ApiCredentials::read(&attachment.access, &operator.variables)?;
     let (api, entrance) = enter(machines, &keys, Some(ssh), Intent::Change).await?;
-    let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
-    roster.match_with(machines)?;
+    let mut live_agents = ask(&api.read_only(), &mut keys, Intent::Change).await?;
+    live_agents.match_with(machines)?;
     Ok(DiscoveredCluster {
         name: attachment.name.clone(),
         api,
         folder: folder.clone(),
         machines: Some(machines.to_vec()),
-        roster,
+        roster: live_agents,
         keys,
         ssh: ssh.clone(),
         _entrance: entrance,

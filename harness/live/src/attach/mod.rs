@@ -111,8 +111,8 @@ impl DiscoveredCluster {
     pub async fn of_address(operator: &OperatorAccess) -> Result<Self, AttachError> {
         let mut keys = ApiCredentials::read(&ApiCredentialFiles::default(), &operator.variables)?;
         let (api, name) = by_address(&keys, Intent::Change)?;
-        let mut roster = ask(&api.read_only(), &mut keys, Intent::Change).await?;
-        let ids = roster.machine_ids();
+        let mut live_agents = ask(&api.read_only(), &mut keys, Intent::Change).await?;
+        let ids = live_agents.machine_ids();
         let first = ids
             .first()
             .map_or("", String::as_str)
@@ -122,8 +122,8 @@ impl DiscoveredCluster {
             operator.environment.state_root.join(".nomad").join(first),
         );
         match folder.record_of_changes()? {
-            Some(record) => roster = record.roster,
-            None => roster.number_without_machines(folder.names()?),
+            Some(record) => live_agents = record.roster,
+            None => live_agents.number_without_machines(folder.names()?),
         }
         Ok(Self {
             name,
@@ -131,7 +131,7 @@ impl DiscoveredCluster {
             ssh: operator.ssh(&folder)?,
             folder,
             machines: None,
-            roster,
+            roster: live_agents,
             keys,
             _entrance: None,
         })
@@ -228,26 +228,26 @@ async fn ask(
     keys: &mut ApiCredentials,
     intent: Intent,
 ) -> Result<LiveAgents, AttachError> {
-    let mut roster = LiveAgents::ask(api, intent).await?;
+    let mut live_agents = LiveAgents::ask(api, intent).await?;
     let agent: serde_json::Value = api
         .get("agent/self")
         .await
         .map_err(|error| intent.explain(error))?;
-    roster.is_simulated = agent["stats"]["runtime"]["simulated"].is_string();
+    live_agents.is_simulated = agent["stats"]["runtime"]["simulated"].is_string();
     keys.follow(&agent["config"]);
     if let Some(wanted) = keys.variable("NOMAD_REGION")
-        && wanted != roster.region
+        && wanted != live_agents.region
     {
         let problem = format!(
             "`NOMAD_REGION` is `{wanted}`, but the agent that responds is in `{}`",
-            roster.region
+            live_agents.region
         );
         return Err(AttachError::input(
             problem,
             "set NOMAD_ADDR to an agent of that region, or unset NOMAD_REGION",
         ));
     }
-    Ok(roster)
+    Ok(live_agents)
 }
 
 /// A live cluster that runs scenarios. No other process can change it meanwhile.

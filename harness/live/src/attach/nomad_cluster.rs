@@ -62,21 +62,21 @@ impl NomadCluster {
     fn new(
         name: &str,
         kind: &str,
-        roster: LiveAgents,
+        live_agents: LiveAgents,
         keys: ApiCredentials,
     ) -> Result<Self, AccessError> {
         let mut routes = BTreeMap::new();
-        for agent in &roster.agents {
+        for agent in &live_agents.agents {
             routes.insert(
                 agent.name.clone(),
-                Route::assumed(agent, &roster.region, &keys)?,
+                Route::assumed(agent, &live_agents.region, &keys)?,
             );
         }
         Ok(Self {
             name: name.to_owned(),
-            engine: roster.engine(kind),
-            agents: agent_infos(&roster, &routes),
-            roster,
+            engine: live_agents.engine(kind),
+            agents: agent_infos(&live_agents, &routes),
+            roster: live_agents,
             routes,
             node_names: None,
             namespace: "default".to_owned(),
@@ -98,7 +98,7 @@ impl NomadCluster {
     ) -> Result<Self, AccessError> {
         let keys = ApiCredentials::read(&attachment.access, &BTreeMap::new())?;
         let region = attachment.access.tls_server_name.split('.').nth(1);
-        let mut roster = LiveAgents {
+        let mut live_agents = LiveAgents {
             region: region.unwrap_or("global").to_owned(),
             ..LiveAgents::default()
         };
@@ -107,39 +107,47 @@ impl NomadCluster {
                 LiveAgentInfo::new(attached.name.as_str(), attached.role, attached.private_ip);
             agent.runs_on(running_machine(discovery, &attached.name)?);
             agent.version.clone_from(&attachment.nomad_version);
-            roster.agents.push(agent);
+            live_agents.agents.push(agent);
         }
-        Self::new(&attachment.name, "aws", roster, keys)
+        Self::new(&attachment.name, "aws", live_agents, keys)
     }
 
     /// Finds the way to each agent. `NOMAD_ADDR` stands for the servers that cannot be reached themselves.
     pub(super) async fn connect(
-        survey: &DiscoveredCluster,
+        discovered: &DiscoveredCluster,
         namespace: &str,
     ) -> Result<Self, AttachError> {
         let DiscoveredCluster {
-            roster, keys, ssh, ..
-        } = survey;
-        let mut cluster = Self::new(&survey.name, survey.kind(), roster.clone(), keys.clone())?;
+            roster: live_agents,
+            keys,
+            ssh,
+            ..
+        } = discovered;
+        let mut cluster = Self::new(
+            &discovered.name,
+            discovered.kind(),
+            live_agents.clone(),
+            keys.clone(),
+        )?;
         let tries = cluster.routes.values_mut().map(async |route| {
-            route.try_directly(keys, Some(roster)).await;
-            route.try_through(ssh, keys, Some(roster)).await;
+            route.try_directly(keys, Some(live_agents)).await;
+            route.try_through(ssh, keys, Some(live_agents)).await;
         });
         join_all(tries).await;
         for (name, route) in &mut cluster.routes {
-            if route.problem.is_some() && roster.servers().any(|server| server.name == *name) {
-                route.api = survey.api.shared();
+            if route.problem.is_some() && live_agents.servers().any(|server| server.name == *name) {
+                route.api = discovered.api.shared();
             }
         }
-        let agents = roster.agents.iter();
+        let agents = live_agents.agents.iter();
         let names =
             agents.filter_map(|agent| Some((agent.node.as_ref()?.id.clone(), agent.name.clone())));
         Ok(Self {
-            agents: agent_infos(roster, &cluster.routes),
+            agents: agent_infos(live_agents, &cluster.routes),
             node_names: Some(Arc::new(names.collect())),
             namespace: namespace.to_owned(),
             ssh: ssh.clone(),
-            journal: Some(survey.folder.run_journal()),
+            journal: Some(discovered.folder.run_journal()),
             ..cluster
         })
     }
@@ -326,11 +334,11 @@ pub(super) fn running_machine<'d>(
 
 /// Returns the first agents that have a node. Those that are `spared` come last, and otherwise servers do.
 fn first_clients<'r>(
-    roster: &'r LiveAgents,
+    live_agents: &'r LiveAgents,
     count: usize,
     spared: &BTreeSet<AgentName>,
 ) -> SampleClients<'r> {
-    let mut agents: Vec<_> = roster
+    let mut agents: Vec<_> = live_agents
         .agents
         .iter()
         .filter(|agent| agent.node.is_some())
@@ -340,9 +348,9 @@ fn first_clients<'r>(
     SampleClients(agents)
 }
 
-fn agent_infos(roster: &LiveAgents, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
-    let usual_arch = roster.usual_arch();
-    let infos = roster.agents.iter().map(|agent| AgentInfo {
+fn agent_infos(live_agents: &LiveAgents, routes: &BTreeMap<AgentName, Route>) -> Vec<AgentInfo> {
+    let usual_arch = live_agents.usual_arch();
+    let infos = live_agents.agents.iter().map(|agent| AgentInfo {
         name: agent.name.clone(),
         role: agent.role,
         region: None,

@@ -95,15 +95,15 @@ impl ReadableCluster {
 
     /// Lists the cluster of a run, with the run's names. It does not log in to the machines that the run leaves alone.
     pub async fn of_run(
-        survey: &DiscoveredCluster,
+        discovered: &DiscoveredCluster,
         nomad: &NomadCluster,
     ) -> Result<Self, AttachError> {
         let mut cluster = Self::list(
-            survey.name.clone(),
-            survey.api.read_only(),
-            survey.keys.clone(),
-            survey.machines.as_deref(),
-            survey.roster.names(),
+            discovered.name.clone(),
+            discovered.api.read_only(),
+            discovered.keys.clone(),
+            discovered.machines.as_deref(),
+            discovered.roster.names(),
         )
         .await?;
         for (name, route) in &nomad.routes {
@@ -119,32 +119,35 @@ impl ReadableCluster {
         machines: Option<&[Ec2Instance]>,
         names: Names,
     ) -> Result<Self, AttachError> {
-        let mut roster = ask(&api, &mut keys, Intent::Read).await?;
-        let down_nodes = roster.down.drain(..).filter(|agent| agent.node.is_some());
+        let mut live_agents = ask(&api, &mut keys, Intent::Read).await?;
+        let down_nodes = live_agents
+            .down
+            .drain(..)
+            .filter(|agent| agent.node.is_some());
         let mut down = Vec::from_iter(down_nodes.map(|agent| agent.nomad_name));
         down.sort();
         if let Some(machines) = machines {
-            let elsewhere = roster.match_with(machines)?;
-            roster.agents.extend(elsewhere);
+            let elsewhere = live_agents.match_with(machines)?;
+            live_agents.agents.extend(elsewhere);
         }
-        roster.name_every_agent(names);
+        live_agents.name_every_agent(names);
         let mut secrets = RunSecrets::default();
         secrets.add(keys.variable("NOMAD_TOKEN").unwrap_or_default());
-        let (agents, usual_arch) = (roster.agents.iter(), roster.usual_arch());
+        let (agents, usual_arch) = (live_agents.agents.iter(), live_agents.usual_arch());
         Ok(Self {
             outline: ClusterOutline {
                 name,
-                engine: roster.engine(super::kind(machines)),
+                engine: live_agents.engine(super::kind(machines)),
                 agents: agents.map(|agent| listed(agent, usual_arch)).collect(),
                 down,
-                findings: roster
+                findings: live_agents
                     .agents
                     .iter()
                     .filter_map(LiveAgentInfo::finding)
                     .collect(),
                 secrets,
             },
-            roster,
+            roster: live_agents,
             api,
             keys,
             tried: BTreeMap::new(),
@@ -158,17 +161,21 @@ impl ReadableCluster {
         if let Some(why) = &agent.why_not_called {
             return Err(why.clone());
         }
-        let Self { roster, keys, .. } = self;
-        let mut route =
-            Route::assumed(agent, &roster.region, keys).map_err(|error| with_causes(&error))?;
-        tokio::time::timeout(FOUND_WITHIN, route.try_directly(keys, Some(roster)))
+        let Self {
+            roster: live_agents,
+            keys,
+            ..
+        } = self;
+        let mut route = Route::assumed(agent, &live_agents.region, keys)
+            .map_err(|error| with_causes(&error))?;
+        tokio::time::timeout(FOUND_WITHIN, route.try_directly(keys, Some(live_agents)))
             .await
             .map_err(|_| format!("its API did not respond within {FOUND_WITHIN:?}"))?;
         if let Some(ssh) = &self.ssh
             && route.problem.is_some()
             && self.logins.fetch_add(1, Ordering::Relaxed) < LOGINS_MAX
         {
-            route.try_through(ssh, keys, Some(roster)).await;
+            route.try_through(ssh, keys, Some(live_agents)).await;
         }
         Ok(route)
     }

@@ -71,7 +71,7 @@ impl Route {
     pub(super) async fn try_directly(
         &mut self,
         keys: &ApiCredentials,
-        roster: Option<&LiveAgents>,
+        live_agents: Option<&LiveAgents>,
     ) {
         let mut problems = Vec::new();
         for ip in self
@@ -89,7 +89,7 @@ impl Route {
             for port in self.ports.clone() {
                 let address = SocketAddr::from((ip, port));
                 let tried = match connect(address).await {
-                    Ok(()) => self.try_at(address, keys, roster).await,
+                    Ok(()) => self.try_at(address, keys, live_agents).await,
                     Err(error) => Err(error.to_string()),
                 };
                 match tried {
@@ -108,7 +108,7 @@ impl Route {
         &mut self,
         ssh: &Ssh,
         keys: &ApiCredentials,
-        roster: Option<&LiveAgents>,
+        live_agents: Option<&LiveAgents>,
     ) {
         let Some(problem) = self.problem.clone() else {
             return;
@@ -117,7 +117,7 @@ impl Route {
         for ip in [self.agent.address, Ipv4Addr::LOCALHOST] {
             for port in self.ports.clone() {
                 let tried = match self.forward(ssh, (ip, port).into()).await {
-                    Ok(near) => self.try_at(near, keys, roster).await,
+                    Ok(near) => self.try_at(near, keys, live_agents).await,
                     Err(error) => Err(error.to_string()),
                 };
                 match tried {
@@ -160,14 +160,14 @@ impl Route {
         &mut self,
         address: SocketAddr,
         keys: &ApiCredentials,
-        roster: Option<&LiveAgents>,
+        live_agents: Option<&LiveAgents>,
     ) -> Result<(), String> {
         let place = SharedAddress::new(address);
         let why = |error: ApiError| with_causes(&error);
         let (api, peers) = self.greet(&place, keys).await.map_err(why)?;
         // A private address may belong to another machine in the user's own network.
-        if let Some(roster) = roster
-            && !(roster
+        if let Some(live_agents) = live_agents
+            && !(live_agents
                 .servers()
                 .any(|server| peers.contains(&server.address))
                 && self.is_own(&api.read_only()).await.map_err(why)?)

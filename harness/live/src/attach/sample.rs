@@ -170,9 +170,9 @@ mod tests {
 
     #[test]
     fn a_sample_job_takes_its_place_and_its_driver_from_the_cluster() {
-        let mut roster = roster(4);
-        roster.number_without_machines(Default::default());
-        let clients = SampleClients(roster.agents[1..4].iter().collect());
+        let mut live_agents = roster(4);
+        live_agents.number_without_machines(Default::default());
+        let clients = SampleClients(live_agents.agents[1..4].iter().collect());
         let mut job = json!({ "Datacenters": ["dc1"], "TaskGroups": [{
             "Constraints": [{ "LTarget": "${node.unique.name}", "RTarget": "client-2" }],
             "Tasks": [{ "Driver": "raw_exec", "Config": { "command": BUILT_IN, "args": ["workload", "-exit", "0"] } }],

@@ -216,7 +216,12 @@ impl LiveCluster {
             Ok(Some(machine)) => machine,
             _ => self.machines.machine_to_heal(agent).await?,
         };
-        Ok(self.machines.courier.run(&machine, script).await?.output)
+        Ok(self
+            .machines
+            .script_runner
+            .run(&machine, script)
+            .await?
+            .output)
     }
 
     fn peers(&self, names: &[AgentName]) -> Vec<Ipv4Addr> {

@@ -62,13 +62,13 @@ impl fmt::Display for TestLog {
 
 #[async_trait]
 impl Probe for TestLog {
-    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
-        let picked = match scene.pick(&self.on).await {
+    async fn look(&self, context: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
+        let picked = match context.pick(&self.on).await {
             Ok(picked) => picked,
             Err(error) => return PollOutcome::Silent(error.to_string()),
         };
         for agent in picked {
-            match scene.target.logs(&agent, 1000).await {
+            match context.target.logs(&agent, 1000).await {
                 Ok(log) if log.contains(&self.text) => {
                     return PollOutcome::Done(format!("`{agent}` has it"));
                 }

@@ -107,20 +107,20 @@ async fn list<T: DeserializeOwned>(
 impl ExistingJobs {
     /// Records the jobs that are not dead, the nodes and the servers.
     pub async fn take(api: &Api) -> Result<Self, ApiError> {
-        let mut census = Self::whole(api).await?;
-        census
+        let mut existing_jobs = Self::whole(api).await?;
+        existing_jobs
             .jobs
             .retain(|_, counted| counted.job.status != "dead");
-        Ok(census)
+        Ok(existing_jobs)
     }
 
     pub(super) async fn whole(api: &Api) -> Result<Self, ApiError> {
-        let mut census = Self::of_jobs(api, true).await?;
+        let mut existing_jobs = Self::of_jobs(api, true).await?;
         for InNamespace { namespace, item } in
             list::<Deployment>(api, "deployments", Query::default()).await?
         {
             let id = item.job_id;
-            if let Some(job) = census.jobs.get_mut(&JobName { namespace, id }) {
+            if let Some(job) = existing_jobs.jobs.get_mut(&JobName { namespace, id }) {
                 // The first deployment of a job stops no allocation.
                 job.is_being_deployed |= item.job_version > 0
                     && !["successful", "failed", "cancelled"].contains(&item.status.as_str());
@@ -128,11 +128,11 @@ impl ExistingJobs {
         }
         for node in api.nodes().await? {
             let state = node_state(&node);
-            census.nodes.insert(AgentName(node.name), state);
+            existing_jobs.nodes.insert(AgentName(node.name), state);
         }
         let peers = api.raft_configuration().await?.servers;
-        census.voters = peers.iter().filter(|peer| peer.voter).count();
-        Ok(census)
+        existing_jobs.voters = peers.iter().filter(|peer| peer.voter).count();
+        Ok(existing_jobs)
     }
 
     /// Reads only jobs and allocations. The states of the tasks would be most of the answer.
@@ -140,18 +140,21 @@ impl ExistingJobs {
         let query = Query::default().param("task_states", with_tasks.to_string());
         // These are read first, so that an owner's change is seen no later than its effect.
         let allocations = list::<AllocStub>(api, "allocations", query).await?;
-        let mut census = Self::default();
+        let mut existing_jobs = Self::default();
         for InNamespace { namespace, item } in list::<Job>(api, "jobs", Query::default()).await? {
             let id = item.id.clone();
-            let counted = census.jobs.entry(JobName { namespace, id }).or_default();
+            let counted = existing_jobs
+                .jobs
+                .entry(JobName { namespace, id })
+                .or_default();
             counted.job = item;
         }
         for InNamespace { namespace, item } in allocations {
             let id = item.job_id.clone();
-            if let Some(job) = census.jobs.get_mut(&JobName { namespace, id }) {
+            if let Some(job) = existing_jobs.jobs.get_mut(&JobName { namespace, id }) {
                 job.allocations.push(item);
             }
         }
-        Ok(census)
+        Ok(existing_jobs)
     }
 }

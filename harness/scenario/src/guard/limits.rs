@@ -79,14 +79,14 @@ impl LiveRunGuard {
     /// Fails unless a fault may hit these agents now.
     pub(crate) async fn check_fault(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         fault: AnyFault,
         agents: &[AgentName],
     ) -> Result<(), StepError> {
-        self.check_health(scene).await?;
+        self.check_health(context).await?;
         let mut hit = BTreeSet::from_iter(agents.iter().cloned());
-        hit.retain(|agent| fault != Fault::Ineligible && scene.target.runs_tasks(agent));
-        let others = self.count_others(scene, !hit.is_empty()).await?;
+        hit.retain(|agent| fault != Fault::Ineligible && context.target.runs_tasks(agent));
+        let others = self.count_others(context, !hit.is_empty()).await?;
         let mut unannounced = Vec::new();
         for (name, job) in &others.jobs {
             if !self.limits.announced.contains(name) && !job.nodes().is_disjoint(&hit) {
@@ -113,38 +113,38 @@ impl LiveRunGuard {
     /// answer `decides` something, and no fault of ours may have cost one.
     async fn count_others(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         decides: bool,
     ) -> Result<ExistingJobs, StepError> {
-        let agents = &scene.untouched();
+        let agents = &context.untouched();
         // Without a server, no job can have been placed.
         if agents.servers().next().is_none() {
             return Ok(self.state().counted.clone());
         }
-        let needs_leader = decides && agents.servers().count() == scene.agents.servers().count();
+        let needs_leader = decides && agents.servers().count() == context.agents.servers().count();
         let counted = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "a count", || async move {
             let count = |api| async move { ExistingJobs::of_jobs(&api, true).await };
             match answer!(agents.read_or_stale(RESPONSE_WITHIN, count).await) {
                 MaybeStale::Stale(_) if needs_leader => {
                     PollOutcome::NotYet("there is no leader".to_owned())
                 }
-                census => PollOutcome::Done(census.into_value()),
+                existing_jobs => PollOutcome::Done(existing_jobs.into_value()),
             }
         });
-        let mut census = counted.await.map_err(|error| {
+        let mut existing_jobs = counted.await.map_err(|error| {
             refusal(&format!(
                 "the other jobs could not be counted: {}",
                 error.last_seen()
             ))
         })?;
         let is_own = self.own_jobs();
-        census
+        existing_jobs
             .jobs
             .retain(|name, counted| counted.job.status != "dead" && !is_own(name));
         let mut state = self.state();
-        state.others.add_new(&census);
-        state.counted = census.clone();
-        Ok(census)
+        state.others.add_new(&existing_jobs);
+        state.counted = existing_jobs.clone();
+        Ok(existing_jobs)
     }
 
     /// Returns a test for the run's jobs, and those that they have launched.
@@ -161,7 +161,7 @@ impl LiveRunGuard {
     }
 
     /// Returns why a failed step says nothing about the cluster: a drain has waited only for other people's jobs.
-    pub(crate) async fn excuse(&self, scene: &StepContext<'_>, step: &Step) -> Option<String> {
+    pub(crate) async fn excuse(&self, context: &StepContext<'_>, step: &Step) -> Option<String> {
         if !matches!(
             step,
             Step::Expect {
@@ -172,14 +172,15 @@ impl LiveRunGuard {
             return None;
         }
         let mut drained = BTreeSet::new();
-        for active in scene.ledger.active() {
+        for active in context.ledger.active() {
             if active.fault == Fault::Drain {
                 drained.insert(active.agent);
             }
         }
-        let agents = scene.untouched();
-        let census = agents.ask(|api| async move { ExistingJobs::of_jobs(&api, false).await });
-        let mut left = census.await.ok()?.jobs;
+        let agents = context.untouched();
+        let existing_jobs =
+            agents.ask(|api| async move { ExistingJobs::of_jobs(&api, false).await });
+        let mut left = existing_jobs.await.ok()?.jobs;
         left.retain(|_, job| !job.is_system() && !job.nodes().is_disjoint(&drained));
         if left.is_empty() || left.keys().any(self.own_jobs()) {
             return None;

@@ -94,22 +94,26 @@ impl LiveRunGuard {
     }
 
     /// Watches the other jobs until [`LiveRunGuard::wait_until_restored`].
-    pub(crate) fn watch(self: &Arc<Self>, scene: &StepContext<'_>) {
-        let (guard, agents) = (Arc::downgrade(self), scene.everywhere());
-        let (ledger, recorder) = (scene.ledger.clone(), scene.recorder.clone());
+    pub(crate) fn watch(self: &Arc<Self>, context: &StepContext<'_>) {
+        let (guard, agents) = (Arc::downgrade(self), context.everywhere());
+        let (active_faults, recorder) = (context.ledger.clone(), context.recorder.clone());
         self.state().watch.spawn(async move {
             while let Some(guard) = guard.upgrade() {
-                let (began, faulty) = (Instant::now(), ledger.touched());
+                let (began, faulty) = (Instant::now(), active_faults.touched());
                 let servers = agents.without(&faulty);
-                let census =
+                let existing_jobs =
                     servers.ask(|api| async move { ExistingJobs::of_jobs(&api, false).await });
-                match census.await {
-                    Ok(census) => {
-                        guard.take_in(&census, &ledger.ever_touched(), recorder.elapsed())
-                    }
-                    Err(_) => {
-                        guard.miss(&agents, &(&faulty | &ledger.touched()), recorder.elapsed())
-                    }
+                match existing_jobs.await {
+                    Ok(existing_jobs) => guard.take_in(
+                        &existing_jobs,
+                        &active_faults.ever_touched(),
+                        recorder.elapsed(),
+                    ),
+                    Err(_) => guard.miss(
+                        &agents,
+                        &(&faulty | &active_faults.touched()),
+                        recorder.elapsed(),
+                    ),
                 }
                 drop(guard);
                 // A large cluster is asked less often.
@@ -118,9 +122,9 @@ impl LiveRunGuard {
         });
     }
 
-    fn take_in(&self, census: &ExistingJobs, hit: &BTreeSet<AgentName>, at: Duration) {
+    fn take_in(&self, existing_jobs: &ExistingJobs, hit: &BTreeSet<AgentName>, at: Duration) {
         let mut state = self.state();
-        let harm = state.others.update(census, hit, at);
+        let harm = state.others.update(existing_jobs, hit, at);
         state.harm = state.harm.take().or(harm);
     }
 
@@ -149,37 +153,38 @@ impl LiveRunGuard {
 
     pub(crate) async fn before_step(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         step: &Step,
     ) -> Result<(), StepError> {
         match step {
             Step::Start {
                 workload: Workload::Writer { .. },
             } => self.lease.record(|changes| changes.has_writer = true).await,
-            Step::TransferLeadership { .. } => self.check_health(scene).await?,
+            Step::TransferLeadership { .. } => self.check_health(context).await?,
             _ => {}
         }
         for id in self.written_by(step) {
-            self.require_own_job(&scene.untouched(), &id, true).await?;
+            self.require_own_job(&context.untouched(), &id, true)
+                .await?;
             self.state().written.insert(id);
         }
         Ok(())
     }
 
-    pub(crate) async fn after_step(&self, scene: &StepContext<'_>, step: &Step) {
+    pub(crate) async fn after_step(&self, context: &StepContext<'_>, step: &Step) {
         for id in self.written_by(step) {
-            self.after_write(&scene.untouched(), &id).await;
+            self.after_write(&context.untouched(), &id).await;
         }
         if step.inner().is_empty() {
             // Without a leader, this has to wait for a later step.
-            let (agents, touched) = (scene.untouched(), scene.ledger.touched());
+            let (agents, touched) = (context.untouched(), context.ledger.touched());
             drop(tokio::time::timeout(3 * INTERVAL, self.reopen_nodes(&agents, &touched)).await);
         }
     }
 
-    async fn check_health(&self, scene: &StepContext<'_>) -> Result<(), StepError> {
+    async fn check_health(&self, context: &StepContext<'_>) -> Result<(), StepError> {
         let healthy = poll::eventually(HEALTHY_WITHIN, INTERVAL / 4, "health", || {
-            self.look_at_health(scene)
+            self.look_at_health(context)
         })
         .await;
         if let Some(why) = self.alarm() {
@@ -194,9 +199,9 @@ impl LiveRunGuard {
     }
 
     /// Checks everything that the run's own faults do not explain.
-    async fn look_at_health(&self, scene: &StepContext<'_>) -> PollOutcome<()> {
-        let hit = scene.ledger.ever_touched();
-        let agents = scene.agents.without(&scene.ledger.touched());
+    async fn look_at_health(&self, context: &StepContext<'_>) -> PollOutcome<()> {
+        let hit = context.ledger.ever_touched();
+        let agents = context.agents.without(&context.ledger.touched());
         for server in agents.servers() {
             if let Err(error) = server.api.stale().timeout(5 * INTERVAL).leader().await {
                 return PollOutcome::NotYet(format!(
@@ -222,7 +227,7 @@ impl LiveRunGuard {
                 excused.insert(node.id);
             }
         }
-        let has_hit_server = scene
+        let has_hit_server = context
             .agents
             .servers()
             .any(|server| hit.contains(&server.info.name));
@@ -245,14 +250,14 @@ impl LiveRunGuard {
     }
 
     /// Waits until the servers, the nodes and the other jobs are as before. Returns what still differs.
-    pub(crate) async fn wait_until_restored(&self, scene: &StepContext<'_>) -> Option<String> {
+    pub(crate) async fn wait_until_restored(&self, context: &StepContext<'_>) -> Option<String> {
         self.state().watch.abort_all();
-        let agents = scene.untouched();
+        let agents = context.untouched();
         let restored = poll::eventually(RESTORED_WITHIN, INTERVAL, "restored", || async {
-            match self.compare(scene, &agents).await {
+            match self.compare(context, &agents).await {
                 // Waiting does not end a fault that could not be healed, or a colleague's drain.
                 PollOutcome::NotYet(seen) | PollOutcome::Silent(seen)
-                    if !scene.ledger.active().is_empty() || !self.left_to_others().is_empty() =>
+                    if !context.ledger.active().is_empty() || !self.left_to_others().is_empty() =>
                 {
                     PollOutcome::Never(seen)
                 }
@@ -265,11 +270,11 @@ impl LiveRunGuard {
             .map(|error| error.last_seen().to_owned())
     }
 
-    async fn compare(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<()> {
-        answer!(self.reopen_nodes(agents, &scene.ledger.touched()).await);
+    async fn compare(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<()> {
+        answer!(self.reopen_nodes(agents, &context.ledger.touched()).await);
         let now = agents.ask(|api| async move { ExistingJobs::whole(&api).await });
         let now = answer!(now.await);
-        let (mut differences, hit) = (Vec::new(), scene.ledger.ever_touched());
+        let (mut differences, hit) = (Vec::new(), context.ledger.ever_touched());
         if now.voters < self.before.voters {
             differences.push(format!(
                 "{} of {} servers vote",
@@ -282,7 +287,7 @@ impl LiveRunGuard {
                 differences.push(format!("the node of `{agent}` is {state}"));
             }
         }
-        self.take_in(&now, &hit, scene.recorder.elapsed());
+        self.take_in(&now, &hit, context.recorder.elapsed());
         differences.extend(self.state().others.differences());
         match (differences.is_empty(), hit.is_empty()) {
             (true, _) => PollOutcome::Done(()),

@@ -111,14 +111,14 @@ pub(super) struct Others {
 }
 
 impl Others {
-    pub(super) fn of(census: &ExistingJobs) -> Self {
+    pub(super) fn of(existing_jobs: &ExistingJobs) -> Self {
         let mut others = Self::default();
-        others.add_new(census);
+        others.add_new(existing_jobs);
         others
     }
 
-    pub(super) fn add_new(&mut self, census: &ExistingJobs) {
-        for (name, job) in &census.jobs {
+    pub(super) fn add_new(&mut self, existing_jobs: &ExistingJobs) {
+        for (name, job) in &existing_jobs.jobs {
             let excuse = if job.is_being_deployed {
                 Some("it was being deployed")
             } else {
@@ -154,7 +154,7 @@ impl Others {
     /// Takes in what runs `at` this time of the run. Returns the harm outside of the nodes that it has `hit`.
     pub(super) fn update(
         &mut self,
-        census: &ExistingJobs,
+        existing_jobs: &ExistingJobs,
         hit: &BTreeSet<AgentName>,
         at: Duration,
     ) -> Option<String> {
@@ -166,7 +166,7 @@ impl Others {
             if job.has_too_few() {
                 job.too_few_for += elapsed;
             }
-            let unchanged = census
+            let unchanged = existing_jobs
                 .jobs
                 .get(name)
                 .filter(|now| now.job.job_modify_index == job.before.job.job_modify_index);

@@ -46,17 +46,17 @@ impl Cluster {
         let file = self.folder.path().join("changes.json");
         lease.continue_with(ChangesToUndo::new("abc", "default"), file);
         let before = ExistingJobs::take(&self.api).await.unwrap();
-        let mut scene = StepContext::new(
+        let mut context = StepContext::new(
             &self.target,
             TimelineRecorder::new(None),
             ActiveFaults::default(),
             seed,
         );
-        scene.inputs = Arc::new(StepInputs {
+        context.inputs = Arc::new(StepInputs {
             guard: Some(LiveRunGuard::new(lease, before, limits)),
             ..StepInputs::default()
         });
-        scene
+        context
     }
 
     /// Returns what a plan allows: for a named scenario all jobs that are there, and otherwise only free nodes.
@@ -75,7 +75,7 @@ impl Cluster {
 
     /// Tries to kill a client, and returns the one that was hit. It does not wait until the guard gives up on an
     /// unhealthy cluster, but only until that has looked again and again.
-    async fn kill_any_client(&self, scene: &StepContext<'_>) -> Option<AgentName> {
+    async fn kill_any_client(&self, context: &StepContext<'_>) -> Option<AgentName> {
         let (calls, enough) = (
             self.target.calls().len(),
             self.with(|live| live.node_lists) + 5,
@@ -86,7 +86,7 @@ impl Cluster {
             }
         };
         tokio::select! {
-            _ = inject(scene, Fault::Kill, AgentSelector::Any(Role::Client)) => {}
+            _ = inject(context, Fault::Kill, AgentSelector::Any(Role::Client)) => {}
             () = keeps_looking => {}
         }
         let call = self.target.calls().get(calls)?.clone();
@@ -95,12 +95,16 @@ impl Cluster {
 
     /// Returns a run that has drained `client-1`, and whose lease a colleague has removed since.
     async fn stopped_run(&self) -> StepContext<'_> {
-        let scene = self.begin_run(self.plan(true), 1).await;
-        inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)]))
-            .await
-            .unwrap();
+        let context = self.begin_run(self.plan(true), 1).await;
+        inject(
+            &context,
+            Fault::Drain,
+            AgentSelector::Named(vec![client(1)]),
+        )
+        .await
+        .unwrap();
         self.with(|live| live.variables.remove(LEASE)).unwrap();
-        scene
+        context
     }
 }
 
@@ -109,12 +113,12 @@ fn client(number: u16) -> AgentName {
 }
 
 async fn inject(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     fault: Fault,
     on: AgentSelector,
 ) -> Result<String, StepError> {
     let step = Step::Inject { fault, on };
-    step.play(scene, StepPosition::new(1, 1)).await
+    step.play(context, StepPosition::new(1, 1)).await
 }
 
 /// Undoes what is left in the lease, and gives it back.
@@ -126,9 +130,9 @@ async fn end(guard: &LiveRunGuard, agents: &AgentDirectory) {
 #[tokio::test]
 async fn a_run_that_is_stopped_undoes_its_own_drain_and_leaves_no_variable() {
     let cluster = Cluster::start().await;
-    let scene = cluster.stopped_run().await;
-    assert_eq!(heal_all(&scene).await, [""; 0]);
-    end(scene.guard().unwrap(), &scene.agents).await;
+    let context = cluster.stopped_run().await;
+    assert_eq!(heal_all(&context).await, [""; 0]);
+    end(context.guard().unwrap(), &context.agents).await;
     cluster.with(|live| assert_eq!((live.ineligible.len(), live.variables.len()), (0, 0)));
 }
 
@@ -184,7 +188,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
         return 0;
     }
     assert!(!was_skipped, "seed {seed}: the dry run had skipped it");
-    let scene = cluster.begin_run(limits.clone(), seed).await;
+    let context = cluster.begin_run(limits.clone(), seed).await;
     for turn in 0..3 {
         let node = client(rng.random_range(1..=3));
         match rng.random_range(0..6) {
@@ -196,7 +200,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
                 cluster.with(|live| live.ineligible.insert(node));
                 is_healthy = false;
             }
-            4 if !scene.ledger.ever_touched().contains(&node) => {
+            4 if !context.ledger.ever_touched().contains(&node) => {
                 fake::lock(&cluster.target.cluster)
                     .states
                     .insert(node, AgentState::Gone);
@@ -204,7 +208,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
             }
             _ => {}
         }
-        let Some(hit) = cluster.kill_any_client(&scene).await else {
+        let Some(hit) = cluster.kill_any_client(&context).await else {
             assert!(
                 !is_healthy || !late.is_empty(),
                 "seed {seed}: nothing spoke against the fault"
@@ -217,7 +221,7 @@ async fn faults_while_the_cluster_changes(seed: u64) -> usize {
             !limits.spared.contains(&hit),
             "seed {seed}: {hit} was spared"
         );
-        assert_eq!(heal_all(&scene).await, [""; 0]);
+        assert_eq!(heal_all(&context).await, [""; 0]);
     }
     3
 }
@@ -231,26 +235,31 @@ async fn nothing_outside_the_plan_is_hit_however_the_cluster_changes() {
 #[tokio::test]
 async fn a_job_that_started_after_the_plan_is_named_and_followed() {
     let cluster = Cluster::start().await;
-    let scene = cluster.begin_run(cluster.plan(true), 1).await;
+    let context = cluster.begin_run(cluster.plan(true), 1).await;
     cluster.with(|live| live.team.insert("db".to_owned(), client(1)));
-    let refused = inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)])).await;
+    let refused = inject(
+        &context,
+        Fault::Drain,
+        AgentSelector::Named(vec![client(1)]),
+    )
+    .await;
     let why = refused.unwrap_err().to_string();
     assert!(
         why.ends_with("on client-1: `db` (namespace `team`)"),
         "{why}"
     );
-    let findings = scene.guard().unwrap().state().others.findings();
+    let findings = context.guard().unwrap().state().others.findings();
     assert_eq!(findings[0].text, "0 of 1 lost an allocation");
 }
 
 #[tokio::test]
 async fn a_node_that_is_not_as_before_is_a_difference_at_the_end() {
     let cluster = Cluster::start().await;
-    let scene = cluster.begin_run(cluster.plan(true), 1).await;
-    let guard = scene.guard().unwrap();
-    assert_eq!(guard.wait_until_restored(&scene).await, None);
+    let context = cluster.begin_run(cluster.plan(true), 1).await;
+    let guard = context.guard().unwrap();
+    assert_eq!(guard.wait_until_restored(&context).await, None);
     cluster.with(|live| live.ineligible.insert(client(2)));
-    let difference = guard.wait_until_restored(&scene).await.unwrap();
+    let difference = guard.wait_until_restored(&context).await.unwrap();
     assert_eq!(difference, "the node of `client-2` is ready and ineligible");
 }
 
@@ -259,17 +268,21 @@ async fn a_drain_that_waits_for_another_job_is_inconclusive() {
     for (node, is_excused) in [(1, true), (2, false)] {
         let cluster = Cluster::start().await;
         cluster.with(|live| live.team.insert("db".to_owned(), client(node)));
-        let scene = cluster.begin_run(cluster.plan(true), 1).await;
-        inject(&scene, Fault::Drain, AgentSelector::Named(vec![client(1)]))
-            .await
-            .unwrap();
+        let context = cluster.begin_run(cluster.plan(true), 1).await;
+        inject(
+            &context,
+            Fault::Drain,
+            AgentSelector::Named(vec![client(1)]),
+        )
+        .await
+        .unwrap();
         let never = Step::Expect {
             that: Condition::Drained { nodes: 3 },
             within: Duration::from_secs(3),
             measured_as: None,
         };
         let error = never
-            .play(&scene, StepPosition::new(1, 1))
+            .play(&context, StepPosition::new(1, 1))
             .await
             .unwrap_err();
         let names_job = matches!(&error, StepError::Inconclusive { why } if why.contains("`db`"));

@@ -30,7 +30,7 @@ const RATE: u32 = 20;
 
 /// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
 pub(super) fn steps(
-    application: &ScenarioJobs,
+    scenario_jobs: &ScenarioJobs,
     scenario: &Scenario,
     submitted: usize,
 ) -> Vec<Step> {
@@ -47,25 +47,26 @@ pub(super) fn steps(
     let (setup, action) = rest.split_at(begin.unwrap_or(rest.len()));
 
     let loss = loss_by_faults(all);
-    let mut replacement = Replacement::new(application, loss.max(AllowedRequestLoss::NoGap));
-    let disturbances = disturbances(application, scenario);
+    let mut replacement = Replacement::new(scenario_jobs, loss.max(AllowedRequestLoss::NoGap));
+    let disturbances = disturbances(scenario_jobs, scenario);
     replacement.impact = impact(action, disturbances.is_some());
-    let is_running = application.at_start == JobsAtStart::Running;
+    let is_running = scenario_jobs.at_start == JobsAtStart::Running;
     let mut steps = Vec::new();
     if !is_running {
         steps.extend(replacement.steps(before));
-        steps.extend(register_batch_jobs(application));
+        steps.extend(register_batch_jobs(scenario_jobs));
         steps.extend(replacement.steps(setup));
     }
     // A scenario of the user may have this name, too.
     if scenario.name == JOB_START && action.is_empty() && judgement.is_empty() {
-        return start_only(application, &replacement, steps);
+        return start_only(scenario_jobs, &replacement, steps);
     }
     let needs_load = !all_steps(all).any(is_sample_load)
         && (loss > AllowedRequestLoss::Nothing
             || disturbances.is_some()
-            || !application.requests.is_empty());
-    let is_tested = application.has_tests() || application.mode.is_app() || disturbances.is_some();
+            || !scenario_jobs.requests.is_empty());
+    let is_tested =
+        scenario_jobs.has_tests() || scenario_jobs.mode.is_app() || disturbances.is_some();
     if needs_load || is_tested || is_running {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
@@ -77,9 +78,9 @@ pub(super) fn steps(
                 .cloned(),
         );
     } else {
-        steps.extend(run_batch_jobs(application, false, Duration::ZERO));
+        steps.extend(run_batch_jobs(scenario_jobs, false, Duration::ZERO));
     }
-    steps.extend(tests(application, &replacement, CheckPhase::Before));
+    steps.extend(tests(scenario_jobs, &replacement, CheckPhase::Before));
     let loads = if needs_load {
         replacement.loads(rate(scenario), loss, None)
     } else {
@@ -92,17 +93,17 @@ pub(super) fn steps(
     steps.extend(disturbances.map(|steps| Step::Parallel { steps }));
     steps.extend(missing_heals(all).filter(|_| is_tested));
     if replacement.impact != Impact::Tasks {
-        steps.extend(wait_for_templates(application));
+        steps.extend(wait_for_templates(scenario_jobs));
     }
     if is_tested {
         steps.extend(replacement.all_answer(STARTS_WITHIN));
-        steps.extend(tests(application, &replacement, CheckPhase::After));
+        steps.extend(tests(scenario_jobs, &replacement, CheckPhase::After));
     }
     if needs_stop {
         steps.push(Step::StopAll);
     }
     steps.extend(replacement.steps(judgement));
-    let stops = run_poststop_tasks(application);
+    let stops = run_poststop_tasks(scenario_jobs);
     if replacement.impact == Impact::Rollout && !stops.is_empty() {
         steps.push(Step::Parallel { steps: stops });
         steps.extend(replacement.all_answer(STARTS_WITHIN));
@@ -111,11 +112,11 @@ pub(super) fn steps(
 }
 
 /// A rollout has run only the `poststop` tasks of the old version. Returns the steps that run those of the new one.
-fn run_poststop_tasks(application: &ScenarioJobs) -> Vec<Step> {
+fn run_poststop_tasks(scenario_jobs: &ScenarioJobs) -> Vec<Step> {
     let mut steps = Vec::new();
-    for job in application.updated() {
+    for job in scenario_jobs.updated() {
         let stopped_groups = job.groups_with_poststop();
-        if application.mode == JobTestMode::App && !stopped_groups.is_empty() {
+        if scenario_jobs.mode == JobTestMode::App && !stopped_groups.is_empty() {
             let stop = PoststopCheck {
                 job: job.id.clone(),
                 groups: stopped_groups,
@@ -127,10 +128,10 @@ fn run_poststop_tasks(application: &ScenarioJobs) -> Vec<Step> {
     steps
 }
 
-fn wait_for_templates(application: &ScenarioJobs) -> Option<Step> {
-    let watched = application
+fn wait_for_templates(scenario_jobs: &ScenarioJobs) -> Option<Step> {
+    let watched = scenario_jobs
         .services()
-        .filter(|job| application.watches(job));
+        .filter(|job| scenario_jobs.watches(job));
     let lasting = watched.filter_map(ScenarioJob::template_delay).max()?;
     Some(Step::Hold {
         that: None,
@@ -153,7 +154,7 @@ fn impact(action: &[Step], disturbs_tasks: bool) -> Impact {
 }
 
 /// Returns the steps of the two scenarios whose scripts only start the jobs. One of the user may have their names.
-pub(super) fn disturbances(application: &ScenarioJobs, scenario: &Scenario) -> Option<Vec<Step>> {
+pub(super) fn disturbances(scenario_jobs: &ScenarioJobs, scenario: &Scenario) -> Option<Vec<Step>> {
     let only_starts = scenario
         .steps
         .iter()
@@ -162,9 +163,9 @@ pub(super) fn disturbances(application: &ScenarioJobs, scenario: &Scenario) -> O
         return None;
     }
     let mut steps = Vec::new();
-    for job in application
+    for job in scenario_jobs
         .services()
-        .filter(|job| application.is_aimed_at(job))
+        .filter(|job| scenario_jobs.is_aimed_at(job))
     {
         let (groups, templates) = match scenario.name.as_str() {
             JOB_RESTART => (job.single_groups().map(str::to_owned).collect(), Vec::new()),
@@ -199,40 +200,45 @@ fn is_action(step: &Step) -> bool {
 
 /// Completes the scenario that has no fault.
 fn start_only(
-    application: &ScenarioJobs,
+    scenario_jobs: &ScenarioJobs,
     replacement: &Replacement<'_>,
     mut steps: Vec<Step>,
 ) -> Vec<Step> {
-    let has_services = application.services().next().is_some();
+    let has_services = scenario_jobs.services().next().is_some();
     if !has_services {
-        steps = register_batch_jobs(application);
+        steps = register_batch_jobs(scenario_jobs);
     }
-    let grace = if application.mode.is_app() && has_services {
+    let grace = if scenario_jobs.mode.is_app() && has_services {
         MAY_RUN
     } else {
         Duration::ZERO
     };
-    steps.extend(run_batch_jobs(application, !has_services, grace));
-    if has_services && !application.jobs.iter().all(|job| job.has_deployment(false)) {
+    steps.extend(run_batch_jobs(scenario_jobs, !has_services, grace));
+    if has_services
+        && !scenario_jobs
+            .jobs
+            .iter()
+            .all(|job| job.has_deployment(false))
+    {
         steps.push(Step::Hold {
             that: None,
             lasting: WATCHED,
         });
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
-    steps.extend(tests(application, replacement, CheckPhase::Before));
+    steps.extend(tests(scenario_jobs, replacement, CheckPhase::Before));
     steps
 }
 
-fn register_batch_jobs(application: &ScenarioJobs) -> Vec<Step> {
-    let jobs = application.jobs.iter().filter(|job| !job.is_service());
+fn register_batch_jobs(scenario_jobs: &ScenarioJobs) -> Vec<Step> {
+    let jobs = scenario_jobs.jobs.iter().filter(|job| !job.is_service());
     jobs.map(ScenarioJob::register).collect()
 }
 
-fn run_batch_jobs(application: &ScenarioJobs, must_end: bool, grace: Duration) -> Vec<Step> {
+fn run_batch_jobs(scenario_jobs: &ScenarioJobs, must_end: bool, grace: Duration) -> Vec<Step> {
     let (mut steps, mut waits) = (Vec::new(), Vec::new());
     let within = if must_end { ENDS_WITHIN } else { STARTS_WITHIN };
-    for own in &application.jobs {
+    for own in &scenario_jobs.jobs {
         let job = own.id.clone();
         match own.kind {
             JobKind::Periodic => steps.push(Step::Launch { job: job.clone() }),
@@ -249,13 +255,13 @@ fn run_batch_jobs(application: &ScenarioJobs, must_end: bool, grace: Duration) -
         (expected.must_end, expected.grace) = (must_end, grace);
         waits.push(expect(Condition::OwnJob { job, expected }, within + grace));
     }
-    steps.extend(side_by_side(application, waits));
+    steps.extend(side_by_side(scenario_jobs, waits));
     steps
 }
 
 /// If each job is judged by itself, none has to wait until the wait for another one is over.
-pub(super) fn side_by_side(application: &ScenarioJobs, waits: Vec<Step>) -> Vec<Step> {
-    if application.judges_each() && waits.len() > 1 {
+pub(super) fn side_by_side(scenario_jobs: &ScenarioJobs, waits: Vec<Step>) -> Vec<Step> {
+    if scenario_jobs.judges_each() && waits.len() > 1 {
         return vec![Step::Parallel { steps: waits }];
     }
     waits
@@ -281,15 +287,15 @@ pub(super) fn expect(that: Condition, within: Duration) -> Step {
 
 /// Returns the steps that wait for an answer to each request, and then run the user's check.
 fn tests(
-    application: &ScenarioJobs,
+    scenario_jobs: &ScenarioJobs,
     replacement: &Replacement<'_>,
     phase: CheckPhase,
 ) -> impl Iterator<Item = Step> {
-    let answers = application.requests().map(|(endpoint, request)| {
+    let answers = scenario_jobs.requests().map(|(endpoint, request)| {
         let (endpoint, request) = (Box::new(replacement.current(endpoint)), request.clone());
         expect(Condition::Answers { endpoint, request }, ANSWERS_WITHIN)
     });
-    let check = application.check.iter();
+    let check = scenario_jobs.check.iter();
     answers.chain(check.map(move |command| Step::check(command, phase)))
 }
 

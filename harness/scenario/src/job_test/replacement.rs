@@ -80,7 +80,7 @@ pub(super) enum Impact {
 
 /// Replaces steps, in the order in which they run.
 pub(super) struct Replacement<'a> {
-    application: &'a ScenarioJobs,
+    scenario_jobs: &'a ScenarioJobs,
     /// The jobs that run all the time.
     jobs: Vec<&'a ScenarioJob>,
     /// What a load may lose if its script calls it tolerant.
@@ -98,10 +98,10 @@ pub(super) struct Replacement<'a> {
 }
 
 impl<'a> Replacement<'a> {
-    pub(super) fn new(application: &'a ScenarioJobs, tolerated: AllowedRequestLoss) -> Self {
+    pub(super) fn new(scenario_jobs: &'a ScenarioJobs, tolerated: AllowedRequestLoss) -> Self {
         Self {
-            application,
-            jobs: application.services().collect(),
+            scenario_jobs,
+            jobs: scenario_jobs.services().collect(),
             tolerated,
             impact: Impact::None,
             is_disturbed: false,
@@ -224,7 +224,7 @@ impl<'a> Replacement<'a> {
         let own = self
             .jobs
             .iter()
-            .find(|job| self.application.judges_each() && Some(job.id.as_str()) == awaited);
+            .find(|job| self.scenario_jobs.judges_each() && Some(job.id.as_str()) == awaited);
         for job in &self.jobs {
             if own.is_some_and(|own| own.id != job.id && !own.needs.contains(&job.id)) {
                 continue;
@@ -249,11 +249,11 @@ impl<'a> Replacement<'a> {
     fn update(&mut self) -> Vec<Step> {
         self.is_updated = true;
         let mut steps: Vec<Step> = self
-            .application
+            .scenario_jobs
             .updated()
             .map(ScenarioJob::update)
             .collect();
-        for job in self.application.updated() {
+        for job in self.scenario_jobs.updated() {
             if job.has_canaries_to_promote() {
                 steps.push(Step::PromoteWhenHealthy {
                     job: job.id.clone(),
@@ -272,7 +272,7 @@ impl<'a> Replacement<'a> {
     ) -> Vec<Step> {
         let is_of_jobs = that.job() == Some(SAMPLE_JOB);
         let has_optional = self
-            .application
+            .scenario_jobs
             .endpoints()
             .any(|endpoint| endpoint.is_optional);
         if has_optional && matches!(that, Condition::Service { .. }) {
@@ -298,7 +298,7 @@ impl<'a> Replacement<'a> {
             });
         }
         let Some(name) = measured_as else {
-            return side_by_side(self.application, steps);
+            return side_by_side(self.scenario_jobs, steps);
         };
         self.measures.insert(name.to_owned(), names);
         match steps.len() {
@@ -315,12 +315,12 @@ impl<'a> Replacement<'a> {
             let extra = self.extra_time(Some(&job.id), !self.is_deployed);
             waits.push(expect(self.runs(job, true), within + extra));
         }
-        side_by_side(self.application, waits)
+        side_by_side(self.scenario_jobs, waits)
     }
 
     /// Returns a service as it is after the steps so far.
     pub(super) fn current(&self, endpoint: &ServiceEndpoint) -> ServiceEndpoint {
-        match self.application.next_of(endpoint) {
+        match self.scenario_jobs.next_of(endpoint) {
             Some(next) if self.is_updated => next,
             _ => endpoint.clone(),
         }
@@ -331,11 +331,11 @@ impl<'a> Replacement<'a> {
     }
 
     fn updates(&self, job: &ScenarioJob) -> bool {
-        self.application.updated().any(|other| other.id == job.id)
+        self.scenario_jobs.updated().any(|other| other.id == job.id)
     }
 
     fn grace(&self) -> Duration {
-        if self.application.check.is_some() {
+        if self.scenario_jobs.check.is_some() {
             GRACE_WITH_CHECK
         } else {
             GRACE
@@ -347,7 +347,7 @@ impl<'a> Replacement<'a> {
         expected.grace = self.grace();
         for endpoint in &mut expected.endpoints {
             endpoint.is_optional &= self
-                .application
+                .scenario_jobs
                 .requests()
                 .all(|(to, _)| to.service != endpoint.service);
         }
@@ -360,7 +360,7 @@ impl<'a> Replacement<'a> {
     /// Like [`Self::runs`]. In `app`, a single instance may be away for as long as its client is.
     fn survives(&self, job: &ScenarioJob, answering: bool) -> Condition {
         let mut that = self.runs(job, answering);
-        if self.application.mode.is_app()
+        if self.scenario_jobs.mode.is_app()
             && self.is_disturbed
             && self.impact == Impact::Clients
             && let Condition::OwnJob { expected, .. } = &mut that
@@ -371,7 +371,7 @@ impl<'a> Replacement<'a> {
             if job
                 .needs
                 .iter()
-                .any(|id| self.application.singles_on_node.contains(id))
+                .any(|id| self.scenario_jobs.singles_on_node.contains(id))
             {
                 expected.endpoints.clear();
             }
@@ -388,18 +388,18 @@ impl<'a> Replacement<'a> {
                 self.updates(job)
                     && (is_scaled_to_zero || job.runs_alone(group) && !job.has_canary(group))
             }
-            Impact::Tasks => self.application.is_aimed_at(job),
+            Impact::Tasks => self.scenario_jobs.is_aimed_at(job),
             Impact::Clients => job.is_single(group),
         }
     }
 
     /// Returns whether lost requests to a service are only measured. The user's requests may go through a proxy.
     fn may_pause(&self, to: &ServiceEndpoint, is_check: bool) -> bool {
-        let application = self.application;
+        let scenario_jobs = self.scenario_jobs;
         let Some(own) = self.jobs.iter().find(|job| job.id == to.service.job) else {
             return false;
         };
-        if !application.mode.is_app() {
+        if !scenario_jobs.mode.is_app() {
             return is_check && self.pauses(own, &to.group);
         }
         let mut needed = self.jobs.iter().filter(|job| {
@@ -407,18 +407,18 @@ impl<'a> Replacement<'a> {
                 return own.needs.contains(&job.id);
             }
             job.id == own.id
-                || application.is_aimed_at(job)
+                || scenario_jobs.is_aimed_at(job)
                 || self.jobs.iter().any(|other| other.needs.contains(&job.id))
         });
         is_check && self.pauses(own, &to.group)
             || needed.any(|job| match self.impact {
-                Impact::Clients if application.node.is_some() => {
-                    application.singles_on_node.contains(&job.id)
+                Impact::Clients if scenario_jobs.node.is_some() => {
+                    scenario_jobs.singles_on_node.contains(&job.id)
                 }
                 Impact::Clients => {
-                    application.is_aimed_at(job) && job.single_groups().next().is_some()
+                    scenario_jobs.is_aimed_at(job) && job.single_groups().next().is_some()
                 }
-                Impact::Tasks => application.is_aimed_at(job),
+                Impact::Tasks => scenario_jobs.is_aimed_at(job),
                 Impact::None | Impact::Rollout => {
                     let mut groups = field_texts(&job.first.job, "TaskGroups", "Name");
                     groups.any(|group| self.pauses(job, group))
@@ -429,9 +429,13 @@ impl<'a> Replacement<'a> {
     /// Returns the services whose health checks are asked. In `app`, one stands for all single instances of its job.
     fn checked_endpoints(&self) -> Vec<&'a ServiceEndpoint> {
         let mut endpoints = Vec::new();
-        for job in self.jobs.iter().filter(|job| self.application.watches(job)) {
+        for job in self
+            .jobs
+            .iter()
+            .filter(|job| self.scenario_jobs.watches(job))
+        {
             let (single, others): (Vec<_>, Vec<_>) = job.endpoints.iter().partition(|to| {
-                self.application.mode.is_app()
+                self.scenario_jobs.mode.is_app()
                     && job.is_single(&to.group)
                     && !job.has_canary(&to.group)
             });
@@ -443,11 +447,11 @@ impl<'a> Replacement<'a> {
 
     /// Returns the conditions that replace a condition for the sample job.
     fn conditions(&self, that: &Condition) -> Vec<Condition> {
-        let is_for_all = !self.application.mode.is_app() || !self.is_disturbed;
+        let is_for_all = !self.scenario_jobs.mode.is_app() || !self.is_disturbed;
         let jobs = self
             .jobs
             .iter()
-            .filter(|job| is_for_all || self.application.is_aimed_at(job));
+            .filter(|job| is_for_all || self.scenario_jobs.is_aimed_at(job));
         match that {
             _ if that.job() != Some(SAMPLE_JOB) => vec![that.clone()],
             Condition::Version { .. }
@@ -498,19 +502,19 @@ impl<'a> Replacement<'a> {
         loss: AllowedRequestLoss,
         of_script: Option<&PortCheck>,
     ) -> Vec<Step> {
-        let application = self.application;
-        let given = application.requests();
+        let scenario_jobs = self.scenario_jobs;
+        let given = scenario_jobs.requests();
         let mut asked: Vec<(&ServiceEndpoint, Option<PortCheck>)> = given
             .map(|(to, request)| (to, Some(PortCheck::Http(request.clone()))))
             .collect();
         if let (true, Some(question), Some(job)) =
-            (asked.is_empty(), of_script, application.aimed_at())
+            (asked.is_empty(), of_script, scenario_jobs.aimed_at())
         {
             asked.extend(job.endpoints.first().map(|to| (to, Some(question.clone()))));
         }
         if asked.is_empty() {
             asked.extend(self.checked_endpoints().into_iter().map(|to| (to, None)));
-            if application.mode.is_app() {
+            if scenario_jobs.mode.is_app() {
                 rate = (rate / u32::try_from(asked.len()).unwrap_or(rate).max(1))
                     .max(LOW_RATE.min(rate));
             }
@@ -532,7 +536,7 @@ impl<'a> Replacement<'a> {
             } else {
                 loss
             };
-            let is_sparse = application.mode.is_app()
+            let is_sparse = scenario_jobs.mode.is_app()
                 && question.is_none()
                 && rate <= LOW_RATE
                 && (may_pause || self.impact == Impact::None);
@@ -545,7 +549,9 @@ impl<'a> Replacement<'a> {
                 HttpLoad::of_user(to, question.clone(), label.clone(), rate, loss)
             };
             let mut first = load(&self.current(endpoint));
-            first.next = application.next_of(endpoint).map(|to| Box::new(load(&to)));
+            first.next = scenario_jobs
+                .next_of(endpoint)
+                .map(|to| Box::new(load(&to)));
             steps.push(Step::Load(Box::new(first)));
         }
         for name in load::measure_names() {
@@ -557,7 +563,7 @@ impl<'a> Replacement<'a> {
     }
 
     fn rollout_watches(&mut self) -> Vec<Step> {
-        let updated = self.application.updated();
+        let updated = self.scenario_jobs.updated();
         let watched: Vec<&ScenarioJob> = updated.filter(|job| job.has_deployment(true)).collect();
         for name in [rollout::HEALTHY_LEAST, rollout::REPLACING_MOST] {
             #[expect(clippy::cast_precision_loss, reason = "a small number")]
@@ -569,7 +575,7 @@ impl<'a> Replacement<'a> {
                 .map(|job| (self.measure_name(&job.id, name), limit(job)));
             self.measures.insert(name.to_owned(), each.collect());
         }
-        let all = self.application.updated();
+        let all = self.scenario_jobs.updated();
         all.map(|job| Step::WatchRollout {
             job: job.id.clone(),
             prefix: self.measure_name(&job.id, ""),
@@ -579,10 +585,10 @@ impl<'a> Replacement<'a> {
 
     /// Adapts a step, and the steps inside it, to the nodes of the jobs and to the time that they need.
     fn adapt(&mut self, mut step: Step) -> Step {
-        if let (Some(pick), Some(aim)) = (step.agents_mut(), self.application.aimed_at()) {
+        if let (Some(pick), Some(aim)) = (step.agents_mut(), self.scenario_jobs.aimed_at()) {
             match pick {
                 AgentSelector::NodeRunning { job } if job == SAMPLE_JOB => {
-                    match &self.application.node {
+                    match &self.scenario_jobs.node {
                         Some(node) => {
                             *pick = AgentSelector::Named(vec![rehearse_nomad::spec::AgentName(
                                 node.clone(),

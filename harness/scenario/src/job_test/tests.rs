@@ -245,7 +245,7 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
         job["TaskGroups"][0]["Services"][0]["Name"] = json!(id);
         ScenarioJob::new(job, None, &[], 3)
     };
-    let mut application = ScenarioJobs {
+    let mut scenario_jobs = ScenarioJobs {
         jobs: vec![
             job("a", "service"),
             job("b", "service"),
@@ -256,8 +256,8 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
         aim: Some("b".to_owned()),
         ..ScenarioJobs::default()
     };
-    assert_eq!(application.check_names(), Ok(()));
-    let steps = application
+    assert_eq!(scenario_jobs.check_names(), Ok(()));
+    let steps = scenario_jobs
         .put_into(&scenario("client-loss"))
         .unwrap()
         .steps;
@@ -275,9 +275,9 @@ fn several_jobs_are_measured_by_name_and_checked_around_the_fault_of_one() {
     }
     let shown = serde_json::to_string(&steps).unwrap();
     assert!(shown.contains("\"a_deploy_ms\"") && shown.contains("\"b_deploy_ms\""));
-    application.aim = Some("migrate".to_owned());
+    scenario_jobs.aim = Some("migrate".to_owned());
     assert!(
-        application
+        scenario_jobs
             .check_names()
             .unwrap_err()
             .starts_with("`--aim`")
@@ -302,12 +302,12 @@ fn a_request_that_cannot_be_sent_is_refused() {
 fn with_shop(text: &str) -> Result<Vec<Step>, String> {
     let read = crate::scenario::read("t.hcl", text, None, &BTreeMap::new());
     let scenario = read.unwrap_or_else(|error| panic!("{error}\n{text}"));
-    let application = ScenarioJobs {
+    let scenario_jobs = ScenarioJobs {
         jobs: vec![shop()],
         check: Some("./test".to_owned()),
         ..ScenarioJobs::default()
     };
-    Ok(application.put_into(&scenario)?.steps)
+    Ok(scenario_jobs.put_into(&scenario)?.steps)
 }
 
 /// Puts a prefix before the names of the scenario, its measurements and its variables.

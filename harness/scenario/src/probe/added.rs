@@ -19,9 +19,10 @@ use crate::step::StepContext;
 #[async_trait]
 pub(crate) trait Probe: fmt::Display + Sync {
     /// Checks it once. `agents` are those that are expected to work.
-    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String>;
+    async fn look(&self, context: &StepContext<'_>, agents: &AgentDirectory)
+    -> PollOutcome<String>;
     /// Returns what the answer rests on, after `look` has found it true. It counts only if that is new enough.
-    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds;
     /// Returns the jobs that it refers to.
     fn jobs(&self) -> Vec<&str>;
     fn needs(&self) -> Vec<ClusterNeed>;

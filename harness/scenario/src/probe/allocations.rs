@@ -70,12 +70,12 @@ pub async fn look(
 
 /// An allocation that is told to stop does not count as running, although its tasks may take a while to exit.
 pub(super) async fn evidence(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
     running: usize,
 ) -> Grounds {
-    let mut evidence = of_running(scene, agents, job, OnStaleEvidence::Wait).await?;
+    let mut evidence = of_running(context, agents, job, OnStaleEvidence::Wait).await?;
     if running == 0 {
         let all = agents
             .job_allocations(job)

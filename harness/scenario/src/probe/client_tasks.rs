@@ -103,11 +103,15 @@ impl fmt::Display for ClientTasks {
 
 impl ClientTasks {
     /// The error says why the answer is unknown.
-    async fn tally(&self, scene: &StepContext<'_>, client: &AgentName) -> Result<Tallies, String> {
-        if !scene.target.runs_tasks(client) {
+    async fn tally(
+        &self,
+        context: &StepContext<'_>,
+        client: &AgentName,
+    ) -> Result<Tallies, String> {
+        if !context.target.runs_tasks(client) {
             return Err(format!("`{client}` is not a client"));
         }
-        let tasks = scene.target.client_tasks(client).await;
+        let tasks = context.target.client_tasks(client).await;
         let tasks = match tasks.map_err(|error| with_causes(&error))? {
             Some(tasks) => tasks,
             None if self.starts.is_none() && self.task.is_none() => Vec::new(),
@@ -115,7 +119,7 @@ impl ClientTasks {
         };
 
         let mut tallies = Tallies::new();
-        for task in self.select(&tasks, scene.agents.namespace()) {
+        for task in self.select(&tasks, context.agents.namespace()) {
             let name = format!("`{}` of `{}` on `{client}`", task.name, task.alloc_name);
             let Some(is_running) = task.is_running else {
                 return Err(format!(
@@ -124,7 +128,7 @@ impl ClientTasks {
             };
             let mut starts = 0;
             if self.starts.is_some() {
-                starts = count_starts(scene, client, task).await.ok_or_else(|| {
+                starts = count_starts(context, client, task).await.ok_or_else(|| {
                     format!("the starts of {name} are unknown: Nomad keeps ten events, and the log lacks the others")
                 })?;
             }
@@ -203,7 +207,7 @@ fn why_not_running(task: &ClientTask) -> Option<String> {
 
 /// Nomad's own counter of restarts misses the start after a reboot, and includes attempts that have failed.
 async fn count_starts(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     client: &AgentName,
     task: &ClientTask,
 ) -> Option<usize> {
@@ -211,7 +215,7 @@ async fn count_starts(
     if first_event.is_none_or(|event| event.event_type == "Received") {
         return Some(starts_in_events(task));
     }
-    let log = scene.target.logs(client, log::LINES).await.ok()?;
+    let log = context.target.logs(client, log::LINES).await.ok()?;
     starts_in_log(task, &log)
 }
 
@@ -240,10 +244,10 @@ fn starts_in_log(task: &ClientTask, log: &str) -> Option<usize> {
 
 #[async_trait]
 impl Probe for ClientTasks {
-    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
+    async fn look(&self, context: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         let mut tallies = Tallies::new();
         for client in self.on.names() {
-            match self.tally(scene, client).await {
+            match self.tally(context, client).await {
                 Ok(of_client) => tallies.extend(of_client),
                 Err(why) => return PollOutcome::Silent(why),
             }

@@ -85,24 +85,24 @@ pub(super) async fn of_scheduler(agents: &AgentDirectory, job: &str) -> Grounds 
 /// For an answer that counts a job's running allocations. One on a client with an active fault counts only if that client
 /// has sent a heartbeat since, and one of a service does not count on a node that is being drained.
 pub(super) async fn of_running(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
     if_old: OnStaleEvidence,
 ) -> Grounds {
     let mut evidence = of_scheduler(agents, job).await?;
-    let out_of_contact = scene.clients_out_of_contact();
-    let drained = scene.ledger.agents_with(|fault| fault == Fault::Drain);
+    let out_of_contact = context.clients_out_of_contact();
+    let drained = context.ledger.agents_with(|fault| fault == Fault::Drain);
     if out_of_contact.is_empty() && drained.is_empty() {
         return Ok(evidence);
     }
-    let allocations = fresh::with_ended_tasks(scene, agents)
+    let allocations = fresh::with_ended_tasks(context, agents)
         .await
         .job_allocations(job)
         .await;
     let mut allocations = allocations.map_err(|error| error.to_string())?;
     allocations.retain(|alloc| alloc.is_running());
-    for client in scene.agents.clients() {
+    for client in context.agents.clients() {
         let name = &client.info.name;
         let Some(alloc) = allocations
             .iter()
@@ -118,7 +118,7 @@ pub(super) async fn of_running(
         };
         if out_of_contact.contains(name) {
             if if_old != OnStaleEvidence::Warn {
-                let heartbeat = of_heartbeat(scene, client).await;
+                let heartbeat = of_heartbeat(context, client).await;
                 (part.time, part.if_old) = (heartbeat.time, heartbeat.if_old);
             }
             evidence.push(part);
@@ -134,20 +134,20 @@ pub(super) async fn of_running(
 
 /// For an answer that the nodes of these clients are ready. That is as old as their last heartbeats.
 pub(super) async fn of_heartbeats(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     mut clients: Vec<&AgentWithApi>,
 ) -> Vec<ProbeEvidence> {
     clients.retain(|client| {
         let node = EvidenceSubject::Node(client.info.name.clone());
-        scene.last_change_of(&node).is_some()
+        context.last_change_of(&node).is_some()
     });
-    let heartbeats = clients.iter().map(|client| of_heartbeat(scene, client));
+    let heartbeats = clients.iter().map(|client| of_heartbeat(context, client));
     join_all(heartbeats).await
 }
 
-async fn of_heartbeat(scene: &StepContext<'_>, client: &AgentWithApi) -> ProbeEvidence {
+async fn of_heartbeat(context: &StepContext<'_>, client: &AgentWithApi) -> ProbeEvidence {
     let (name, asked) = (&client.info.name, Instant::now());
-    if scene.is_out_of_reach(name) {
+    if context.is_out_of_reach(name) {
         return ProbeEvidence {
             about: EvidenceSubject::Node(name.clone()),
             time: None,
@@ -155,7 +155,7 @@ async fn of_heartbeat(scene: &StepContext<'_>, client: &AgentWithApi) -> ProbeEv
             if_old: OnStaleEvidence::Warn,
         };
     }
-    let age = if scene.ledger.is_halted(name) {
+    let age = if context.ledger.is_halted(name) {
         Err("it does not run".to_owned())
     } else {
         last_heartbeat(client).await.1
@@ -167,7 +167,7 @@ async fn of_heartbeat(scene: &StepContext<'_>, client: &AgentWithApi) -> ProbeEv
     };
     // After its own fault, a client must at least be back within the step's limit.
     let is_away = time.is_none()
-        && scene
+        && context
             .last_change_of(&EvidenceSubject::Agent(name.clone()))
             .is_some();
     ProbeEvidence {
@@ -185,13 +185,13 @@ async fn of_heartbeat(scene: &StepContext<'_>, client: &AgentWithApi) -> ProbeEv
 /// For an answer that these servers work, although they have a fault. That is as old as their last contact with the
 /// leader.
 pub(super) async fn of_contacts(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     servers: Vec<&AgentWithApi>,
 ) -> Vec<ProbeEvidence> {
     let servers = servers.into_iter().filter(|server| !server.api.is_shared());
     let contacts = servers.map(|server| async move {
         let name = &server.info.name;
-        let time = match last_contact(scene, server).await {
+        let time = match last_contact(context, server).await {
             // Whether the other servers accept this certificate is for them to say.
             Err(error) if error.certificate_problem().is_some() => return None,
             time => time.ok().flatten(),
@@ -207,10 +207,10 @@ pub(super) async fn of_contacts(
 }
 
 async fn last_contact(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     server: &AgentWithApi,
 ) -> Result<Option<Instant>, ApiError> {
-    let api = server.api.stale().timeout(scene.allowed(ANSWER_WITHIN));
+    let api = server.api.stale().timeout(context.allowed(ANSWER_WITHIN));
     let asked = Instant::now();
     let own = api.agent_self().await?;
     let Some(age) = own.stat("raft", "last_contact") else {

@@ -63,9 +63,9 @@ impl fmt::Display for Log {
 
 #[async_trait]
 impl Probe for Log {
-    async fn look(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
+    async fn look(&self, context: &StepContext<'_>, _: &AgentDirectory) -> PollOutcome<String> {
         for agent in self.on.names() {
-            match scene.target.logs(agent, LINES).await {
+            match context.target.logs(agent, LINES).await {
                 Ok(log) if log.contains(&self.text) => {
                     return PollOutcome::Done(format!("`{agent}` has logged it"));
                 }
@@ -76,11 +76,11 @@ impl Probe for Log {
         PollOutcome::NotYet("it was not logged".to_owned())
     }
 
-    async fn evidence(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+    async fn evidence(&self, context: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         let mut matches = Vec::new();
         for agent in self.on.names() {
             // Another of these agents may have the text.
-            let log = scene.target.logs(agent, LINES).await.unwrap_or_default();
+            let log = context.target.logs(agent, LINES).await.unwrap_or_default();
             let Some(position) = log.rfind(&self.text) else {
                 continue;
             };

@@ -116,7 +116,7 @@ macro_rules! probes {
 
 // This table is released. New probes go into `added.rs`.
 probes! {
-    (scene, agents, f)
+    (context, agents, f)
 
     /// All servers that should run report the same leader, which is one of them.
     Leader by leader,
@@ -145,7 +145,7 @@ probes! {
         different: usize,
     } by versions,
     looks: versions::look(agents, *different).await,
-    rests_on: versions::evidence(scene, agents).await,
+    rests_on: versions::evidence(context, agents).await,
     says: match different {
         1 => f.write_str("one version among the servers"),
         _ => write!(f, "{different} versions among the servers"),
@@ -157,7 +157,7 @@ probes! {
         healthy: Option<usize>,
     } by voters,
     looks: voters::look(agents, or_all_agents(*healthy, agents, Role::Server)).await,
-    rests_on: voters::evidence(scene, agents).await,
+    rests_on: voters::evidence(context, agents).await,
     says: write!(f, "{}", counted_or_all(*healthy, "healthy voter"));
 
     /// This many nodes are ready and eligible.
@@ -169,7 +169,7 @@ probes! {
         Some(ready) => nodes::look(agents, *ready).await,
         None => nodes::look_at_all(agents).await,
     },
-    rests_on: nodes::evidence(scene, agents).await,
+    rests_on: nodes::evidence(context, agents).await,
     says: write!(f, "{} ready and eligible", counted_or_all(*ready, "node"));
 
     /// This many nodes are completely drained.
@@ -194,7 +194,7 @@ probes! {
     } by allocations,
     job: job,
     looks: allocations::look(agents, job, *running, *nodes, *per_node).await,
-    rests_on: allocations::evidence(scene, agents, job, *running).await,
+    rests_on: allocations::evidence(context, agents, job, *running).await,
     says: allocations::write_description(f, job, *running, *nodes, *per_node);
 
     /// The first allocations of a job's newest version still run.
@@ -208,7 +208,7 @@ probes! {
     } by same_allocations,
     job: job,
     looks: same_allocations::look(agents, job, *running, *restarts).await,
-    rests_on: same_allocations::evidence(scene, agents, job).await,
+    rests_on: same_allocations::evidence(context, agents, job).await,
     says: write!(f, "the same {} of `{job}` running", counted(*running, "allocation"));
 
     /// This many allocations of a job and the jobs that it created are complete, and there are no others.
@@ -244,7 +244,7 @@ probes! {
     } by canaries,
     job: job,
     looks: canaries::look(agents, job, *healthy).await,
-    rests_on: of_running(scene, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
     says: write!(f, "{} of `{job}` waiting", canaries::healthy_in_words(*healthy));
 
     /// The job has this version.
@@ -272,7 +272,7 @@ probes! {
     } by service,
     job: job,
     looks: service::look(agents, job, port, *instances, version.as_deref()).await,
-    rests_on: of_running(scene, agents, job, OnStaleEvidence::Warn).await,
+    rests_on: of_running(context, agents, job, OnStaleEvidence::Warn).await,
     says: match version {
         Some(version) => write!(f, "{} of `{job}` answering as version `{version}`", counted(*instances, "instance")),
         None => write!(f, "{} of `{job}` answering", counted(*instances, "instance")),
@@ -311,7 +311,7 @@ probes! {
     } as tasks::OUTPUT,
     job: job,
     looks: look::or_error(tasks::output(agents, job, contains).await),
-    rests_on: tasks::evidence_of_output(scene, agents, job, contains).await,
+    rests_on: tasks::evidence_of_output(context, agents, job, contains).await,
     says: write!(f, "`{contains}` in the output of `{job}`");
 
     /// Nomad lists this many instances of a service.
@@ -322,7 +322,7 @@ probes! {
         instances: usize,
     } as tasks::REGISTERED,
     looks: look::or_error(tasks::registered(agents, service, *instances).await),
-    rests_on: tasks::evidence_of_registered(scene, agents, service).await,
+    rests_on: tasks::evidence_of_registered(context, agents, service).await,
     says: write!(f, "{} of `{service}`", counted(*instances, "registered instance"));
 
     /// All Consul servers that should run report the same leader, which has a quorum.
@@ -338,7 +338,7 @@ probes! {
     } by consul_services,
     job: job,
     looks: consul_services::look(agents, job).await,
-    rests_on: of_running(scene, agents, job, OnStaleEvidence::Wait).await,
+    rests_on: of_running(context, agents, job, OnStaleEvidence::Wait).await,
     says: write!(f, "exactly the running instances of `{job}` healthy in Consul");
 
     /// All instances of a job of the user run, and their services answer. It cannot be written in scripts.
@@ -386,12 +386,16 @@ probes! {
 
 #[async_trait::async_trait]
 impl Probe for Condition {
-    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
-        fresh::look(scene, self, agents).await
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
+        fresh::look(context, self, agents).await
     }
 
-    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-        self.grounds(scene, agents).await
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        self.grounds(context, agents).await
     }
 
     fn jobs(&self) -> Vec<&str> {

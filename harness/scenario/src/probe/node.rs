@@ -64,13 +64,17 @@ impl fmt::Display for NodeStatusProbe {
 
 #[async_trait]
 impl Probe for NodeStatusProbe {
-    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
         let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
         // A client that has lost its data also has an old node, which is down.
         nodes.sort_by_key(|node| node.status == "down");
         let (mut is_true, mut seen) = (true, Vec::new());
         for name in self.on.names() {
-            let Some(client) = scene
+            let Some(client) = context
                 .agents
                 .clients()
                 .find(|client| client.info.name == *name)
@@ -90,14 +94,14 @@ impl Probe for NodeStatusProbe {
         done_if(is_true, seen.join(", "))
     }
 
-    async fn evidence(&self, scene: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
+    async fn evidence(&self, context: &StepContext<'_>, _: &AgentDirectory) -> Grounds {
         // The other states are the servers' own decisions.
         if self.status != "ready" {
             return first_hand();
         }
         let clients = self.on.names().iter();
-        let clients = clients.filter_map(|name| scene.agents.get(name));
-        Ok(of_heartbeats(scene, clients.collect()).await)
+        let clients = clients.filter_map(|name| context.agents.get(name));
+        Ok(of_heartbeats(context, clients.collect()).await)
     }
 
     fn jobs(&self) -> Vec<&str> {

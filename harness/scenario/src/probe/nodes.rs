@@ -59,12 +59,12 @@ fn is_ready_or_unknown(nodes: &[NodeStub], client: &AgentWithApi) -> bool {
 }
 
 /// Returns the heartbeats of the clients whose nodes the servers list as ready and eligible.
-pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let nodes = agents.ask(|api| async move { api.nodes().await }).await;
     let mut nodes = nodes.map_err(|error| error.to_string())?;
     nodes.retain(is_ready);
     let counts = |client: &&AgentWithApi| nodes.iter().any(|node| is_node_of(node, client));
-    let mut evidence = of_heartbeats(scene, agents.clients().filter(counts).collect()).await;
+    let mut evidence = of_heartbeats(context, agents.clients().filter(counts).collect()).await;
     let faulty = agents.left_out();
     evidence.extend(faulty.clients().filter(counts).map(of_unnoticed_fault));
     Ok(evidence)

@@ -57,17 +57,21 @@ impl fmt::Display for Placement {
 
 impl Placement {
     /// Returns its job, if it is about every client of the cluster.
-    pub(crate) fn job_on_all_clients(&self, scene: &StepContext<'_>) -> Option<&str> {
+    pub(crate) fn job_on_all_clients(&self, context: &StepContext<'_>) -> Option<&str> {
         let is_all =
-            self.on == AgentSelector::All(Role::Client) || scene.agents.clients().count() == 1;
+            self.on == AgentSelector::All(Role::Client) || context.agents.clients().count() == 1;
         is_all.then_some(&self.job)
     }
 }
 
 #[async_trait]
 impl Probe for Placement {
-    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
-        let agents = fresh::with_ended_tasks(scene, agents).await;
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
+        let agents = fresh::with_ended_tasks(context, agents).await;
         let allocations = answer!(agents.job_allocations(&self.job).await);
         let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
         nodes.retain(|node| {
@@ -79,7 +83,7 @@ impl Probe for Placement {
             return PollOutcome::NotYet("it runs nowhere".to_owned());
         }
         let wanted = self.on.names();
-        let clients = wanted.iter().filter_map(|name| scene.agents.get(name));
+        let clients = wanted.iter().filter_map(|name| context.agents.get(name));
         let found = clients
             .filter(|client| nodes.iter().any(|node| is_node_of(node, client)))
             .count();
@@ -91,8 +95,8 @@ impl Probe for Placement {
         )
     }
 
-    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-        of_running(scene, agents, &self.job, OnStaleEvidence::Wait).await
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        of_running(context, agents, &self.job, OnStaleEvidence::Wait).await
     }
 
     fn jobs(&self) -> Vec<&str> {

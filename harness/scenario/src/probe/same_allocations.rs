@@ -53,12 +53,12 @@ pub async fn look(
 /// If the last change was a new version of the job, the allocations of that version do not show that it has kept the
 /// earlier ones. Scripts also use this word to watch a version that was meant to replace them.
 pub(super) async fn evidence(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
 ) -> Grounds {
-    let mut evidence = of_running(scene, agents, job, OnStaleEvidence::Wait).await?;
-    let Some(update) = scene.update_as_last_change(job) else {
+    let mut evidence = of_running(context, agents, job, OnStaleEvidence::Wait).await?;
+    let Some(update) = context.update_as_last_change(job) else {
         return Ok(evidence);
     };
     let all = agents.job_allocations(job).await;

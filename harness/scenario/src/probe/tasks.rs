@@ -199,14 +199,14 @@ pub(super) async fn evidence_of_event(
 
 /// Output is no older than its allocation, and no older than the mark that it follows.
 pub(super) async fn evidence_of_output(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
     contains: &str,
 ) -> Grounds {
     let all = agents.job_allocations(job).await;
     let all = all.map_err(|error| error.to_string())?;
-    let mark = scene.output_mark(job);
+    let mark = context.output_mark(job);
     if let Some(mark) = &mark
         && let Ok(Some(alloc)) = newest_with_output(agents, &all, contains, Some(mark)).await
     {
@@ -246,7 +246,7 @@ fn of_the_past(alloc: &AllocStub, time: Option<Instant>, subject: &str) -> Vec<P
 
 /// An instance stays registered until its client removes it, or its node is down.
 pub(super) async fn evidence_of_registered(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     service: &str,
 ) -> Grounds {
@@ -254,17 +254,17 @@ pub(super) async fn evidence_of_registered(
     let listed = listed.map_err(|error| error.to_string())?;
     let jobs: BTreeSet<&str> = listed.iter().map(|entry| text(entry, "JobID")).collect();
     let ids: BTreeSet<&str> = listed.iter().map(|entry| text(entry, "AllocID")).collect();
-    let agents = fresh::with_ended_tasks(scene, agents).await;
+    let agents = fresh::with_ended_tasks(context, agents).await;
     let mut evidence = Vec::new();
     for job in jobs {
-        evidence.extend(of_running(scene, &agents, job, OnStaleEvidence::Wait).await?);
+        evidence.extend(of_running(context, &agents, job, OnStaleEvidence::Wait).await?);
         let all = agents.job_allocations(job).await;
         for alloc in all.map_err(|error| error.to_string())? {
             let client = EvidenceSubject::Agent(AgentName(alloc.node_name.clone()));
             let may_run = ["pending", "running", "unknown"].contains(&alloc.client_status.as_str());
             if ids.contains(alloc.id.as_str())
                 && !may_run
-                && scene.last_change_of(&client).is_some()
+                && context.last_change_of(&client).is_some()
             {
                 evidence.push(ProbeEvidence {
                     about: client,

@@ -45,7 +45,7 @@ pub async fn look(agents: &AgentDirectory, different: usize) -> PollOutcome<Stri
 }
 
 /// Returns the last contact of the servers with a fault whose version no other server runs.
-pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();
@@ -59,5 +59,5 @@ pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -
         sure.iter().all(|other| other.tags.get("build") != version)
     });
     let servers = decisive.filter_map(|member| server_of(&faulty, member));
-    Ok(of_contacts(scene, servers.collect()).await)
+    Ok(of_contacts(context, servers.collect()).await)
 }

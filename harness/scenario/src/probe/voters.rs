@@ -81,7 +81,7 @@ pub async fn look(agents: &AgentDirectory, healthy: usize) -> PollOutcome<String
 }
 
 /// Returns the last contact of the voters with a fault. One that is cut off still names its leader for a second.
-pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+pub(super) async fn evidence(context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
     let faulty = agents.left_out();
     if faulty.servers().next().is_none() {
         return first_hand();
@@ -90,7 +90,7 @@ pub(super) async fn evidence(scene: &StepContext<'_>, agents: &AgentDirectory) -
     let peers = configuration.await.map_err(|error| error.to_string())?;
     let voters = peers.servers.iter().filter(|peer| peer.voter);
     let servers = voters.filter_map(|peer| faulty.at(&peer.address));
-    Ok(of_contacts(scene, servers.collect()).await)
+    Ok(of_contacts(context, servers.collect()).await)
 }
 
 /// Asks the servers themselves, and returns the first answer that contradicts autopilot. It still considers a server

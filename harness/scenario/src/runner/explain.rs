@@ -20,31 +20,31 @@ pub async fn explain_start(
     since: Duration,
 ) -> Option<(String, Vec<String>)> {
     let secrets = request.secrets.with_tokens_of(target);
-    let mut scene = StepContext::without_run(target).in_namespace(namespace);
-    scene.recorder = TimelineRecorder::hiding(secrets.clone(), None);
-    scene.inputs = request.step_inputs();
-    let application = request.application.as_ref()?;
-    let mut findings = application.mistakes.clone();
+    let mut context = StepContext::without_run(target).in_namespace(namespace);
+    context.recorder = TimelineRecorder::hiding(secrets.clone(), None);
+    context.inputs = request.step_inputs();
+    let scenario_jobs = request.scenario_jobs.as_ref()?;
+    let mut findings = scenario_jobs.mistakes.clone();
     if findings.is_empty() {
         let waiting = Step::PromoteWhenHealthy {
-            job: application.names().text,
+            job: scenario_jobs.names().text,
             within: since,
         };
-        let lookout = FailureWatcher::start(&scene, since).await;
-        let seen = diagnosis::observe(&scene, lookout, Some(&waiting)).await;
+        let failure_watcher = FailureWatcher::start(&context, since).await;
+        let seen = diagnosis::observe(&context, failure_watcher, Some(&waiting)).await;
         let first = diagnosis::diagnose(&seen)
             .into_iter()
             .find(Diagnosis::fails)?;
         findings.push(first.finding);
         findings.extend(first.details);
-        for job in &application.jobs {
+        for job in &scenario_jobs.jobs {
             findings.extend(diagnosis::suspects(&seen, job));
         }
     }
     findings[0].kind = RunFindingKind::Cause;
     diagnosis::reporting::add_lines_of_cause(
         &mut findings,
-        Some(application),
+        Some(scenario_jobs),
         request.may_be_secret,
     );
     super::hide::in_findings(&secrets, &mut findings);

@@ -43,48 +43,48 @@ pub(super) async fn not_running(target: &dyn Target) -> Option<String> {
 
 /// Waits until, in every region, all servers report the same leader, every server votes and is healthy, and
 /// every client is ready.
-pub(super) async fn wait(scene: &StepContext<'_>) -> Result<(), PollError> {
-    for agents in scene.everywhere().by_region() {
-        wait_until(scene, &agents, &Condition::Leader).await?;
+pub(super) async fn wait(context: &StepContext<'_>) -> Result<(), PollError> {
+    for agents in context.everywhere().by_region() {
+        wait_until(context, &agents, &Condition::Leader).await?;
         let healthy = Some(agents.servers().count());
-        wait_until(scene, &agents, &Condition::Voters { healthy }).await?;
-        if !scene.target.has_snapshot() {
+        wait_until(context, &agents, &Condition::Voters { healthy }).await?;
+        if !context.target.has_snapshot() {
             let ready = Some(agents.clients().count());
-            wait_until(scene, &agents, &Condition::Nodes { ready }).await?;
+            wait_until(context, &agents, &Condition::Nodes { ready }).await?;
         }
-        if scene.target.capabilities().contains(&Capability::Consul) {
-            wait_until(scene, &agents, &Condition::ConsulLeader).await?;
+        if context.target.capabilities().contains(&Capability::Consul) {
+            wait_until(context, &agents, &Condition::ConsulLeader).await?;
         }
     }
     Ok(())
 }
 
 /// Waits until every region has a leader. Servers that the user has stopped are not asked.
-pub(super) async fn wait_for_leaders(scene: &StepContext<'_>) -> Result<(), PollError> {
-    let everywhere = scene.everywhere();
+pub(super) async fn wait_for_leaders(context: &StepContext<'_>) -> Result<(), PollError> {
+    let everywhere = context.everywhere();
     let mut stopped = BTreeSet::new();
-    for server in scene.target.agents() {
+    for server in context.target.agents() {
         if server.role != Role::Server {
             continue;
         }
-        if let Ok(AgentState::Exited { .. }) = scene.target.state(&server.name).await {
+        if let Ok(AgentState::Exited { .. }) = context.target.state(&server.name).await {
             stopped.insert(server.name.clone());
         }
     }
 
     for agents in everywhere.by_region() {
         let agents = agents.without(&stopped);
-        wait_until(scene, &agents, &Condition::Leader).await?;
+        wait_until(context, &agents, &Condition::Leader).await?;
     }
     Ok(())
 }
 
 async fn wait_until(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     condition: &Condition,
 ) -> Result<(), PollError> {
-    let within = scene.allowed(scene.scale_of_limits().allowed(WITHIN));
+    let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
     let what = condition.to_string();
     poll::eventually(within, INTERVAL, &what, || condition.look(agents))
         .await

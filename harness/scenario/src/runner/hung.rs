@@ -16,18 +16,22 @@ use crate::step::StepContext;
 const ANSWER_WITHIN: Duration = Duration::from_secs(3);
 
 /// Returns a description of the emulated agents that run, but do not answer.
-pub(super) async fn find_hanging_agents(scene: &StepContext<'_>) -> Option<String> {
-    let emulated = scene.target.agents().iter().filter(|agent| agent.emulated);
-    let looks = emulated.map(|agent| describe_if_hanging(scene, agent));
+pub(super) async fn find_hanging_agents(context: &StepContext<'_>) -> Option<String> {
+    let emulated = context
+        .target
+        .agents()
+        .iter()
+        .filter(|agent| agent.emulated);
+    let looks = emulated.map(|agent| describe_if_hanging(context, agent));
     joined_if_any(join_all(looks).await.into_iter().flatten())
 }
 
-async fn describe_if_hanging(scene: &StepContext<'_>, agent: &AgentInfo) -> Option<String> {
-    let within = scene.allowed(ANSWER_WITHIN);
-    let api = scene.target.api(&agent.name).stale().timeout(within);
+async fn describe_if_hanging(context: &StepContext<'_>, agent: &AgentInfo) -> Option<String> {
+    let within = context.allowed(ANSWER_WITHIN);
+    let api = context.target.api(&agent.name).stale().timeout(within);
     match api.leader().await {
         Err(error @ ApiError::TimedOut { .. }) => {
-            let state = scene.target.state(&agent.name).await;
+            let state = context.target.state(&agent.name).await;
             matches!(state, Ok(AgentState::Running)).then(|| {
                 let (name, arch) = (&agent.name, agent.arch);
                 format!("emulated `{name}` ({arch}) is running but does not respond; it may be hanging in its emulator ({error})")

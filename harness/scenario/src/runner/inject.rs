@@ -24,15 +24,20 @@ pub async fn inject_and_keep(
         .journal()
         .map(|path| RunJournal::open(&path))
         .transpose()?;
-    let ledger = ActiveFaults::default();
+    let active_faults = ActiveFaults::default();
     for entry in journal.iter().flat_map(RunJournal::remaining).rev() {
         if let RunChange::Inject { fault, agent } = entry.change {
-            ledger.add(fault, &agent);
+            active_faults.add(fault, &agent);
         }
     }
-    let mut scene = StepContext::new(target, TimelineRecorder::new(None), ledger, rand::random());
+    let mut context = StepContext::new(
+        target,
+        TimelineRecorder::new(None),
+        active_faults,
+        rand::random(),
+    );
     if matches!(on, AgentSelector::Named(_)) {
-        scene.agents = scene.everywhere();
+        context.agents = context.everywhere();
     }
-    inject_and_check(&scene.journaled(journal.map(Arc::new)), fault, on).await
+    inject_and_check(&context.journaled(journal.map(Arc::new)), fault, on).await
 }

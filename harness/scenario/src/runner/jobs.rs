@@ -24,17 +24,17 @@ const INTERVAL: Duration = Duration::from_millis(100);
 
 /// Stops and purges the jobs that the run submitted, and restores the jobs that they replaced. Returns notes
 /// for the report.
-pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
-    let agents = scene.everywhere().without(&scene.ledger.touched());
+pub(super) async fn remove(context: &StepContext<'_>) -> Vec<String> {
+    let agents = context.everywhere().without(&context.ledger.touched());
     let mut notes = Vec::new();
-    for own in &scene.run_jobs() {
-        let (left, name) = (&own.left, scene.name_of(own));
+    for own in &context.run_jobs() {
+        let (left, name) = (&own.left, context.name_of(own));
         let agents = agents.of_region(left.region.as_deref());
         let (job, agents) = (&left.id, agents.in_namespace(&name.namespace));
-        let index = match owner(scene, &agents, job).await {
+        let index = match owner(context, &agents, job).await {
             Ok(JobOwnership::Ours(index)) => index,
             Ok(JobOwnership::Theirs(_)) => {
-                scene.mark_job_removed(own).await;
+                context.mark_job_removed(own).await;
                 continue;
             }
             Err(error) => {
@@ -44,9 +44,9 @@ pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
         };
         if let Some(before) = &left.before {
             notes.push(
-                match restore_job(&agents, job, before, index, scene.target.is_live()).await {
+                match restore_job(&agents, job, before, index, context.target.is_live()).await {
                     Ok(()) => {
-                        scene.mark_job_removed(own).await;
+                        context.mark_job_removed(own).await;
                         format!("`{job}` existed before the run: registered it again as it was")
                     }
                     Err(error) => {
@@ -58,7 +58,7 @@ pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
         }
         match remove_job(&agents, job).await {
             Ok(note) => {
-                scene.mark_job_removed(own).await;
+                context.mark_job_removed(own).await;
                 notes.extend(note);
             }
             Err(note) => notes.push(note),
@@ -66,11 +66,11 @@ pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
         // The jobs that a periodic or parameterized job created remain when it is removed.
         notes.extend(purge_all(&agents, &format!("{job}/")).await);
     }
-    let run = scene.run_word();
+    let run = context.run_word();
     for agents in agents.by_region() {
         // The writer removes its jobs itself, unless it was interrupted.
         let problems = purge_all(&agents, &format!("{WRITER_JOB_PREFIX}{run}")).await;
-        if let Some(guard) = scene.guard().filter(|_| problems.is_empty()) {
+        if let Some(guard) = context.guard().filter(|_| problems.is_empty()) {
             guard
                 .lease
                 .record(|changes| changes.has_writer = false)
@@ -82,11 +82,11 @@ pub(super) async fn remove(scene: &StepContext<'_>) -> Vec<String> {
 }
 
 async fn owner(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
 ) -> Result<JobOwnership, PollError> {
-    let Some(guard) = scene.guard() else {
+    let Some(guard) = context.guard() else {
         return Ok(JobOwnership::Ours(None));
     };
     poll::eventually(2 * STOPPED_WITHIN, INTERVAL, "reading it", || async {

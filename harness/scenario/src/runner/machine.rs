@@ -73,19 +73,19 @@ pub(super) enum LoadMeter {
 }
 
 impl LoadMeter {
-    pub(super) fn start(scene: &StepContext<'_>, test: &super::TestInputs) -> Self {
-        let (target, recorder) = (scene.target, &scene.recorder);
+    pub(super) fn start(context: &StepContext<'_>, test: &super::TestInputs) -> Self {
+        let (target, recorder) = (context.target, &context.recorder);
         match test.load.clone() {
             Some(load) => {
                 if load.busy.is_some() {
-                    scene.load.add(strain::LIMIT);
+                    context.load.add(strain::LIMIT);
                 }
-                let measure = || Strain::start(TimelineRecorder::new(None), scene.load.clone());
+                let measure = || Strain::start(TimelineRecorder::new(None), context.load.clone());
                 Self::Given(load, test.is_patient.then(measure))
             }
             None => Self::Measuring {
                 heartbeat: Heartbeat::start(recorder.clone()),
-                strain: Strain::start(recorder.clone(), scene.load.clone()),
+                strain: Strain::start(recorder.clone(), context.load.clone()),
                 disk: target
                     .disk()
                     .and_then(|folder| Disk::start(folder, recorder.clone())),

@@ -209,9 +209,9 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     report.findings = target.findings();
     report.findings.append(&mut request.findings);
     report.evidence = folder.as_ref().map(|folder| folder.display_path());
-    let application = request.application.as_ref();
-    if reporting::begin(application, &request.mistakes, &mut report) {
-        reporting::add_lines_of_cause(&mut report.findings, application, request.may_be_secret);
+    let scenario_jobs = request.scenario_jobs.as_ref();
+    if reporting::begin(scenario_jobs, &request.mistakes, &mut report) {
+        reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
         return finish(report, (&recorder, &[]), folder, None).await;
     }
     add_inventory(&mut report, request.inventory.take(), target).await;
@@ -235,34 +235,40 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
         report.engine_label
     );
     recorder.record(TimelineEventKind::RunStarted, None, words);
-    let scene = StepContext::new(target, recorder.clone(), ActiveFaults::default(), seed);
-    let mut scene = scene.journaled(journal.clone());
-    scene.inputs = inputs;
-    scene.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
-    scene.watch_outputs_for(&scenario.all_steps());
-    let meter = LoadMeter::start(&scene, &request.test);
-    let everywhere = scene.everywhere();
-    let observed = scene.in_all_namespaces(&everywhere);
+    let context = StepContext::new(target, recorder.clone(), ActiveFaults::default(), seed);
+    let mut context = context.journaled(journal.clone());
+    context.inputs = inputs;
+    context.bootstraps_itself = scenario.all_steps().into_iter().any(Step::bootstraps);
+    context.watch_outputs_for(&scenario.all_steps());
+    let meter = LoadMeter::start(&context, &request.test);
+    let everywhere = context.everywhere();
+    let observed = context.in_all_namespaces(&everywhere);
     let observer = Observer::start(&observed, &recorder, !target.has_snapshot());
-    let mut lookout = FailureWatcher::start(&scene, Duration::ZERO).await;
-    let (result, before) =
-        run_and_heal(scenario, &request, &scene, &mut lookout, &mut report).await;
+    let mut failure_watcher = FailureWatcher::start(&context, Duration::ZERO).await;
+    let (result, before) = run_and_heal(
+        scenario,
+        &request,
+        &context,
+        &mut failure_watcher,
+        &mut report,
+    )
+    .await;
     let allocations = judge(
         scenario,
         &request,
-        &scene,
-        lookout,
+        &context,
+        failure_watcher,
         meter,
         result,
         &mut report,
     )
     .await;
-    report.measures.extend(scene.measures());
-    if let Some(application) = application {
-        application.add_plain_measures(scenario, &mut report.measures);
+    report.measures.extend(context.measures());
+    if let Some(scenario_jobs) = scenario_jobs {
+        scenario_jobs.add_plain_measures(scenario, &mut report.measures);
     }
     let keeps_jobs = request.keeps_jobs || request.keep_failed && report.verdict != Verdict::Passed;
-    clean_up(&request, &scene, keeps_jobs, before, &mut report).await;
+    clean_up(&request, &context, keeps_jobs, before, &mut report).await;
     if let Some(journal) = journal {
         // On a live cluster, `heal` must still be able to bring back a job that was replaced.
         journal.end(keeps_jobs && !target.is_live());
@@ -275,8 +281,8 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
 async fn judge(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &StepContext<'_>,
-    lookout: FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: FailureWatcher,
     meter: LoadMeter,
     steps: StepsResult,
     report: &mut FullReport,
@@ -284,29 +290,31 @@ async fn judge(
     let last = report.steps.last().filter(|_| report.steps_left_out == 0);
     let failed = last.filter(|step| step.verdict == Verdict::Failed);
     let failed = failed.and_then(|step| scenario.steps.get(step.number - 1));
-    let failed = failed.filter(|step| !scene.spares_other_jobs(step));
+    let failed = failed.filter(|step| !context.spares_other_jobs(step));
     let is_complete =
         failed.is_none() && matches!(steps, StepsResult::Passed | StepsResult::Failed { .. });
     if matches!(steps, StepsResult::Inconclusive { .. }) {
-        report.findings.extend(lookout.suspicions());
+        report.findings.extend(failure_watcher.suspicions());
     }
-    report.findings.splice(0..0, scene.take_findings());
-    let seen = diagnosis::observe(scene, lookout, failed).await;
-    let application = request.application.as_ref();
+    report.findings.splice(0..0, context.take_findings());
+    let seen = diagnosis::observe(context, failure_watcher, failed).await;
+    let scenario_jobs = request.scenario_jobs.as_ref();
     if request.ignores_jobs {
         report
             .findings
             .push(finding::RunFindingKind::Tested.with("your jobs did not run"));
-    } else if let Some(application) = application {
-        report
-            .findings
-            .extend(reporting::tested(scenario, application, &seen.allocations));
+    } else if let Some(scenario_jobs) = scenario_jobs {
+        report.findings.extend(reporting::tested(
+            scenario,
+            scenario_jobs,
+            &seen.allocations,
+        ));
     }
     report.observed = seen.observed(failed);
     let has_failure = matches!(steps, StepsResult::Failed { .. }) || !seen.dropped.is_empty();
     let mut obstacle = None;
-    if has_failure && !scene.target.has_snapshot() {
-        obstacle = post_mortem::obstacle(scenario, scene).await;
+    if has_failure && !context.target.has_snapshot() {
+        obstacle = post_mortem::obstacle(scenario, context).await;
     }
     if obstacle.is_some() {
         report.scheduler.violations.clear();
@@ -315,12 +323,12 @@ async fn judge(
         steps,
         seen,
         obstacle,
-        has_stayed_wrong: scene.has_stayed_wrong(),
+        has_stayed_wrong: context.has_stayed_wrong(),
         load: meter.stop().await,
     };
     (report.verdict, report.reason) = recording.judge(&mut report.findings);
-    reporting::add_lines_of_cause(&mut report.findings, application, request.may_be_secret);
-    if is_complete && scene.judges_each_job() && recording.load.stall.is_none() {
+    reporting::add_lines_of_cause(&mut report.findings, scenario_jobs, request.may_be_secret);
+    if is_complete && context.judges_each_job() && recording.load.stall.is_none() {
         report.add_passed_jobs();
     }
     if let Err(error) = request.test.store(&recording) {
@@ -374,54 +382,60 @@ async fn why_skipped(
 async fn run_and_heal(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &StepContext<'_>,
-    lookout: &mut FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> (StepsResult, States) {
-    if let Some(dead) = fitness::not_running(scene.target).await {
+    if let Some(dead) = fitness::not_running(context.target).await {
         report.cluster_fit = false;
-        let name = scene.target.name();
+        let name = context.target.name();
         let why = format!(
             "some agents were not running before the first step: {dead} (hint: rehearse start {name})"
         );
         return (StepsResult::Inconclusive { why }, States::default());
     }
-    if let Err(unfit) = fitness::wait(scene).await {
+    if let Err(unfit) = fitness::wait(context).await {
         report.cluster_fit = false;
         let why = format!("the cluster was not healthy before the first step: {unfit}");
         return (StepsResult::Inconclusive { why }, States::default());
     }
-    if let Some(guard) = scene.guard() {
-        guard.watch(scene);
+    if let Some(guard) = context.guard() {
+        guard.watch(context);
     }
     // This needs a container next to each agent. Only the first fault has to wait for it, not the steps
     // before.
-    let before = residue::read_states(scene.target, scenario).shared();
-    let scene = &scene.no_fault_before(before.clone().map(drop));
+    let before = residue::read_states(context.target, scenario).shared();
+    let context = &context.no_fault_before(before.clone().map(drop));
     // If a bug in this program causes a panic, the active faults are still healed.
-    let steps =
-        AssertUnwindSafe(run_and_check(scenario, request, scene, lookout, report)).catch_unwind();
+    let steps = AssertUnwindSafe(run_and_check(
+        scenario,
+        request,
+        context,
+        failure_watcher,
+        report,
+    ))
+    .catch_unwind();
     let (before, result) = futures::join!(before, steps);
     let result = result.unwrap_or_else(|_| StepsResult::Inconclusive {
         why: "a step failed because of a bug in this program (its message is above)".to_owned(),
     });
     // Healing may start the failed part again.
-    let is_unaffected = matches!(result, StepsResult::Passed) && !scene.has_containers();
+    let is_unaffected = matches!(result, StepsResult::Passed) && !context.has_containers();
     let own_failure = if is_unaffected || scenario.needs().contains(&Capability::RestartEngine) {
         None
     } else {
-        scene.target.own_failure().await
+        context.target.own_failure().await
     };
     report.cluster_fit &= own_failure.is_none();
-    let result = stop_and_heal(scene, result, report)
+    let result = stop_and_heal(context, result, report)
         .await
         .after_own_failure(own_failure);
-    if matches!(result, StepsResult::Failed { .. }) && !scene.target.has_snapshot() {
-        report.evaluations = post_mortem::evaluations(scene).await;
+    if matches!(result, StepsResult::Failed { .. }) && !context.target.has_snapshot() {
+        report.evaluations = post_mortem::evaluations(context).await;
     }
-    let result = result.explained_by(scene.ledger.without_effect());
-    let result = result.despite(scene.agents.take_relay_trouble());
-    for change in lasting_changes(request, scene) {
+    let result = result.explained_by(context.ledger.without_effect());
+    let result = result.despite(context.agents.take_relay_trouble());
+    for change in lasting_changes(request, context) {
         report.cluster_fit = false;
         report.add_notes([format!("{change}: no other scenario uses this cluster")]);
     }
@@ -429,14 +443,14 @@ async fn run_and_heal(
 }
 
 /// Returns what the run has done to the cluster that healing does not undo.
-fn lasting_changes(request: &RunRequest, scene: &StepContext<'_>) -> Vec<String> {
+fn lasting_changes(request: &RunRequest, context: &StepContext<'_>) -> Vec<String> {
     let mut changes = Vec::new();
-    if let Some(version) = scene.upgraded() {
+    if let Some(version) = context.upgraded() {
         changes.push(format!("agents were upgraded to {version}"));
     }
-    changes.extend(scene.permanent_changes().pop());
+    changes.extend(context.permanent_changes().pop());
     // Such a server may look healthy, and never end after SIGTERM: see docs/nomad-versions.md.
-    if scene.ledger.has_cut_off_leader() && !request.is_last_on_cluster {
+    if context.ledger.has_cut_off_leader() && !request.is_last_on_cluster {
         changes.push("the leader was cut off".to_owned());
     }
     changes
@@ -446,15 +460,15 @@ fn lasting_changes(request: &RunRequest, scene: &StepContext<'_>) -> Vec<String>
 /// before.
 async fn clean_up(
     request: &RunRequest,
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     keeps_jobs: bool,
     before: States,
     report: &mut FullReport,
 ) {
     // A new cluster starts sooner than a broken one recovers.
-    let is_broken = scene.ledger.is_death_failure()
-        || scene.ledger.has_cut_off_leader()
-        || scene.has_stayed_wrong() && !keeps_jobs;
+    let is_broken = context.ledger.is_death_failure()
+        || context.ledger.has_cut_off_leader()
+        || context.has_stayed_wrong() && !keeps_jobs;
     if request.is_last_on_cluster || request.is_cluster_disposable && is_broken {
         report.cluster_fit = false;
         return;
@@ -463,13 +477,13 @@ async fn clean_up(
         if keeps_jobs {
             Vec::new()
         } else {
-            jobs::remove(scene).await
+            jobs::remove(context).await
         }
     };
-    let (residue, jobs) = futures::join!(residue::compare(scene, before), jobs);
+    let (residue, jobs) = futures::join!(residue::compare(context, before), jobs);
     let mut differences = Vec::new();
-    if let Some(guard) = scene.guard() {
-        differences.extend(guard.wait_until_restored(scene).await);
+    if let Some(guard) = context.guard() {
+        differences.extend(guard.wait_until_restored(context).await);
         if !residue.is_clean {
             differences.push("the network of a machine has changed".to_owned());
         }
@@ -488,14 +502,14 @@ async fn clean_up(
     report.add_notes(residue.notes.into_iter().chain(jobs));
     // If the cluster is already known to be broken, waiting for it would only take time.
     if report.cluster_fit
-        && let Err(unfit) = fitness::wait(scene).await
+        && let Err(unfit) = fitness::wait(context).await
     {
         report.cluster_fit = false;
         let note = format!("the cluster is not as healthy as before: {unfit}");
         report.add_notes([note]);
         differences.push(unfit.last_seen().to_owned());
     }
-    if let Some(guard) = scene.guard() {
+    if let Some(guard) = context.guard() {
         guarded::complete(guard, report, &differences);
     }
 }
@@ -522,20 +536,20 @@ fn new_report(
 async fn run_and_check(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &StepContext<'_>,
-    lookout: &mut FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> StepsResult {
-    last_check::prepare(scene).await;
-    let cut = watch::wait_for_early_end(scene.clone(), request.interrupt.clone());
-    let scene = &scene.cut_by(cut.boxed().shared());
-    match steps::run(scenario, request, scene, lookout, report).await {
-        StepsResult::Passed => match Box::pin(last_check::run(scene)).await {
+    last_check::prepare(context).await;
+    let cut = watch::wait_for_early_end(context.clone(), request.interrupt.clone());
+    let context = &context.cut_by(cut.boxed().shared());
+    match steps::run(scenario, request, context, failure_watcher, report).await {
+        StepsResult::Passed => match Box::pin(last_check::run(context)).await {
             Ok(()) => StepsResult::Passed,
             Err(error) => StepsResult::of(error, false),
         },
         StepsResult::Failed { why, timed: true } => {
-            match Box::pin(last_check::disagreement(scene)).await {
+            match Box::pin(last_check::disagreement(context)).await {
                 Some(difference) => StepsResult::Failed {
                     why: format!("{difference}; apart from that: {why}"),
                     timed: false,
@@ -551,17 +565,17 @@ async fn run_and_check(
 /// the run failed, the faults are healed first, because workloads that read their data back need a cluster
 /// that answers.
 async fn stop_and_heal(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     mut result: StepsResult,
     report: &mut FullReport,
 ) -> StepsResult {
     let mut undone = None;
     let mut reason = StopReason::AsPlanned;
     if !matches!(result, StepsResult::Passed) {
-        undone = Some(heal(scene, report).await);
+        undone = Some(heal(context, report).await);
         reason = StopReason::RunEndedEarly;
     }
-    let outcomes = scene.stop_workloads(reason).await;
+    let outcomes = context.stop_workloads(reason).await;
     for breach in outcomes.into_iter().flat_map(|outcome| outcome.breaches) {
         // A scenario that passed has already stopped and judged its workloads. Otherwise this is done here. A
         // failure that a slow machine cannot explain, e.g. a lost write, is more important than one that it
@@ -583,18 +597,20 @@ async fn stop_and_heal(
     }
     let (died, unhealed) = match undone {
         Some(undone) => undone,
-        None => heal(scene, report).await,
+        None => heal(context, report).await,
     };
     if let Some(died) = died {
         report.add_notes(unhealed);
-        let why = died.record(&scene.recorder);
-        if scene.ledger.is_death_failure() {
+        let why = died.record(&context.recorder);
+        if context.ledger.is_death_failure() {
             return StepsResult::Failed { why, timed: false };
         }
         return result.after_death(why);
     }
     let problem = match result {
-        StepsResult::Failed { .. } if unhealed.is_empty() => hung::find_hanging_agents(scene).await,
+        StepsResult::Failed { .. } if unhealed.is_empty() => {
+            hung::find_hanging_agents(context).await
+        }
         StepsResult::Passed | StepsResult::Failed { timed: true, .. } if !unhealed.is_empty() => {
             Some(format!("healing failed: {}", unhealed.join("; ")))
         }
@@ -608,10 +624,10 @@ async fn stop_and_heal(
 
 /// Heals the active faults. Returns the agent that ended unexpectedly before, and the faults that could not
 /// be healed.
-async fn heal(scene: &StepContext<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
+async fn heal(context: &StepContext<'_>, report: &mut FullReport) -> (Option<Death>, Vec<String>) {
     // This must be checked before healing, which starts the agents again.
-    let died = watch::find_dead_agent(scene).await;
-    let unhealed = heal_all(scene).await;
+    let died = watch::find_dead_agent(context).await;
+    let unhealed = heal_all(context).await;
     report.cluster_fit &= died.is_none() && unhealed.is_empty();
     (died, unhealed)
 }

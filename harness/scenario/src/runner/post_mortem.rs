@@ -20,18 +20,18 @@ const NEED_CGROUPS: std::ops::Range<Version> = Version::new(1, 7, 0)..Version::n
 const RESET_DENIED: i64 = 13;
 
 /// Returns the evaluations of the jobs that broke a rule, or else of all the run's jobs, by job and the oldest first.
-pub(super) async fn evaluations(scene: &StepContext<'_>) -> Vec<Evaluation> {
+pub(super) async fn evaluations(context: &StepContext<'_>) -> Vec<Evaluation> {
     let mut all = Vec::from_iter(
-        scene
+        context
             .violations()
             .confirmed
             .iter()
             .flat_map(|found| found.evaluations.clone()),
     );
     if all.is_empty() {
-        for job in &scene.names_of_jobs() {
+        for job in &context.names_of_jobs() {
             let read = |api: Api| async move { api.job_evaluations(&job.id).await };
-            let agents = scene.agents.in_namespace(&job.namespace);
+            let agents = context.agents.in_namespace(&job.namespace);
             let Ok(of_job) = agents.read_or_stale(RESPONSE_WITHIN, read).await else {
                 break;
             };
@@ -43,21 +43,21 @@ pub(super) async fn evaluations(scene: &StepContext<'_>) -> Vec<Evaluation> {
 }
 
 /// Returns why tasks cannot start, if that is because of how this cluster's clients run.
-pub(super) async fn obstacle(scenario: &Scenario, scene: &StepContext<'_>) -> Option<String> {
-    if let Some(cause) = scene.missing_task_api() {
+pub(super) async fn obstacle(scenario: &Scenario, context: &StepContext<'_>) -> Option<String> {
+    if let Some(cause) = context.missing_task_api() {
         return Some(cause);
     }
     let has_samples = scenario
         .steps
         .iter()
         .any(|step| step.sample_job().is_some());
-    let engine = scene.target.engine();
-    let is_local_nomad = !engine.simulated && !scene.target.is_live();
+    let engine = context.target.engine();
+    let is_local_nomad = !engine.simulated && !context.target.is_live();
     let version = Version::parse(&engine.version)
         .ok()
         .filter(|_| is_local_nomad);
     if let Some(version) = &version
-        && let Some(obstacle) = oom_score_obstacle(scene, version).await
+        && let Some(obstacle) = oom_score_obstacle(context, version).await
     {
         return Some(obstacle);
     }
@@ -78,15 +78,15 @@ pub(super) async fn obstacle(scenario: &Scenario, scene: &StepContext<'_>) -> Op
         }
         Ok(driver_failure(&allocations).filter(|_| has_samples))
     };
-    let agents = scene.in_all_namespaces(&scene.agents);
+    let agents = context.in_all_namespaces(&context.agents);
     let found = agents.read_or_stale(RESPONSE_WITHIN, read).await;
     found.ok()?.into_value()
 }
 
 /// Returns why a `raw_exec` task has not started, if this Nomad must reset `oom_score_adj` and may not do so here.
-async fn oom_score_obstacle(scene: &StepContext<'_>, version: &Version) -> Option<String> {
+async fn oom_score_obstacle(context: &StepContext<'_>, version: &Version) -> Option<String> {
     let fixed = CRASH_ON_OOM_SCORE.fixed_after(version)?;
-    let agents = scene.in_all_namespaces(&scene.agents);
+    let agents = context.in_all_namespaces(&context.agents);
     let failed = agents
         .read_or_stale(RESPONSE_WITHIN, has_failed_raw_exec)
         .await;
@@ -95,11 +95,11 @@ async fn oom_score_obstacle(scene: &StepContext<'_>, version: &Version) -> Optio
     }
 
     // All clients have inherited the same lower limit.
-    let mut agents = scene.target.agents().iter();
+    let mut agents = context.target.agents().iter();
     let client = agents.find(|agent| agent.role == Role::Client)?;
     let script = format!("echo 0 > /proc/self/oom_score_adj || exit {RESET_DENIED}");
     let command = ["/bin/sh".to_owned(), "-c".to_owned(), script];
-    let reset = scene.target.exec(&client.name, &command).await.ok()?;
+    let reset = context.target.exec(&client.name, &command).await.ok()?;
     if reset.code != RESET_DENIED {
         return None;
     }

@@ -31,7 +31,7 @@ pub struct RunRequest {
     /// What is known before the run.
     pub findings: Vec<RunFinding>,
     /// The user's jobs, if the scenario runs them.
-    pub application: Option<ScenarioJobs>,
+    pub scenario_jobs: Option<ScenarioJobs>,
     /// What is wrong with the scenario's own jobs. The run fails at once.
     pub mistakes: Vec<RunFinding>,
     /// Whether the jobs stay for the next run.
@@ -74,7 +74,7 @@ impl From<Options> for RunRequest {
             listener: options.listener,
             until: options.until,
             findings: Vec::from_iter(options.notes.iter().flat_map(|note| notes::read(note))),
-            application: None,
+            scenario_jobs: None,
             inventory: None,
             mistakes: Vec::new(),
             ignores_jobs: false,
@@ -98,7 +98,7 @@ impl RunRequest {
     pub(super) fn step_inputs(&self) -> Arc<StepInputs> {
         Arc::new(StepInputs {
             folder_path: self.folder.as_ref().map(|folder| folder.path().to_owned()),
-            application: self.application.clone(),
+            scenario_jobs: self.scenario_jobs.clone(),
             is_cluster_new: self.is_cluster_new,
             command_variables: self.command_variables.clone(),
             replaceable_jobs: self.replaceable_jobs.clone(),

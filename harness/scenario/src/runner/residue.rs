@@ -48,14 +48,14 @@ pub(super) struct Residue {
 }
 
 /// Compares the state of all agents that had a fault with their earlier state.
-pub(super) async fn compare(scene: &StepContext<'_>, before: States) -> Residue {
-    let touched: Vec<_> = scene
+pub(super) async fn compare(context: &StepContext<'_>, before: States) -> Residue {
+    let touched: Vec<_> = context
         .ledger
         .ever_touched()
         .into_iter()
         .filter(|name| before.contains_key(name))
         .collect();
-    let after = read_agent_states(scene.target, &touched).await;
+    let after = read_agent_states(context.target, &touched).await;
     let (mut is_clean, mut notes) = (true, Vec::new());
     for (name, state) in after {
         match (&before[&name], &state) {

@@ -25,7 +25,7 @@ struct TimeLimit {
 }
 
 impl TimeLimit {
-    fn skips(&mut self, scene: &StepContext<'_>, steps: &[Step], index: usize) -> bool {
+    fn skips(&mut self, context: &StepContext<'_>, steps: &[Step], index: usize) -> bool {
         let begins_round = match self.last_stop {
             Some(_) => steps[index].injected().is_some(),
             None => steps[..index].last().is_some_and(Step::keeps_going),
@@ -34,8 +34,8 @@ impl TimeLimit {
             && self.had_fault
             && self
                 .until
-                .is_some_and(|until| scene.recorder.elapsed() >= until)
-            && scene.ledger.active().is_empty();
+                .is_some_and(|until| context.recorder.elapsed() >= until)
+            && context.ledger.active().is_empty();
         self.had_fault |= steps[index].healed().is_some() || steps[index].injected().is_some();
         self.is_over && self.last_stop.is_none_or(|stop| index < stop)
     }
@@ -45,8 +45,8 @@ impl TimeLimit {
 pub(super) async fn run(
     scenario: &Scenario,
     request: &RunRequest,
-    scene: &StepContext<'_>,
-    lookout: &mut FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: &mut FailureWatcher,
     report: &mut FullReport,
 ) -> StepsResult {
     let steps = &scenario.steps;
@@ -58,48 +58,48 @@ pub(super) async fn run(
     };
     let is_scheduler_soak = steps.iter().any(Step::keeps_going);
     let known_crash =
-        purge::known_crash(&scene.target.engine().version).filter(|_| is_scheduler_soak);
+        purge::known_crash(&context.target.engine().version).filter(|_| is_scheduler_soak);
     report.add_notes(known_crash.clone());
     let (mut outcome, mut coverage) = (None, SoakCoverage::default());
     let (mut faults, mut actions) = (Vec::new(), BTreeMap::<String, Vec<usize>>::new());
     for (index, step) in steps.iter().enumerate() {
-        if limit.skips(scene, steps, index) {
+        if limit.skips(context, steps, index) {
             report.steps_left_out += 1;
             continue;
         }
-        let step = scene.with_own_times(step);
+        let step = context.with_own_times(step);
         // The measurements of a job that has dropped out are missing.
         if outcome.is_some() && matches!(step, Step::Measure { .. }) {
             break;
         }
         if let (Some(_), Step::StopJob { job, purge: true }) = (&known_crash, step.plain())
-            && let Ok(job) = scene.find_job(job)
+            && let Ok(job) = context.find_job(job)
         {
-            purge::wait_for_evaluations(scene, &job).await;
+            purge::wait_for_evaluations(context, &job).await;
         }
-        let (entry, result) = play(&step, (index + 1, steps.len()), scene, lookout).await;
+        let (entry, result) = play(&step, (index + 1, steps.len()), context, failure_watcher).await;
         let has_failed = entry.verdict == Verdict::Failed;
-        let has_violations = scene.violations().end_step(entry.number, has_failed);
+        let has_violations = context.violations().end_step(entry.number, has_failed);
         if step.disturbs() || step.collects_garbage() {
             faults.push(entry.number);
         }
         for job in step
             .jobs()
             .iter()
-            .filter_map(|job| scene.find_job(job).ok())
+            .filter_map(|job| context.find_job(job).ok())
         {
             actions.entry(job.label()).or_default().push(entry.number);
         }
         report.steps.push(entry);
-        if !scene.take_excused_step() {
+        if !context.take_excused_step() {
             coverage.record(&step);
         }
         let Some(result) = result else { continue };
-        if has_failed && scene.spares_other_jobs(&step) || has_violations && step.keeps_going() {
+        if has_failed && context.spares_other_jobs(&step) || has_violations && step.keeps_going() {
             outcome.get_or_insert(result);
             continue;
         }
-        if outcome.is_some() && !scene.violations().confirmed.is_empty() {
+        if outcome.is_some() && !context.violations().confirmed.is_empty() {
             report.add_notes(
                 result
                     .into_reason()
@@ -110,9 +110,9 @@ pub(super) async fn run(
         }
         break;
     }
-    report.scheduler.violations = scene.violations().with_steps(&actions, &faults);
+    report.scheduler.violations = context.violations().with_steps(&actions, &faults);
     if is_scheduler_soak {
-        report.measures = coverage::measures(&coverage.reached, scene.recorder.elapsed());
+        report.measures = coverage::measures(&coverage.reached, context.recorder.elapsed());
         report.scheduler.reached = coverage.reached;
     }
     outcome.unwrap_or(StepsResult::Passed)
@@ -122,18 +122,18 @@ pub(super) async fn run(
 async fn play(
     step: &Step,
     (number, total): (usize, usize),
-    scene: &StepContext<'_>,
-    lookout: &mut FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: &mut FailureWatcher,
 ) -> (StepReport, Option<StepsResult>) {
-    let (started, started_ms) = (Instant::now(), millis(scene.recorder.elapsed()));
-    let (seen, result) = match lookout
-        .play(step, scene, StepPosition::new(number, total))
+    let (started, started_ms) = (Instant::now(), millis(context.recorder.elapsed()));
+    let (seen, result) = match failure_watcher
+        .play(step, context, StepPosition::new(number, total))
         .await
     {
         Ok(seen) => (seen, None),
         Err(error) => (
             with_causes(&error),
-            Some(StepsResult::of(error, scene.is_not_simulated())),
+            Some(StepsResult::of(error, context.is_not_simulated())),
         ),
     };
     let entry = StepReport {

@@ -110,14 +110,14 @@ pub async fn undo_except(
     if wanted.is_empty() {
         return Ok(UndoOutcome::default());
     }
-    let scene = StepContext::without_run(target).journaled(Some(journal.clone()));
+    let context = StepContext::without_run(target).journaled(Some(journal.clone()));
     for entry in wanted.iter().rev() {
-        add_to_scene(&scene, &entry.change);
+        add_to_scene(&context, &entry.change);
     }
-    let mut notes = heal_all(&scene).await;
+    let mut notes = heal_all(&context).await;
     if matches!(extent, UndoScope::All) {
-        match fitness::wait_for_leaders(&scene).await {
-            Ok(()) => notes.extend(jobs::remove(&scene).await),
+        match fitness::wait_for_leaders(&context).await {
+            Ok(()) => notes.extend(jobs::remove(&context).await),
             Err(error) => notes.push(error.to_string()),
         }
         journal.end(false);
@@ -148,8 +148,8 @@ pub async fn undo_jobs(
     guard: &Arc<LiveRunGuard>,
     journal: &[RunEntry],
 ) -> Result<UndoOutcome, ApiError> {
-    let mut scene = StepContext::without_run(target);
-    scene.inputs = Arc::new(StepInputs {
+    let mut context = StepContext::without_run(target);
+    context.inputs = Arc::new(StepInputs {
         guard: Some(guard.clone()),
         ..StepInputs::default()
     });
@@ -164,17 +164,17 @@ pub async fn undo_jobs(
             namespace: None,
             left,
         };
-        if let JobOwnership::Theirs(_) = scene
+        if let JobOwnership::Theirs(_) = context
             .agents
             .ask(|api| async move { guard.check_job(&api, id, false).await })
             .await?
         {
-            scene.mark_job_removed(&own).await;
+            context.mark_job_removed(&own).await;
             continue;
         }
         ours.push(id.clone());
         if let Some(version) = job.replaced {
-            own.left.before = scene
+            own.left.before = context
                 .agents
                 .ask(|api| replaced_job(api, id, version, journal))
                 .await?;
@@ -183,9 +183,9 @@ pub async fn undo_jobs(
                 continue;
             }
         }
-        scene.adopt_job(own);
+        context.adopt_job(own);
     }
-    outcome.notes.extend(jobs::remove(&scene).await);
+    outcome.notes.extend(jobs::remove(&context).await);
     for id in ours {
         let is_left = guard.lease.changes().jobs.contains_key(&id);
         let list = if is_left {
@@ -224,11 +224,11 @@ async fn replaced_job(
 }
 
 /// Adds a change to the scene, as if its own steps had made it.
-fn add_to_scene(scene: &StepContext<'_>, change: &RunChange) {
+fn add_to_scene(context: &StepContext<'_>, change: &RunChange) {
     if let RunChange::Inject { fault, agent } = change {
-        scene.ledger.add(*fault, agent);
+        context.ledger.add(*fault, agent);
     } else if let Some(job) = change.job() {
-        scene.adopt_job(job);
+        context.adopt_job(job);
     }
 }
 

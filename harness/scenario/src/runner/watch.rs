@@ -48,28 +48,28 @@ impl Death {
 
 /// Waits until the run must end early, and returns the reason.
 pub(super) async fn wait_for_early_end(
-    scene: StepContext<'_>,
+    context: StepContext<'_>,
     interrupt: rehearse_nomad::interrupt::Interrupt,
 ) -> String {
     tokio::select! {
         biased;
         () = interrupt.raised() => "interrupted".to_owned(),
-        Some(why) = alarm(&scene) => why,
-        death = first_death(&scene) => death.record(&scene.recorder),
+        Some(why) = alarm(&context) => why,
+        death = first_death(&context) => death.record(&context.recorder),
     }
 }
 
-async fn alarm(scene: &StepContext<'_>) -> Option<String> {
-    let guard = scene.guard()?;
+async fn alarm(context: &StepContext<'_>) -> Option<String> {
+    let guard = context.guard()?;
     while guard.alarm().is_none() {
         poll::rest(INTERVAL / 10).await;
     }
     guard.alarm()
 }
 
-async fn first_death(scene: &StepContext<'_>) -> Death {
+async fn first_death(context: &StepContext<'_>) -> Death {
     loop {
-        if let Some(died) = find_dead_agent(scene).await {
+        if let Some(died) = find_dead_agent(context).await {
             return died;
         }
         poll::rest(INTERVAL).await;
@@ -77,29 +77,29 @@ async fn first_death(scene: &StepContext<'_>) -> Death {
 }
 
 /// Checks the processes once, and again if one seems to have ended.
-pub(super) async fn find_dead_agent(scene: &StepContext<'_>) -> Option<Death> {
-    let first = unexpectedly_ended(scene).await;
+pub(super) async fn find_dead_agent(context: &StepContext<'_>) -> Option<Death> {
+    let first = unexpectedly_ended(context).await;
     if first.is_empty() {
         return None;
     }
     poll::rest(CONFIRM_AFTER).await;
-    let again = unexpectedly_ended(scene).await;
+    let again = unexpectedly_ended(context).await;
     let (agent, state) = again
         .into_iter()
         .find(|(agent, _)| first.iter().any(|(other, _)| other == agent))?;
-    let mut how = cause_of_end::describe(scene.target, &agent, &state).await?;
-    if emulator_failed(scene.target, &agent).await {
+    let mut how = cause_of_end::describe(context.target, &agent, &state).await?;
+    if emulator_failed(context.target, &agent).await {
         how.push_str(" (its emulator did not start it: rehearse doctor)");
     } else if let AgentState::Exited { code, oom_killed } = state
         && !oom_killed
         // Higher codes stand for a signal, which comes from outside.
         && (0..128).contains(&code)
     {
-        if let Some(change) = scene.ledger.last_change(&agent) {
-            scene.ledger.count_death_as_failure();
+        if let Some(change) = context.ledger.last_change(&agent) {
+            context.ledger.count_death_as_failure();
             how = format!("after {change}, {how}");
-        } else if has_panicked_natively(scene.target, &agent).await {
-            scene.ledger.count_death_as_failure();
+        } else if has_panicked_natively(context.target, &agent).await {
+            context.ledger.count_death_as_failure();
         }
     }
     Some(Death { agent, how })
@@ -114,16 +114,16 @@ async fn emulator_failed(target: &dyn Target, agent: &AgentName) -> bool {
     log.is_ok_and(|log| fault_in_log(&log).is_some())
 }
 
-async fn unexpectedly_ended(scene: &StepContext<'_>) -> Vec<(AgentName, AgentState)> {
+async fn unexpectedly_ended(context: &StepContext<'_>) -> Vec<(AgentName, AgentState)> {
     // The faults are read before and after, because one may be injected or healed while the target is
     // asked.
-    let before = scene.ledger.may_be_down();
-    let states = join_all(scene.target.agents().iter().map(|agent| async {
-        let state = scene.target.state(&agent.name).await;
+    let before = context.ledger.may_be_down();
+    let states = join_all(context.target.agents().iter().map(|agent| async {
+        let state = context.target.state(&agent.name).await;
         (agent.name.clone(), state)
     }))
     .await;
-    let after = scene.ledger.may_be_down();
+    let after = context.ledger.may_be_down();
     states
         .into_iter()
         .filter(|(agent, _)| !before.contains(agent) && !after.contains(agent))

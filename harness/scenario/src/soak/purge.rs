@@ -22,8 +22,8 @@ pub(crate) fn known_crash(version: &str) -> Option<String> {
 }
 
 /// `Api::purge_job` is safer, but stops the job first. The soak must also purge jobs that run.
-pub(crate) async fn wait_for_evaluations(scene: &StepContext<'_>, job: &JobName) {
-    let agents = scene.untouched().in_namespace(&job.namespace);
+pub(crate) async fn wait_for_evaluations(context: &StepContext<'_>, job: &JobName) {
+    let agents = context.untouched().in_namespace(&job.namespace);
     let look = || async {
         match agents
             .ask(|api| async move { api.job_evaluations(&job.id).await })

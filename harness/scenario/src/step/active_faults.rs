@@ -233,22 +233,22 @@ mod tests {
             names(&["server-1", "client-1"]),
             names(&["west-server-1", "west-client-1"]),
         );
-        let ledger = ActiveFaults::default();
-        ledger.enter(Fault::Partition, &name("west-server-1"));
+        let active_faults = ActiveFaults::default();
+        active_faults.enter(Fault::Partition, &name("west-server-1"));
         assert_eq!(
-            ledger.touched_of(&west),
+            active_faults.touched_of(&west),
             names(&["west-server-1"]),
             "half of it is cut off"
         );
-        ledger.enter(Fault::Partition, &name("west-client-1"));
-        assert_eq!(ledger.touched_of(&west), BTreeSet::new());
-        assert_eq!(ledger.touched_of(&east), BTreeSet::new());
+        active_faults.enter(Fault::Partition, &name("west-client-1"));
+        assert_eq!(active_faults.touched_of(&west), BTreeSet::new());
+        assert_eq!(active_faults.touched_of(&east), BTreeSet::new());
         assert_eq!(
-            ledger.touched(),
+            active_faults.touched(),
             west,
             "what is done to it is not forgotten"
         );
-        ledger.enter(Fault::Kill, &name("west-server-1"));
-        assert_eq!(ledger.touched_of(&west), names(&["west-server-1"]));
+        active_faults.enter(Fault::Kill, &name("west-server-1"));
+        assert_eq!(active_faults.touched_of(&west), names(&["west-server-1"]));
     }
 }

@@ -91,7 +91,7 @@ pub(super) struct Difference {
 
 /// A comparison of the servers of one region.
 pub(super) struct Comparison<'a, 't> {
-    scene: &'a StepContext<'t>,
+    context: &'a StepContext<'t>,
     servers: Vec<&'a AgentWithApi>,
     /// The difference of the last look, and since when it is known.
     suspected: Mutex<Option<(Difference, Instant)>>,
@@ -99,14 +99,14 @@ pub(super) struct Comparison<'a, 't> {
 
 impl<'a, 't> Comparison<'a, 't> {
     /// Returns `None` unless one of these servers has started during the run.
-    pub(super) fn of(scene: &'a StepContext<'t>, agents: &'a AgentDirectory) -> Option<Self> {
-        let started = scene.ledger.started();
+    pub(super) fn of(context: &'a StepContext<'t>, agents: &'a AgentDirectory) -> Option<Self> {
+        let started = context.ledger.started();
         let servers = Vec::from_iter(agents.servers().filter(|server| !server.api.is_shared()));
         let is_needed = servers
             .iter()
             .any(|server| started.contains(&server.info.name));
         is_needed.then(|| Self {
-            scene,
+            context,
             servers,
             suspected: Mutex::default(),
         })
@@ -122,7 +122,7 @@ impl<'a, 't> Comparison<'a, 't> {
         let mut suspected = lock(&self.suspected);
         suspected.take_if(|(known, _)| *known != difference);
         let (_, since) = suspected.get_or_insert((difference.clone(), Instant::now()));
-        if since.elapsed() < self.scene.allowed(STAYS_FOR) {
+        if since.elapsed() < self.context.allowed(STAYS_FOR) {
             return PollOutcome::NotYet(difference.text);
         }
         PollOutcome::Done(Some(difference))
@@ -131,7 +131,7 @@ impl<'a, 't> Comparison<'a, 't> {
     /// Returns the failure for a difference, with what the server has logged about it.
     pub(super) async fn failure(&self, difference: Difference) -> StepError {
         let Difference { server, mut text } = difference;
-        let log = self.scene.target.logs(&server, LOG_LINES).await;
+        let log = self.context.target.logs(&server, LOG_LINES).await;
         if let Some(error) = log.ok().as_deref().and_then(last_error_of_fsm) {
             text.push_str(&format!("; `{server}` has logged: {error}"));
         }
@@ -160,7 +160,7 @@ impl<'a, 't> Comparison<'a, 't> {
     }
 
     fn api(&self, server: &AgentWithApi) -> Api {
-        server.api.timeout(self.scene.allowed(ANSWER_WITHIN))
+        server.api.timeout(self.context.allowed(ANSWER_WITHIN))
     }
 
     async fn raft_of(&self, server: &AgentWithApi) -> Result<RaftState, String> {
@@ -186,7 +186,7 @@ impl<'a, 't> Comparison<'a, 't> {
         index: u64,
     ) -> Result<(&'a AgentName, Indexes), String> {
         let name = &server.info.name;
-        let within = self.scene.allowed(CATCHES_UP_WITHIN);
+        let within = self.context.allowed(CATCHES_UP_WITHIN);
         let caught_up = poll::eventually(within, INTERVAL, "its log", || async {
             match self.raft_of(server).await {
                 Ok(raft) if raft.has_applied(index) => PollOutcome::Done(()),
@@ -203,7 +203,7 @@ impl<'a, 't> Comparison<'a, 't> {
     }
 
     async fn read(&self, server: &AgentWithApi, api: Api) -> Result<Indexes, String> {
-        let indexes = if self.scene.target.is_live() {
+        let indexes = if self.context.target.is_live() {
             self.read_own_jobs(&api).await
         } else {
             read_everything(&api).await
@@ -214,7 +214,7 @@ impl<'a, 't> Comparison<'a, 't> {
     /// Other people's objects are none of our business.
     async fn read_own_jobs(&self, api: &Api) -> Result<Indexes, ApiError> {
         let mut indexes = Indexes::new();
-        for job in self.scene.jobs() {
+        for job in self.context.jobs() {
             let found = get(api, &format!("job/{}", segment(&job.id)), Query::default()).await?;
             indexes.extend(JOBS.entry(&found));
         }
@@ -225,14 +225,14 @@ impl<'a, 't> Comparison<'a, 't> {
 /// Compares the servers if one of them has started during the run. It leaves those that need long to catch up to the end of
 /// the run.
 pub(super) async fn compare_now(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
 ) -> Result<(), StepError> {
-    let Some(comparison) = Comparison::of(scene, agents) else {
+    let Some(comparison) = Comparison::of(context, agents) else {
         return Ok(());
     };
     let what = "the servers agree";
-    match poll::eventually(scene.allowed(QUICK), INTERVAL, what, || comparison.look()).await {
+    match poll::eventually(context.allowed(QUICK), INTERVAL, what, || comparison.look()).await {
         Ok(Some(difference)) => Err(comparison.failure(difference).await),
         Ok(None) | Err(_) => Ok(()),
     }

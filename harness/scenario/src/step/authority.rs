@@ -25,8 +25,8 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let target = scene.target;
+pub(super) async fn run(context: &StepContext<'_>) -> Result<String, StepError> {
+    let target = context.target;
     let old = target.signer(CertificateKind::Own).await?;
     let new = target.signer(CertificateKind::Foreign).await?;
     let agents = crate::fault::agents_where(target, |_| true);
@@ -34,17 +34,17 @@ pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
     let texts = [&new, &old].map(|pki| pki.authority.certificate.trim_end());
     both.authority.certificate = texts.join("\n") + "\n";
     for agent in &agents {
-        set_trusted_authorities(scene, agent, &both).await?;
-        wait_for_trust(scene, agent, &new, true).await?;
+        set_trusted_authorities(context, agent, &both).await?;
+        wait_for_trust(context, agent, &new, true).await?;
     }
     target.keep_authority(&both).await?;
-    rotate::renew_certificates(scene, &agents).await?;
+    rotate::renew_certificates(context, &agents).await?;
     target.keep_authority(&new).await?;
     for agent in &agents {
-        set_trusted_authorities(scene, agent, &new).await?;
-        wait_for_trust(scene, agent, &old, false).await?;
+        set_trusted_authorities(context, agent, &new).await?;
+        wait_for_trust(context, agent, &old, false).await?;
     }
-    scene.disturb_servers();
+    context.disturb_servers();
     Ok(format!(
         "{} agents have certificates of a new CA, and reject those of the old one",
         agents.len()
@@ -53,32 +53,32 @@ pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
 
 /// Gives an agent the authorities that it should trust.
 pub(super) async fn set_trusted_authorities(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     signer: &Signer,
 ) -> Result<(), StepError> {
     let pem = &signer.authority.certificate;
-    scene.target.give_authorities(agent, pem).await?;
-    Ok(scene.target.reload(agent).await?)
+    context.target.give_authorities(agent, pem).await?;
+    Ok(context.target.reload(agent).await?)
 }
 
 /// Waits until an agent trusts an authority, or no longer trusts it.
 pub(super) async fn wait_for_trust(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     signer: &Signer,
     trusted: bool,
 ) -> Result<(), StepError> {
     let caller = &signer.caller;
-    let entry = scene.everywhere();
+    let entry = context.everywhere();
     let entry = entry.get(agent).expect("agents are the cluster's own");
     let verb = if trusted {
         "trusts the new"
     } else {
         "rejects the old"
     };
-    let what = format!("{} {verb} CA", scene.target.called(agent));
-    let within = scene.allowed(TRUSTED_WITHIN);
+    let what = format!("{} {verb} CA", context.target.called(agent));
+    let within = context.allowed(TRUSTED_WITHIN);
     poll::eventually(within, INTERVAL, &what, || async {
         // An existing connection does not show what the agent trusts now, so this opens a new one.
         let api = match entry.api.showing(Some((&caller.certificate, &caller.key))) {

@@ -79,14 +79,14 @@ fn context(scene: &StepContext<'_>) -> WorkloadContext {
     context
 }
 
-async fn add(scene: &StepContext<'_>, job: Option<&str>, mut running: RunningWorkload) -> String {
+async fn add(context: &StepContext<'_>, job: Option<&str>, mut running: RunningWorkload) -> String {
     running.ready().await;
-    scene.add_workload(job, running);
+    context.add_workload(job, running);
     "started".to_owned()
 }
 
-pub(super) async fn stop(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let outcomes = scene.stop_background().await;
+pub(super) async fn stop(context: &StepContext<'_>) -> Result<String, StepError> {
+    let outcomes = context.stop_background().await;
     let breaches: Vec<_> = outcomes.iter().flat_map(|all| &all.breaches).collect();
     if breaches.is_empty() {
         return Ok(counted(outcomes.len(), "workload") + ", no violation");

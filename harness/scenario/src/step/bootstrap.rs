@@ -26,25 +26,25 @@ impl Step {
 
 /// Bootstraps the ACLs if these agents, which have just started without data, include all servers.
 pub(super) async fn if_all_are_empty(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     empty: &[AgentName],
 ) -> Result<(), StepError> {
     // Other regions copy their tokens from the first.
-    let agents = scene.in_first_region().agents;
-    let agents = agents.without(&scene.ledger.removed());
+    let agents = context.in_first_region().agents;
+    let agents = agents.without(&context.ledger.removed());
     let servers = agent_names(&agents, Role::Server);
-    if scene.bootstraps_itself || !servers.iter().all(|server| empty.contains(server)) {
+    if context.bootstraps_itself || !servers.iter().all(|server| empty.contains(server)) {
         return Ok(());
     }
     let Some(server) = agents.servers().next() else {
         return Ok(());
     };
-    scene.record_permanent_change(
+    context.record_permanent_change(
         "all servers lost their data, and their ACLs were bootstrapped again",
     );
     let secret = server.api.token().map(|token| token.secret());
     let what = "bootstrapping the ACLs again";
-    let waited = scene.wait(scene.allowed(WITHIN), INTERVAL, what, || async {
+    let waited = context.wait(context.allowed(WITHIN), INTERVAL, what, || async {
         match server.api.without_token().acl_bootstrap(secret).await {
             Ok(made) if Some(made.secret_id.secret()) == secret => PollOutcome::Done(()),
             Ok(_) => PollOutcome::Never("Nomad before 1.3.2 cannot get the same token".to_owned()),
@@ -53,7 +53,7 @@ pub(super) async fn if_all_are_empty(
             Err(error) => PollOutcome::Silent(error.to_string()),
         }
     });
-    scene
+    context
         .unless_cut(async { waited.await.map_err(StepError::inconclusive) })
         .await
 }

@@ -217,38 +217,39 @@ fn build(statement: ParsedStepBlock) -> Step {
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     call: &ApiCallStep,
     save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
-    let entry = agent_to_call(scene, call).await?;
-    let api = client_for_call(scene, &entry.api, call).await?;
+    let entry = agent_to_call(context, call).await?;
+    let api = client_for_call(context, &entry.api, call).await?;
     if call.token != TokenSent::Global {
-        return call_until_expected(scene, &api, call, save).await;
+        return call_until_expected(context, &api, call, save).await;
     }
-    let first = scene.in_first_region();
+    let first = context.in_first_region();
     let (accessor, token) = create_token(&first, "for all regions", true).await?;
-    let result = call_until_expected(scene, &api.with_token(token), call, save).await;
+    let result = call_until_expected(context, &api.with_token(token), call, save).await;
     delete_token(&first, "deleting the token", &accessor).await?;
     result
 }
 
 /// Repeats the call until the answer is as expected, if there is a time limit; otherwise calls once.
 async fn call_until_expected(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     api: &Api,
     call: &ApiCallStep,
     save: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let what = call.to_string();
-    let call = &saved::fill_call(scene, call);
+    let call = &saved::fill_call(context, call);
     if let Some(job) = call.registered_job() {
-        scene.lock().has_containers |= crate::job::adapt::has_containers(job);
+        context.lock().has_containers |= crate::job::adapt::has_containers(job);
     }
     // The status of the last answer.
     let last = Mutex::new(None);
     let look = || async {
-        let (status, look) = call_once(api, call, |answer| saved::save(scene, save, answer)).await;
+        let (status, look) =
+            call_once(api, call, |answer| saved::save(context, save, answer)).await;
         *lock(&last) = status;
         look
     };
@@ -257,7 +258,7 @@ async fn call_until_expected(
     let refused = call.status.is_none().then_some(REFUSED_WITHIN);
     let outcome = match call.within.or(refused) {
         Some(within) => {
-            let polled = scene.wait_for_state(within, INTERVAL, &what, look).await;
+            let polled = context.wait_for_state(within, INTERVAL, &what, look).await;
             polled.map_err(|error| error.to_string())
         }
         None => match look().await {
@@ -265,9 +266,9 @@ async fn call_until_expected(
             PollOutcome::NotYet(_)
                 if is_read
                     && is_late()
-                    && !scene.extra_time(READ_WITHIN, Instant::now()).is_zero() =>
+                    && !context.extra_time(READ_WITHIN, Instant::now()).is_zero() =>
             {
-                let polled = scene
+                let polled = context
                     .wait_for_state(READ_WITHIN, INTERVAL, &what, look)
                     .await;
                 polled.map_err(|error| error.to_string())
@@ -283,7 +284,7 @@ async fn call_until_expected(
         Some(status) if can_be_late(call, status) => StepFailureKind::TooLate,
         Some(_) => StepFailureKind::WrongAnswer,
     };
-    outcome.map_err(|why| StepError::answered(scene, why, status, kind))
+    outcome.map_err(|why| StepError::answered(context, why, status, kind))
 }
 
 /// Returns whether a slow machine can explain that an answer with this status is not the expected one. It does not make
@@ -297,22 +298,22 @@ fn can_be_late(call: &ApiCallStep, status: u16) -> bool {
 }
 
 async fn agent_to_call(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     call: &ApiCallStep,
 ) -> Result<AgentWithApi, StepError> {
     let names = match &call.at {
-        Some(pick) => scene.pick(pick).await?,
-        None => agent_names(&scene.untouched(), Role::Server),
+        Some(pick) => context.pick(pick).await?,
+        None => agent_names(&context.untouched(), Role::Server),
     };
     let entry = names
         .first()
-        .and_then(|name| scene.agents.get(name).cloned());
+        .and_then(|name| context.agents.get(name).cloned());
     entry.ok_or_else(|| StepError::inconclusive("every server has a fault, so none can be called"))
 }
 
 /// Returns a client with the certificate and token of the call.
 async fn client_for_call(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     api: &Api,
     call: &ApiCallStep,
 ) -> Result<Api, StepError> {
@@ -324,7 +325,7 @@ async fn client_for_call(
     };
     let api = match (kind, call.certificate) {
         (Some(kind), _) => {
-            let (shown, key) = scene.target.caller_certificate(kind).await?;
+            let (shown, key) = context.target.caller_certificate(kind).await?;
             api.showing(Some((&shown, &key)))
         }
         (None, ClientCertificateChoice::None) => api.showing(None),
@@ -336,8 +337,8 @@ async fn client_for_call(
         TokenSent::None => api.without_token(),
         TokenSent::Unknown => api.with_token(Token::new(uuid::Uuid::new_v4().to_string())),
         TokenSent::Revoked => {
-            let (accessor, token) = create_token(scene, "to be revoked", false).await?;
-            delete_token(scene, "revoking the token", &accessor).await?;
+            let (accessor, token) = create_token(context, "to be revoked", false).await?;
+            delete_token(context, "revoking the token", &accessor).await?;
             api.with_token(token)
         }
     })
@@ -345,22 +346,22 @@ async fn client_for_call(
 
 /// Creates a management token. Returns its accessor and its secret.
 async fn create_token(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     name: &str,
     is_global: bool,
 ) -> Result<(String, Token), StepError> {
     let create = |api: Api| async move { api.make_management_token(name, is_global).await };
-    let created = write(scene, "creating a token", Resend::Always, create).await?;
+    let created = write(context, "creating a token", Resend::Always, create).await?;
     Ok((created.accessor_id, created.secret_id))
 }
 
 async fn delete_token(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     what: &str,
     accessor: &str,
 ) -> Result<(), StepError> {
     let delete = |api: Api| async move { api.delete_token(accessor).await };
-    write(scene, what, Resend::Always, delete).await
+    write(context, what, Resend::Always, delete).await
 }
 
 /// Returns the status of the answer, if there is one, and the result.

@@ -93,22 +93,22 @@ impl Step {
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     command: &str,
     phase: Option<CheckPhase>,
     within: Duration,
 ) -> Result<String, StepError> {
-    let Some(variables) = &scene.inputs.command_variables else {
+    let Some(variables) = &context.inputs.command_variables else {
         let why = "commands on this machine are not allowed".to_owned();
         return Err(StepError::Inconclusive { why });
     };
-    let phase = phase.unwrap_or(if scene.ledger.ever_touched().is_empty() {
+    let phase = phase.unwrap_or(if context.ledger.ever_touched().is_empty() {
         CheckPhase::Before
     } else {
         CheckPhase::After
     });
-    let agents = scene.agents_to_ask("the addresses of the services")?;
-    let addresses = Addresses::of(scene, &agents)
+    let agents = context.agents_to_ask("the addresses of the services")?;
+    let addresses = Addresses::of(context, &agents)
         .await
         .map_err(|why| StepError::inconclusive(format!("cannot find the services: {why}")))?;
     let mut shell = Command::new("sh");
@@ -116,7 +116,7 @@ pub(super) async fn run(
         .args(["-c", &[WITHOUT_PROXY, GUARD].concat(), "sh", command])
         .arg(Vec::from_iter(addresses.hosts.clone()).join(","))
         .envs(variables)
-        .envs(address_variables(scene, &agents))
+        .envs(address_variables(context, &agents))
         .envs(&addresses.variables)
         .env("REHEARSE_PHASE", phase.to_string());
     let mut output = Vec::new();
@@ -127,7 +127,7 @@ pub(super) async fn run(
         .filter(|line| !line.trim().is_empty())
         .collect();
     for line in last_lines(&lines, RECORDED_LINES) {
-        scene
+        context
             .recorder
             .record(TimelineEventKind::Note, None, format!("check: {line}"));
     }
@@ -157,11 +157,11 @@ fn last_lines<'a>(lines: &'a [&'a str], count: usize) -> &'a [&'a str] {
 
 /// Returns the variables that lead the `nomad` command to a server without a fault.
 fn address_variables(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
 ) -> Vec<(&'static str, String)> {
     match agents.servers().next() {
-        Some(server) if scene.target.is_live() => server.api.address_variables(),
+        Some(server) if context.target.is_live() => server.api.address_variables(),
         Some(server) => vec![("NOMAD_ADDR", server.info.api_addr.clone())],
         None => Vec::new(),
     }

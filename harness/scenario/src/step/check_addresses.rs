@@ -23,18 +23,18 @@ pub(super) struct Addresses {
 
 impl Addresses {
     pub(super) async fn of(
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         agents: &AgentDirectory,
     ) -> Result<Self, Box<dyn Error + Send + Sync>> {
         let mut found = Self::default();
         found.hosts.insert(Ipv4Addr::LOCALHOST.to_string());
-        for agent in scene.everywhere().all() {
+        for agent in context.everywhere().all() {
             found.hosts.insert(agent.info.address.to_string());
             found
                 .hosts
                 .extend(agent.api.place().map(|address| address.ip().to_string()));
         }
-        for JobName { namespace, id } in &scene.names_of_jobs() {
+        for JobName { namespace, id } in &context.names_of_jobs() {
             let agents = &agents.in_namespace(namespace);
             let job = match agents
                 .ask(|api| async move { api.job_whole(id).await })

@@ -74,8 +74,8 @@ impl ExactCluster {
     }
 }
 
-pub(super) fn check(scene: &StepContext<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
-    match wanted.missing_on(scene.target) {
+pub(super) fn check(context: &StepContext<'_>, wanted: &ExactCluster) -> Result<String, StepError> {
+    match wanted.missing_on(context.target) {
         Some(what) => Err(StepError::Inconclusive {
             why: format!("the cluster was not started with {what}"),
         }),

@@ -143,28 +143,30 @@ impl Step {
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     change: &Reconfiguration,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(&change.on).await?;
-    scene.record_permanent_change("agents got other settings");
-    let mut changed = write_settings(scene, &picked, &change.set).await?;
+    let picked = context.pick(&change.on).await?;
+    context.record_permanent_change("agents got other settings");
+    let mut changed = write_settings(context, &picked, &change.set).await?;
     if change.reloads {
         for agent in &changed {
-            scene.unless_cut(reload(scene, agent, &change.set)).await?;
+            context
+                .unless_cut(reload(context, agent, &change.set))
+                .await?;
         }
     } else if !changed.is_empty() {
-        let keeping_tasks = scene.with_options(StepOptions {
+        let keeping_tasks = context.with_options(StepOptions {
             keep_tasks: true,
             ..StepOptions::default()
         });
         restart::run(&keeping_tasks, &AgentSelector::Named(changed.clone())).await?;
         for agent in &changed {
-            scene.unless_cut(wait_for_answer(scene, agent)).await?;
+            context.unless_cut(wait_for_answer(context, agent)).await?;
         }
     }
     if change.trust.is_some() || change.new_certificate {
-        change_authority(scene, &picked, change).await?;
+        change_authority(context, &picked, change).await?;
         changed = picked;
     }
     if changed.is_empty() {
@@ -175,39 +177,41 @@ pub(super) async fn run(
 
 /// Returns the agents whose files have changed.
 async fn write_settings(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &[AgentName],
     set: &BTreeMap<String, String>,
 ) -> Result<Vec<AgentName>, StepError> {
     let mut changed = Vec::new();
     for agent in agents {
-        let before = scene.lock().settings.get(agent).cloned();
+        let before = context.lock().settings.get(agent).cloned();
         let before = before.unwrap_or_default();
         let mut after = before.clone();
         after.extend(set.clone());
         if after != before {
-            scene.target.give_settings(agent, &after).await?;
-            scene.lock().settings.insert(agent.clone(), after);
-            scene.ledger.record_change(agent, "its change of settings");
+            context.target.give_settings(agent, &after).await?;
+            context.lock().settings.insert(agent.clone(), after);
+            context
+                .ledger
+                .record_change(agent, "its change of settings");
             changed.push(agent.clone());
         }
     }
-    warn_if_unsecured(scene, set);
+    warn_if_unsecured(context, set);
     Ok(changed)
 }
 
-pub(super) fn warn_if_unsecured(scene: &StepContext<'_>, set: &BTreeMap<String, String>) {
+pub(super) fn warn_if_unsecured(context: &StepContext<'_>, set: &BTreeMap<String, String>) {
     for key in ["acl.enabled", "tls.http", "tls.rpc"] {
         if set.get(key).is_some_and(|value| value == "false") {
-            scene.add_finding(finding::RunFindingKind::Warning.with(format!(
+            context.add_finding(finding::RunFindingKind::Warning.with(format!(
                 "this cluster was NOT SECURED for a time: the scenario turns off `{key}`"
             )));
         }
     }
 }
 
-fn api(scene: &StepContext<'_>, agent: &AgentName) -> Api {
-    scene
+fn api(context: &StepContext<'_>, agent: &AgentName) -> Api {
+    context
         .target
         .api(agent)
         .stale()
@@ -215,14 +219,14 @@ fn api(scene: &StepContext<'_>, agent: &AgentName) -> Api {
 }
 
 pub(super) async fn wait_for_answer(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
 ) -> Result<(), StepError> {
     let what = format!("`{agent}` responds after its start");
-    scene
-        .wait(scene.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
+    context
+        .wait(context.allowed(ANSWERS_WITHIN), INTERVAL, &what, || async {
             // It may not reach the other agents yet, and every real path asks them.
-            match api(scene, agent)
+            match api(context, agent)
                 .get_value("none", &Default::default())
                 .await
             {
@@ -236,27 +240,27 @@ pub(super) async fn wait_for_answer(
 
 /// Nomad reloads only some settings, and ignores the others without a word.
 async fn reload(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     set: &BTreeMap<String, String>,
 ) -> Result<(), StepError> {
-    scene.target.reload(agent).await?;
-    scene.ledger.disturb(agent);
+    context.target.reload(agent).await?;
+    context.ledger.disturb(agent);
     let what = format!("`{agent}` reports its new settings");
-    scene
-        .wait(scene.allowed(RELOADS_WITHIN), INTERVAL, &what, || {
-            look_at_settings(scene, agent, set)
+    context
+        .wait(context.allowed(RELOADS_WITHIN), INTERVAL, &what, || {
+            look_at_settings(context, agent, set)
         })
         .await
         .map_err(StepError::inconclusive)
 }
 
 async fn look_at_settings(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     set: &BTreeMap<String, String>,
 ) -> PollOutcome<()> {
-    let answer = api(scene, agent)
+    let answer = api(context, agent)
         .agent_self_whole()
         .await
         .unwrap_or_default();
@@ -278,16 +282,16 @@ async fn look_at_settings(
 }
 
 async fn change_authority(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &[AgentName],
     change: &Reconfiguration,
 ) -> Result<(), StepError> {
-    let target = scene.target;
+    let target = context.target;
     let made = [
         target.signer(CertificateKind::Own).await?,
         target.signer(CertificateKind::Foreign).await?,
     ];
-    let [old, new] = scene
+    let [old, new] = context
         .lock()
         .configured
         .authorities
@@ -302,10 +306,10 @@ async fn change_authority(
             Trust::Both => &both,
             Trust::New => &new,
         };
-        authority::set_trusted_authorities(scene, agent, trusted).await?;
-        authority::wait_for_trust(scene, agent, &new, trust != Trust::Old).await?;
-        authority::wait_for_trust(scene, agent, &old, trust != Trust::New).await?;
-        let trusting_new = &mut scene.lock().configured.trusting_new;
+        authority::set_trusted_authorities(context, agent, trusted).await?;
+        authority::wait_for_trust(context, agent, &new, trust != Trust::Old).await?;
+        authority::wait_for_trust(context, agent, &old, trust != Trust::New).await?;
+        let trusting_new = &mut context.lock().configured.trusting_new;
         if trust == Trust::Old {
             trusting_new.remove(agent);
         } else {
@@ -317,7 +321,7 @@ async fn change_authority(
     }
     // We can ask every agent, also in a wrong order: only the agents shall refuse each other.
     for agent in target.agents() {
-        let trusts_new = scene.lock().configured.trusting_new.contains(&agent.name);
+        let trusts_new = context.lock().configured.trusting_new.contains(&agent.name);
         let caller = if trusts_new { &new.caller } else { &old.caller };
         target
             .api(&agent.name)
@@ -328,8 +332,8 @@ async fn change_authority(
             .map_err(StepError::inconclusive)?;
     }
     if change.new_certificate {
-        rotate::renew_certificates(scene, agents).await?;
+        rotate::renew_certificates(context, agents).await?;
     }
-    scene.disturb_servers();
+    context.disturb_servers();
     Ok(())
 }

@@ -134,7 +134,7 @@ impl<'t> StepContext<'t> {
     pub fn new(
         target: &'t dyn Target,
         recorder: TimelineRecorder,
-        ledger: ActiveFaults,
+        active_faults: ActiveFaults,
         seed: u64,
     ) -> Self {
         let agents = AgentDirectory::of(target).of_region(None);
@@ -143,7 +143,7 @@ impl<'t> StepContext<'t> {
             home: agents.namespace().to_owned(),
             agents,
             recorder,
-            ledger,
+            ledger: active_faults,
             inputs: Arc::default(),
             losses: LoadResults::default(),
             load: LoadHistory::default(),

@@ -69,14 +69,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     meta: &BTreeMap<String, String>,
     payload: Option<&str>,
     times: usize,
 ) -> Result<String, StepError> {
     let what = &format!("dispatching `{job}`");
-    let version = Version::parse(&scene.target.engine().version);
+    let version = Version::parse(&context.target.engine().version);
     let resend = if version.is_ok_and(|version| version >= DEDUPLICATES_SINCE) {
         Resend::IfEnded
     } else {
@@ -85,7 +85,7 @@ pub(super) async fn run(
     let dispatch_once = |_| async move {
         let token = &Uuid::new_v4().to_string();
         let was_sent = AtomicBool::new(false);
-        write(scene, what, resend, |api| {
+        write(context, what, resend, |api| {
             let repeated = was_sent.swap(true, Ordering::Relaxed);
             async move {
                 let child = api.dispatch_job(job, meta, payload, token).await?;
@@ -102,8 +102,8 @@ pub(super) async fn run(
     let mut children: Vec<String> = Vec::new();
     while children.len() < times {
         let mut now = times - children.len();
-        if scene.options.paced {
-            now = now.min(wait_for_room(scene, job).await?);
+        if context.options.paced {
+            now = now.min(wait_for_room(context, job).await?);
         }
         let dispatches = stream::iter(0..now).map(dispatch_once);
         children.extend(
@@ -120,12 +120,12 @@ pub(super) async fn run(
 }
 
 /// Waits until this machine has room for more children of a job, and returns for how many.
-async fn wait_for_room(scene: &StepContext<'_>, job: &str) -> Result<usize, StepError> {
+async fn wait_for_room(context: &StepContext<'_>, job: &str) -> Result<usize, StepError> {
     let most = PER_PROCESSOR * std::thread::available_parallelism().map_or(1, usize::from);
     let what = format!("fewer than {most} unfinished children of `{job}`");
-    let agents = scene.agents_to_ask(&what)?;
+    let agents = context.agents_to_ask(&what)?;
     let path = &format!("job/{}/summary", segment(job));
-    let room = poll::eventually(scene.allowed(ROOM_WITHIN), INTERVAL, &what, || async {
+    let room = poll::eventually(context.allowed(ROOM_WITHIN), INTERVAL, &what, || async {
         let summary = agents.ask(|api| async move { api.get_value(path, &Query::default()).await });
         let children = answer!(summary.await).value["Children"].take();
         let pending = children["Pending"].as_u64().unwrap_or(0);

@@ -38,9 +38,9 @@ impl Disturbance {
         Step::carrying(AddedStep::Disturb(self))
     }
 
-    pub(super) async fn run(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
-        let (what, within) = (&self.to_string(), scene.allowed(self.within));
-        let before = write(scene, what, Resend::Always, |api| async move {
+    pub(super) async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let (what, within) = (&self.to_string(), context.allowed(self.within));
+        let before = write(context, what, Resend::Always, |api| async move {
             api.job_allocations(&self.job).await
         })
         .await?;
@@ -54,7 +54,7 @@ impl Disturbance {
         }
         let items = BTreeMap::from([("changed_by".to_owned(), "rehearse".to_owned())]);
         for template in &self.templates {
-            operator::put_variable(scene, &template.variable, &items).await?;
+            operator::put_variable(context, &template.variable, &items).await?;
         }
         let mut restarts = Vec::new();
         for &(alloc, task) in tasks.iter().filter(|_| self.templates.is_empty()) {
@@ -63,10 +63,10 @@ impl Disturbance {
                 let body = json!({ "TaskName": task });
                 api.timeout(within).post_value(&path, &body).await
             };
-            restarts.push(write(scene, what, Resend::IfNotApplied, restart));
+            restarts.push(write(context, what, Resend::IfNotApplied, restart));
         }
         try_join_all(restarts).await?;
-        let run_again = || poll::eventually(within, INTERVAL, what, || self.look(scene, &tasks));
+        let run_again = || poll::eventually(within, INTERVAL, what, || self.look(context, &tasks));
         run_again().await?;
         hold::wait(WATCHED).await?;
         Ok(run_again().await?)
@@ -83,10 +83,10 @@ impl Disturbance {
     /// Checks that something has happened to each of these tasks, and that it runs.
     async fn look(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         tasks: &[(&AllocStub, &str)],
     ) -> PollOutcome<String> {
-        let all = answer!(scene.agents.job_allocations(&self.job).await);
+        let all = answer!(context.agents.job_allocations(&self.job).await);
         for &(old, name) in tasks {
             let before = &old.task_states[name];
             let title = format!("task `{name}` of `{}`", old.name);

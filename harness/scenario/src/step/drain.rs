@@ -86,23 +86,23 @@ pub(super) fn write_description(
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     on: &AgentSelector,
     spec: &DrainSpec,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
-    scene.record_faults(Fault::Drain.into(), &picked).await?;
+    let picked = context.pick(on).await?;
+    context.record_faults(Fault::Drain.into(), &picked).await?;
     let drained = join_all(picked.iter().map(|agent| async move {
-        let unchecked = Unchecked::before(scene, Fault::Drain.into(), agent).await;
-        fault::drain(scene.target, agent, spec).await?;
-        let recorder = &scene.recorder;
+        let unchecked = Unchecked::before(context, Fault::Drain.into(), agent).await;
+        fault::drain(context.target, agent, spec).await?;
+        let recorder = &context.recorder;
         recorder.record(
             TimelineEventKind::Injected,
             Some(agent),
             Fault::Drain.name(),
         );
         match unchecked {
-            Some(unchecked) => unchecked.injected(scene).await,
+            Some(unchecked) => unchecked.injected(context).await,
             None => Ok(()),
         }
     }))

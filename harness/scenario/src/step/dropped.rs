@@ -20,7 +20,10 @@ pub(crate) struct DroppedJob {
 
 impl StepContext<'_> {
     pub(crate) fn judges_each_job(&self) -> bool {
-        self.inputs.application.iter().any(|all| all.judges_each())
+        self.inputs
+            .scenario_jobs
+            .iter()
+            .any(|all| all.judges_each())
     }
 
     /// Keeps the first reason for each job.

@@ -40,13 +40,13 @@ impl StepError {
 
     /// Returns the error for a request that an agent has answered with this HTTP status.
     pub(super) fn answered(
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         why: String,
         status: Option<u16>,
         kind: StepFailureKind,
     ) -> Self {
-        if status == Some(NOT_IMPLEMENTED) && scene.target.engine().simulated {
-            scene.lock().not_simulated = true;
+        if status == Some(NOT_IMPLEMENTED) && context.target.engine().simulated {
+            context.lock().not_simulated = true;
             let why = format!("{why} ({USE_NOMAD})");
             return Self::Inconclusive { why };
         }

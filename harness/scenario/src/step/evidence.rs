@@ -23,35 +23,35 @@ pub(super) struct Unchecked {
 impl Unchecked {
     /// Records the state before a fault is injected. Returns `None` if the injection itself checks the effect.
     pub(super) async fn before(
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         fault: AnyFault,
         agent: &AgentName,
     ) -> Option<Self> {
-        if let Some(packets) = fault.dropped_packets(scene.target, agent).await {
-            scene.ledger.set_dropped_packets(agent, packets);
+        if let Some(packets) = fault.dropped_packets(context.target, agent).await {
+            context.ledger.set_dropped_packets(agent, packets);
             // The tool that counts packets also blocks them, and fails unless the kernel then drops them.
             return None;
         }
-        let before = fault.changed_state(scene.target, agent).await;
+        let before = fault.changed_state(context.target, agent).await;
         let agent = agent.clone();
         let injection = ActiveFault { fault, agent };
         Some(Self { injection, before })
     }
 
     /// Checks the effect of the injected fault now, or before it is healed.
-    pub(super) async fn injected(self, scene: &StepContext<'_>) -> Result<(), StepError> {
+    pub(super) async fn injected(self, context: &StepContext<'_>) -> Result<(), StepError> {
         if !self.injection.fault.shows_at_once() {
-            scene.ledger.check_later(self);
+            context.ledger.check_later(self);
             return Ok(());
         }
-        self.check(scene).await.map_err(StepError::inconclusive)
+        self.check(context).await.map_err(StepError::inconclusive)
     }
 
-    async fn check(&self, scene: &StepContext<'_>) -> Result<(), String> {
+    async fn check(&self, context: &StepContext<'_>) -> Result<(), String> {
         let ActiveFault { fault, agent } = &self.injection;
         let look = || async {
             if fault
-                .has_effect(scene.target, agent, self.before.as_deref())
+                .has_effect(context.target, agent, self.before.as_deref())
                 .await
             {
                 PollOutcome::Done(())
@@ -63,8 +63,8 @@ impl Unchecked {
         if look().await == PollOutcome::Done(()) {
             return Ok(());
         }
-        let within = scene.inputs.effect_within.unwrap_or(SHOWS_WITHIN);
-        let seen = eventually(scene.allowed(within), LOOK_AGAIN, "an effect", look).await;
+        let within = context.inputs.effect_within.unwrap_or(SHOWS_WITHIN);
+        let seen = eventually(context.allowed(within), LOOK_AGAIN, "an effect", look).await;
         seen.map_err(|_| match fault.released() {
             Some(Fault::Ec2Away) => {
                 format!("`{agent}` never asked the simulated EC2 API, so `{fault}` had no effect")
@@ -76,10 +76,10 @@ impl Unchecked {
 
 /// Checks the faults of an agent, before one is healed or another one hides its effect. The ledger records those
 /// without effect.
-pub(super) async fn check_agent(scene: &StepContext<'_>, agent: &AgentName) {
-    for unchecked in scene.ledger.take_unchecked(agent) {
-        if let Err(why) = unchecked.check(scene).await {
-            scene.ledger.record_no_effect(why);
+pub(super) async fn check_agent(context: &StepContext<'_>, agent: &AgentName) {
+    for unchecked in context.ledger.take_unchecked(agent) {
+        if let Err(why) = unchecked.check(context).await {
+            context.ledger.record_no_effect(why);
         }
     }
 }

@@ -55,23 +55,23 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     on: &AgentSelector,
     command: &[String],
     exit_code: i64,
     contains: Option<&str>,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+    let picked = context.pick(on).await?;
     let command: Vec<String> = command
         .iter()
-        .map(|word| saved::fill(scene, word))
+        .map(|word| saved::fill(context, word))
         .collect();
-    let contains = contains.map(|text| saved::fill(scene, text));
-    let once = || run_once(scene, &picked, &command, exit_code, contains.as_deref());
-    let Some(within) = scene.options.within else {
+    let contains = contains.map(|text| saved::fill(context, text));
+    let once = || run_once(context, &picked, &command, exit_code, contains.as_deref());
+    let Some(within) = context.options.within else {
         return once().await;
     };
-    eventually(scene.allowed(within), INTERVAL, "the command", || async {
+    eventually(context.allowed(within), INTERVAL, "the command", || async {
         match once().await {
             Err(StepError::Failed { why, .. }) => PollOutcome::NotYet(why),
             outcome => PollOutcome::Done(outcome),
@@ -81,15 +81,15 @@ pub(super) async fn run(
 }
 
 async fn run_once(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     picked: &[AgentName],
     command: &[String],
     exit_code: i64,
     contains: Option<&str>,
 ) -> Result<String, StepError> {
     for agent in picked {
-        let called = scene.target.called(agent);
-        let output = scene.target.exec(agent, command).await?;
+        let called = context.target.called(agent);
+        let output = context.target.exec(agent, command).await?;
         let shown: String = output.text.trim().chars().take(200).collect();
         if output.code != exit_code {
             return Err(StepFailureKind::WrongAnswer.error(format!(

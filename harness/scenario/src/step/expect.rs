@@ -128,7 +128,7 @@ impl Step {
 
 /// The probe's agents are chosen once, so that all checks are about the same ones.
 pub(super) async fn run_added(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &AnyProbe,
     when: When,
     time: Duration,
@@ -136,60 +136,60 @@ pub(super) async fn run_added(
 ) -> Result<String, StepError> {
     let mut that = that.clone();
     if let Some(on) = that.agents_mut() {
-        *on = AgentSelector::Named(scene.pick(on).await?);
+        *on = AgentSelector::Named(context.pick(on).await?);
     }
     let outcome = match when {
         When::Within => {
-            let outcome = run(scene, that.get(), time, measured_as).await;
+            let outcome = run(context, that.get(), time, measured_as).await;
             // The servers have shown a wrong state, and it has had all the time that the load asks for.
-            let is_wrong = outcome.is_err() && !scene.violations().latest.is_empty();
-            scene.lock().has_stayed_wrong |= is_wrong;
+            let is_wrong = outcome.is_err() && !context.violations().latest.is_empty();
+            context.lock().has_stayed_wrong |= is_wrong;
             outcome
         }
-        When::Throughout => hold::throughout(scene, that.get(), time).await,
-        When::Never => hold::never(scene, that.get(), time).await,
+        When::Throughout => hold::throughout(context, that.get(), time).await,
+        When::Never => hold::never(context, that.get(), time).await,
     };
 
     if let (AnyProbe::Settled(_), When::Within | When::Throughout, Ok(_)) = (&that, when, &outcome)
     {
-        let waits = std::mem::take(&mut scene.violations().accepted_waits);
+        let waits = std::mem::take(&mut context.violations().accepted_waits);
         for wait in waits {
             let text = format!("\"expect {}\" has passed, but {wait}", that.get());
-            scene.add_finding(RunFindingKind::Warning.with(text));
+            context.add_finding(RunFindingKind::Warning.with(text));
         }
     }
     outcome
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     within: Duration,
     measured_as: Option<&str>,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = scene.agents_for(that, &what)?;
+    let agents = context.agents_for(that, &what)?;
     let start = Instant::now();
     let interval = that
         .released()
         .map_or(INTERVAL, interval)
         .max(that.interval_min())
-        .max(scene.inputs.pause_between_looks());
-    let wait = scene.wait_for_state(within, interval, &what, || {
-        Box::pin(fresh::look_with_evidence(scene, that, &agents))
+        .max(context.inputs.pause_between_looks());
+    let wait = context.wait_for_state(within, interval, &what, || {
+        Box::pin(fresh::look_with_evidence(context, that, &agents))
     });
     let answer = match wait.await {
         Ok(answer) => answer,
-        Err(error) => return Err(with_reasons(scene, error.into(), that, &agents).await),
+        Err(error) => return Err(with_reasons(context, error.into(), that, &agents).await),
     };
-    let seen = fresh::confirm(scene, that, &agents, answer, start + within).await?;
+    let seen = fresh::confirm(context, that, &agents, answer, start + within).await?;
     if let Some(name) = measured_as {
         let measure = Measure::new(name, millis(start.elapsed()));
-        scene.lock().measures.push(measure);
+        context.lock().measures.push(measure);
     }
     // Healthy voters have caught up, and the next steps may restart the last server that has the right state.
     if let Some(Condition::Voters { .. }) = that.released() {
-        Box::pin(agreement::compare_now(scene, &agents)).await?;
+        Box::pin(agreement::compare_now(context, &agents)).await?;
     }
     Ok(seen)
 }

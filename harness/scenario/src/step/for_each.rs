@@ -32,17 +32,17 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentSelector,
     steps: &[Step],
     place: &StepPosition,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(agents).await?;
+    let picked = context.pick(agents).await?;
     for (turn, agent) in picked.iter().enumerate() {
-        let scene = scene.with_current_agent(agent);
+        let context = context.with_current_agent(agent);
         for (number, step) in steps.iter().enumerate() {
             let number = turn * steps.len() + number + 1;
-            step.play(&scene, place.inner(number)).await?;
+            step.play(&context, place.inner(number)).await?;
         }
     }
     Ok(format!("done for {}", quoted(&picked)))

@@ -46,44 +46,44 @@ impl ResultWithStaleEvidence {
 
 /// Checks a condition once. Allocations whose tasks have ended with their client do not count as running.
 pub(crate) async fn look(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &Condition,
     agents: &AgentDirectory,
 ) -> PollOutcome<String> {
     if let Condition::Deployment { job, status } = that {
-        return super::submitted::look(scene, agents, job, status).await;
+        return super::submitted::look(context, agents, job, status).await;
     }
     if that.job().is_none() {
         return that.look(agents).await;
     }
-    that.look(&with_ended_tasks(scene, agents).await).await
+    that.look(&with_ended_tasks(context, agents).await).await
 }
 
 /// Returns a list of these agents that knows when the tasks of each client have ended with it.
 pub(crate) async fn with_ended_tasks(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
 ) -> AgentDirectory {
-    let touched = scene.ledger.ever_touched();
-    let clients = scene.agents.clients().map(|client| &client.info.name);
+    let touched = context.ledger.ever_touched();
+    let clients = context.agents.clients().map(|client| &client.info.name);
     let ends = clients
         .filter(|name| touched.contains(name))
-        .map(|name| async { Some((name.clone(), scene.target.tasks_ended_at(name).await?)) });
+        .map(|name| async { Some((name.clone(), context.target.tasks_ended_at(name).await?)) });
     let ends: BTreeMap<_, _> = join_all(ends).await.into_iter().flatten().collect();
     agents.with_ended_tasks(ends)
 }
 
-fn is_outdated(scene: &StepContext<'_>, evidence: &ProbeEvidence) -> bool {
-    evidence.time.is_none() || evidence.time < scene.last_change_of(&evidence.about)
+fn is_outdated(context: &StepContext<'_>, evidence: &ProbeEvidence) -> bool {
+    evidence.time.is_none() || evidence.time < context.last_change_of(&evidence.about)
 }
 
 /// Checks a probe once, with its evidence. It is true only if nothing but heartbeats is missing.
 pub(super) async fn look_with_evidence(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     agents: &AgentDirectory,
 ) -> PollOutcome<ResultWithStaleEvidence> {
-    match answer(scene, that, agents, When::Within).await {
+    match answer(context, that, agents, When::Within).await {
         PollOutcome::Done(answer) if answer.has(OnStaleEvidence::Wait) => {
             PollOutcome::NotYet(answer.with_doubts())
         }
@@ -92,16 +92,16 @@ pub(super) async fn look_with_evidence(
 }
 
 async fn answer(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     agents: &AgentDirectory,
     when: When,
 ) -> PollOutcome<ResultWithStaleEvidence> {
-    let mut seen = match true_or_not(that.look(scene, agents).await) {
+    let mut seen = match true_or_not(that.look(context, agents).await) {
         Ok(seen) => seen,
         Err(not_true) => return not_true,
     };
-    let mut evidence = match that.evidence(scene, agents).await {
+    let mut evidence = match that.evidence(context, agents).await {
         Ok(evidence) => evidence,
         Err(why) => return PollOutcome::Silent(format!("{seen}, but {why}")),
     };
@@ -110,15 +110,15 @@ async fn answer(
         .iter()
         .any(|part| part.if_old != OnStaleEvidence::Warn)
     {
-        seen = match true_or_not(that.look(scene, agents).await) {
+        seen = match true_or_not(that.look(context, agents).await) {
             Ok(seen) => seen,
             Err(not_true) => return not_true,
         };
     }
-    evidence.retain(|part| is_outdated(scene, part));
+    evidence.retain(|part| is_outdated(context, part));
     if when == When::Throughout {
         // Scripts ask like this for how long the servers keep an agent that is gone.
-        let faulty = scene.ledger.touched();
+        let faulty = context.ledger.touched();
         for old in &mut evidence {
             if matches!(&old.about, EvidenceSubject::Agent(name) | EvidenceSubject::Node(name) if faulty.contains(name))
             {
@@ -148,7 +148,7 @@ fn true_or_not<T>(look: PollOutcome<String>) -> Result<String, PollOutcome<T>> {
 /// Completes a step `within`, and returns what it has seen. Until `deadline`, the condition may also become false and
 /// true again.
 pub(super) async fn confirm(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     agents: &AgentDirectory,
     mut answer: ResultWithStaleEvidence,
@@ -156,26 +156,26 @@ pub(super) async fn confirm(
 ) -> Result<String, StepError> {
     if answer.lacks_evidence() {
         let what = format!("{that}, with a new heartbeat from each");
-        answer = wait_for_evidence(scene, that, agents, (When::Within, deadline), &what).await?;
+        answer = wait_for_evidence(context, that, agents, (When::Within, deadline), &what).await?;
     }
-    Ok(warn_of_old_state(scene, that, answer))
+    Ok(warn_of_old_state(context, that, answer))
 }
 
 /// Completes a step `throughout`, in which the condition was true all the time.
 pub(super) async fn confirm_throughout(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     agents: &AgentDirectory,
     seen: String,
 ) -> Result<String, StepError> {
-    let evidence = that.evidence(scene, agents).await;
-    if evidence.is_ok_and(|all| !all.iter().any(|part| is_outdated(scene, part))) {
+    let evidence = that.evidence(context, agents).await;
+    if evidence.is_ok_and(|all| !all.iter().any(|part| is_outdated(context, part))) {
         return Ok(seen);
     }
     let (what, limit) = (that.to_string(), (When::Throughout, Instant::now()));
-    let answer = wait_for_evidence(scene, that, agents, limit, &what).await?;
+    let answer = wait_for_evidence(context, that, agents, limit, &what).await?;
     Ok(warn_of_old_state(
-        scene,
+        context,
         that,
         ResultWithStaleEvidence { seen, ..answer },
     ))
@@ -183,17 +183,17 @@ pub(super) async fn confirm_throughout(
 
 /// Waits for as long as a heartbeat can take, or until `deadline` if that is later.
 async fn wait_for_evidence(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     agents: &AgentDirectory,
     (when, deadline): (When, Instant),
     what: &str,
 ) -> Result<ResultWithStaleEvidence, StepError> {
-    let longest = scene.allowed(scene.scale_of_limits().allowed(LONGEST));
+    let longest = context.allowed(context.scale_of_limits().allowed(LONGEST));
     let within = longest.max(deadline.saturating_duration_since(Instant::now()));
     let within = Duration::from_secs(within.as_secs());
-    let answer = scene.wait(within, INTERVAL, what, || async {
-        match Box::pin(answer(scene, that, agents, when)).await {
+    let answer = context.wait(within, INTERVAL, what, || async {
+        match Box::pin(answer(context, that, agents, when)).await {
             PollOutcome::Done(answer) if answer.lacks_evidence() => {
                 PollOutcome::NotYet(answer.with_doubts())
             }
@@ -206,7 +206,7 @@ async fn wait_for_evidence(
 
 /// Returns what a step that has passed has seen.
 fn warn_of_old_state(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     answer: ResultWithStaleEvidence,
 ) -> String {
@@ -214,7 +214,7 @@ fn warn_of_old_state(
         return answer.seen;
     }
     let doubts = joined(answer.outdated.iter().map(|old| &old.doubt));
-    scene.add_finding(
+    context.add_finding(
         RunFindingKind::Warning.with(format!("\"expect {that}\" has passed, but {doubts}")),
     );
     answer.with_doubts()

@@ -18,21 +18,21 @@ const BEFORE_KILL: Duration = Duration::from_secs(10);
 
 /// Waits for `stop`, which kills the agent after `limit`. If it does, the error says where the goroutines are.
 pub(super) async fn save_if_killed(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     limit: Duration,
     stop: impl Future<Output = Result<(), ControlError>>,
 ) -> Result<(), StepError> {
-    let target = scene.target;
+    let target = context.target;
     // Simulated agents have no goroutines, and reading them would briefly freeze an agent of the user.
     let is_own_nomad =
         !target.engine().simulated && !target.is_live() && target.agent(agent).is_some();
-    let Some(folder) = scene.inputs.folder_path.as_ref().filter(|_| is_own_nomad) else {
+    let Some(folder) = context.inputs.folder_path.as_ref().filter(|_| is_own_nomad) else {
         return Ok(stop.await?);
     };
     let read = async {
         let mut text = read(&target.api(agent)).await?;
-        scene.recorder.secrets().hide(&mut text);
+        context.recorder.secrets().hide(&mut text);
         Ok(text)
     };
     let file = folder.join(format!("{agent}.goroutines.txt"));

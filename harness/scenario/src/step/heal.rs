@@ -26,16 +26,16 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     fault: AnyFault,
     of: Option<Role>,
 ) -> Result<String, StepError> {
     let (mut healed, mut agents) = (Vec::new(), Vec::new());
-    for injection in scene.ledger.active().into_iter().rev() {
-        let role = scene.target.agent(&injection.agent).map(|info| info.role);
+    for injection in context.ledger.active().into_iter().rev() {
+        let role = context.target.agent(&injection.agent).map(|info| info.role);
         if injection.fault == fault && (of.is_none() || role == of) {
-            let trace = heal(scene, &injection).await?;
-            if let Some(why) = scene.ledger.without_effect() {
+            let trace = heal(context, &injection).await?;
+            if let Some(why) = context.ledger.without_effect() {
                 return Err(StepError::Inconclusive { why });
             }
             let trace = trace.map_or_else(String::new, |trace| format!(" (until then: {trace})"));
@@ -50,19 +50,19 @@ pub(super) async fn run(
         });
     }
     if fault == Fault::Wipe {
-        Box::pin(super::bootstrap::if_all_are_empty(scene, &agents)).await?;
+        Box::pin(super::bootstrap::if_all_are_empty(context, &agents)).await?;
     }
     Ok(format!("healed {}", healed.join(", ")))
 }
 
 /// Heals all active faults, the newest first. Returns the errors.
-pub async fn heal_all(scene: &StepContext<'_>) -> Vec<String> {
+pub async fn heal_all(context: &StepContext<'_>) -> Vec<String> {
     let mut errors = Vec::new();
-    for injection in scene.ledger.active().into_iter().rev() {
-        match heal(scene, &injection).await {
+    for injection in context.ledger.active().into_iter().rev() {
+        match heal(context, &injection).await {
             Ok(_) => {}
             // No step relies on the interrupted fault any more.
-            Err(error) if error.was_fault_interrupted() => finish(scene, &injection),
+            Err(error) if error.was_fault_interrupted() => finish(context, &injection),
             Err(error) => errors.push(with_causes(&error)),
         }
     }
@@ -71,38 +71,38 @@ pub async fn heal_all(scene: &StepContext<'_>) -> Vec<String> {
 
 /// Heals a fault. Returns the evidence that it was active until then.
 async fn heal(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     injection: &ActiveFault,
 ) -> Result<Option<String>, ControlError> {
     let ActiveFault { fault, agent } = injection;
-    let recorder = &scene.recorder;
-    super::evidence::check_agent(scene, agent).await;
-    let before = scene.ledger.dropped_packets(agent);
-    let trace = fault.trace(scene.target, agent, before).await;
+    let recorder = &context.recorder;
+    super::evidence::check_agent(context, agent).await;
+    let before = context.ledger.dropped_packets(agent);
+    let trace = fault.trace(context.target, agent, before).await;
     if fault.can_end_contact() {
-        scene.ledger.disturb(agent);
+        context.ledger.disturb(agent);
     }
     recorder.record(TimelineEventKind::Healing, Some(agent), fault.name());
-    if let Some(guard) = scene.guard()
+    if let Some(guard) = context.guard()
         && !fault.can_end_contact()
         && guard
-            .is_node_theirs(&scene.untouched(), agent)
+            .is_node_theirs(&context.untouched(), agent)
             .boxed()
             .await
-            .map_err(|error| failure(scene.target, agent, "heal", error))?
+            .map_err(|error| failure(context.target, agent, "heal", error))?
     {
-        scene.target.record_drain(agent, false).await?;
+        context.target.record_drain(agent, false).await?;
     } else {
-        (fault.0.heal)(scene.target, agent).await?;
+        (fault.0.heal)(context.target, agent).await?;
     }
-    finish(scene, injection);
+    finish(context, injection);
     Ok(trace)
 }
 
-fn finish(scene: &StepContext<'_>, healed: &ActiveFault) {
-    scene.mark_healed(healed);
+fn finish(context: &StepContext<'_>, healed: &ActiveFault) {
+    context.mark_healed(healed);
     let ActiveFault { fault, agent } = healed;
-    scene
+    context
         .recorder
         .record(TimelineEventKind::Healed, Some(agent), fault.name());
 }

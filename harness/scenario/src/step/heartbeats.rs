@@ -25,11 +25,11 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
+pub(super) async fn run(context: &StepContext<'_>) -> Result<String, StepError> {
     let start = Instant::now();
-    let time_scale = scene.target.engine().time_scale;
-    let clients = scene.untouched();
-    let within = scene.allowed(scene.scale_of_limits().allowed(WITHIN));
+    let time_scale = context.target.engine().time_scale;
+    let clients = context.untouched();
+    let within = context.allowed(context.scale_of_limits().allowed(WITHIN));
     let what = "a heartbeat from every client";
     let silent = poll::eventually(within, INTERVAL, what, || async {
         let ages = join_all(clients.clients().map(last_heartbeat)).await;
@@ -38,7 +38,7 @@ pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
             match age {
                 Ok(Some(age)) if age < start.elapsed() => {}
                 Ok(_) => return PollOutcome::NotYet(format!("`{name}` has not sent one yet")),
-                Err(why) if start.elapsed() < scene.allowed(time_scale.exact(LONGEST)) => {
+                Err(why) if start.elapsed() < context.allowed(time_scale.exact(LONGEST)) => {
                     return PollOutcome::NotYet(format!("`{name}` cannot be asked: {why}"));
                 }
                 Err(_) => silent.push(format!("`{name}`")),

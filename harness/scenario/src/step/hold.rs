@@ -39,15 +39,15 @@ pub(super) async fn wait(lasting: Duration) -> Result<String, StepError> {
 }
 
 pub(super) async fn throughout(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = that.to_string();
-    let agents = scene.agents_for(that, &what)?;
+    let agents = context.agents_for(that, &what)?;
     let interval = INTERVAL.max(that.interval_min());
     let looked = poll::throughout(lasting, interval, &what, || async {
-        match that.look(scene, &agents).await {
+        match that.look(context, &agents).await {
             PollOutcome::Done(_) => Ok(()),
             PollOutcome::NotYet(seen) | PollOutcome::Silent(seen) | PollOutcome::Never(seen) => {
                 Err(seen)
@@ -56,28 +56,28 @@ pub(super) async fn throughout(
     });
     let looks = match looked.await {
         Ok(looks) => looks,
-        Err(error) => return Err(with_reasons(scene, error.into(), that, &agents).await),
+        Err(error) => return Err(with_reasons(context, error.into(), that, &agents).await),
     };
     let seen = format!("true in all {looks} checks");
-    fresh::confirm_throughout(scene, that, &agents, seen).await
+    fresh::confirm_throughout(context, that, &agents, seen).await
 }
 
 /// Checks repeatedly that a condition is not true. It fails as soon as the condition is true once. Checks
 /// without an answer prove nothing.
 pub(super) async fn never(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     that: &dyn Probe,
     lasting: Duration,
 ) -> Result<String, StepError> {
     let what = format!("never {that}");
-    let agents = scene.agents_for(that, &what)?;
+    let agents = context.agents_for(that, &what)?;
     let interval = INTERVAL.max(that.interval_min());
     // The checks without an answer: how long each took, and why.
     let silent = Mutex::new(Vec::new());
     let start = Instant::now();
     let looked = poll::throughout(lasting, interval, &what, || async {
         let began = Instant::now();
-        let why = match that.look(scene, &agents).await {
+        let why = match that.look(context, &agents).await {
             PollOutcome::Done(seen) => return Err(seen),
             PollOutcome::NotYet(_) => return Ok(()),
             // This is also the result if the servers refuse to answer.

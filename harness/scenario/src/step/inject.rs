@@ -46,22 +46,22 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     fault: AnyFault,
     on: &AgentSelector,
 ) -> Result<String, StepError> {
-    let picked = scene.pick_for_fault(on).await?;
-    inject_into(scene, fault, &picked).await
+    let picked = context.pick_for_fault(on).await?;
+    inject_into(context, fault, &picked).await
 }
 
 /// Injects a fault that stays, and checks its effect at once. Returns the agents.
 pub(crate) async fn inject_and_check(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     fault: AnyFault,
     on: &AgentSelector,
 ) -> Result<Vec<AgentName>, StepError> {
-    let picked = scene.pick_for_fault(on).await?;
-    if let Some(active) = scene
+    let picked = context.pick_for_fault(on).await?;
+    if let Some(active) = context
         .ledger
         .active()
         .iter()
@@ -71,14 +71,14 @@ pub(crate) async fn inject_and_check(
             why: format!("`{}` has the fault `{fault}` already", active.agent),
         });
     }
-    inject_into(scene, fault, &picked).await?;
+    inject_into(context, fault, &picked).await?;
     for agent in &picked {
-        evidence::check_agent(scene, agent).await;
+        evidence::check_agent(context, agent).await;
         if fault == Fault::Restart {
-            scene.mark_restarted(agent);
+            context.mark_restarted(agent);
         }
     }
-    match scene.ledger.without_effect() {
+    match context.ledger.without_effect() {
         Some(why) => Err(StepError::Inconclusive { why }),
         None => Ok(picked),
     }
@@ -86,7 +86,7 @@ pub(crate) async fn inject_and_check(
 
 /// Injects a fault into these agents.
 pub(super) async fn inject_into(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     fault: AnyFault,
     picked: &[AgentName],
 ) -> Result<String, StepError> {
@@ -96,7 +96,7 @@ pub(super) async fn inject_into(
     {
         return Err(StepError::Inconclusive { why });
     }
-    let entries = scene.ledger.active();
+    let entries = context.ledger.active();
     let conflicting = entries.iter().find(|entry| {
         fault.is_of_network() && entry.fault.is_of_network() && picked.contains(&entry.agent)
     });
@@ -106,15 +106,15 @@ pub(super) async fn inject_into(
             entry.agent, entry.fault
         )));
     }
-    if scene.inputs.is_cluster_new && cuts_off_leader(scene, fault, picked).await {
-        scene.ledger.record_cut_off_leader();
+    if context.inputs.is_cluster_new && cuts_off_leader(context, fault, picked).await {
+        context.ledger.record_cut_off_leader();
     }
-    scene.record_faults(fault, picked).await?;
-    let (target, recorder) = (scene.target, &scene.recorder);
+    context.record_faults(fault, picked).await?;
+    let (target, recorder) = (context.target, &context.recorder);
     let injections = join_all(picked.iter().map(|agent| async move {
-        let mut unchecked = Unchecked::before(scene, fault, agent).await;
+        let mut unchecked = Unchecked::before(context, fault, agent).await;
         match fault.released() {
-            Some(Fault::Stop) => options::stop(scene, agent).await?,
+            Some(Fault::Stop) => options::stop(context, agent).await?,
             Some(Fault::Restart) => {
                 if target.is_live() && target.capabilities().contains(&Capability::KeepTasks) {
                     // EC2 needs minutes to stop and start a machine, and its node would be down by then.
@@ -122,11 +122,11 @@ pub(super) async fn inject_into(
                         .stop_keeping_tasks(agent, target::STOP_WITHIN)
                         .await?;
                 } else {
-                    options::stop(scene, agent).await?;
+                    options::stop(context, agent).await?;
                 }
                 // Afterwards, the agent looks as before.
                 if let Some(unchecked) = unchecked.take() {
-                    unchecked.injected(scene).await?;
+                    unchecked.injected(context).await?;
                 }
                 target.start(agent).await?;
             }
@@ -134,11 +134,11 @@ pub(super) async fn inject_into(
         }
         // It may have had contact until now. After a restart, it has new contact.
         if fault.can_end_contact() && fault != Fault::Restart {
-            scene.ledger.disturb(agent);
+            context.ledger.disturb(agent);
         }
         recorder.record(TimelineEventKind::Injected, Some(agent), fault.name());
         match unchecked {
-            Some(unchecked) => unchecked.injected(scene).await,
+            Some(unchecked) => unchecked.injected(context).await,
             None => Ok(()),
         }
     }))
@@ -150,11 +150,11 @@ pub(super) async fn inject_into(
 }
 
 /// Returns whether this fault separates a running leader from most servers.
-async fn cuts_off_leader(scene: &StepContext<'_>, fault: AnyFault, picked: &[AgentName]) -> bool {
+async fn cuts_off_leader(context: &StepContext<'_>, fault: AnyFault, picked: &[AgentName]) -> bool {
     if !fault.is_of_network() && !fault.is_one_of(&[Fault::Pause, Fault::Starve]) {
         return false;
     }
-    let working = scene.untouched();
+    let working = context.untouched();
     let spared = working.without(&picked.iter().cloned().collect());
     if spared.servers().count() == working.servers().count() {
         return false;

@@ -13,7 +13,7 @@ use crate::job::{ScenarioJob, ScenarioJobs};
 pub(crate) struct StepInputs {
     /// Where steps save files.
     pub(crate) folder_path: Option<PathBuf>,
-    pub(crate) application: Option<ScenarioJobs>,
+    pub(crate) scenario_jobs: Option<ScenarioJobs>,
     pub(crate) is_cluster_new: bool,
     pub(crate) command_variables: Option<BTreeMap<String, String>>,
     pub(crate) replaceable_jobs: Option<Vec<String>>,
@@ -28,7 +28,7 @@ pub(crate) struct StepInputs {
 impl StepInputs {
     /// Returns the user's jobs, if the scenario runs them.
     pub(crate) fn own_jobs(&self) -> impl Iterator<Item = &ScenarioJob> {
-        self.application.iter().flat_map(|all| &all.jobs)
+        self.scenario_jobs.iter().flat_map(|all| &all.jobs)
     }
 
     /// Returns how often each of the user's jobs may be looked at, so that many of them do not keep the machine busy.

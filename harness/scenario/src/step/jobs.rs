@@ -87,9 +87,9 @@ impl StepContext<'_> {
 
     /// Returns a copy for a job's namespace.
     pub(crate) fn in_namespace(&self, namespace: &str) -> Self {
-        let mut scene = self.clone();
-        scene.agents = self.agents.in_namespace(namespace);
-        scene
+        let mut context = self.clone();
+        context.agents = self.agents.in_namespace(namespace);
+        context
     }
 
     /// Returns these agents with lists of all namespaces. A run on a live cluster stays in its own.

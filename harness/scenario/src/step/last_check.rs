@@ -18,39 +18,39 @@ const WITHIN: Duration = Duration::from_secs(60);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// Finds the agents whose API this machine does not reach, e.g. because of a firewall. It comes before the first step.
-pub(crate) async fn prepare(scene: &StepContext<'_>) {
-    let agents = scene.everywhere();
+pub(crate) async fn prepare(context: &StepContext<'_>) {
+    let agents = context.everywhere();
     let silent = agents.all().iter().map(|agent| async move {
-        let is_silent = match answers(&api(scene, agent)).await {
+        let is_silent = match answers(&api(context, agent)).await {
             Ok(()) => false,
             // A local agent is only slow.
-            Err(ApiError::TimedOut { .. }) => scene.target.is_live(),
+            Err(ApiError::TimedOut { .. }) => context.target.is_live(),
             Err(_) => true,
         };
         is_silent.then(|| agent.info.name.clone())
     });
     let silent = join_all(silent).await.into_iter().flatten().collect();
-    scene.lock().out_of_reach = silent;
+    context.lock().out_of_reach = silent;
 }
 
 /// Checks a run whose steps have all passed.
-pub(crate) async fn run(scene: &StepContext<'_>) -> Result<(), StepError> {
-    let agents = working(scene);
+pub(crate) async fn run(context: &StepContext<'_>) -> Result<(), StepError> {
+    let agents = working(context);
     let check = async {
-        try_join_all(agents.all().iter().map(|agent| wait_for(scene, agent))).await?;
+        try_join_all(agents.all().iter().map(|agent| wait_for(context, agent))).await?;
         for region in agents.by_region() {
-            compare_servers(scene, &region).await?;
+            compare_servers(context, &region).await?;
         }
         Ok(())
     };
-    scene.unless_cut(check).await
+    context.unless_cut(check).await
 }
 
 /// Returns how the servers disagree, which may be why a step has waited in vain.
-pub(crate) async fn disagreement(scene: &StepContext<'_>) -> Option<String> {
-    for region in working(scene).by_region() {
-        let compared = async { Ok(agreement::compare_now(scene, &region).await) };
-        if let Err(difference) = scene.unless_cut(compared).await.ok()? {
+pub(crate) async fn disagreement(context: &StepContext<'_>) -> Option<String> {
+    for region in working(context).by_region() {
+        let compared = async { Ok(agreement::compare_now(context, &region).await) };
+        if let Err(difference) = context.unless_cut(compared).await.ok()? {
             return Some(difference.to_string());
         }
     }
@@ -58,13 +58,13 @@ pub(crate) async fn disagreement(scene: &StepContext<'_>) -> Option<String> {
 }
 
 /// Returns the agents that have no active fault, and can be asked.
-fn working(scene: &StepContext<'_>) -> AgentDirectory {
-    let left_out = &scene.ledger.touched() | &scene.lock().out_of_reach;
-    scene.everywhere().without(&left_out)
+fn working(context: &StepContext<'_>) -> AgentDirectory {
+    let left_out = &context.ledger.touched() | &context.lock().out_of_reach;
+    context.everywhere().without(&left_out)
 }
 
-fn api(scene: &StepContext<'_>, agent: &AgentWithApi) -> Api {
-    agent.api.stale().timeout(scene.allowed(ANSWER_WITHIN))
+fn api(context: &StepContext<'_>, agent: &AgentWithApi) -> Api {
+    agent.api.stale().timeout(context.allowed(ANSWER_WITHIN))
 }
 
 /// Any answer counts, also a refusal of our token or certificate.
@@ -81,8 +81,8 @@ async fn answers(api: &Api) -> Result<(), ApiError> {
 }
 
 /// Waits until an agent answers, and has applied what it knows to be committed.
-async fn wait_for(scene: &StepContext<'_>, agent: &AgentWithApi) -> Result<(), StepError> {
-    let api = api(scene, agent);
+async fn wait_for(context: &StepContext<'_>, agent: &AgentWithApi) -> Result<(), StepError> {
+    let api = api(context, agent);
     let what = format!("`{}` works after the last step", agent.info.name);
     let look = || async {
         if let Err(error) = answers(&api).await {
@@ -101,45 +101,45 @@ async fn wait_for(scene: &StepContext<'_>, agent: &AgentWithApi) -> Result<(), S
             _ => PollOutcome::Done(()),
         }
     };
-    Ok(scene.wait(limit(scene), INTERVAL, &what, look).await?)
+    Ok(context.wait(limit(context), INTERVAL, &what, look).await?)
 }
 
-fn limit(scene: &StepContext<'_>) -> Duration {
-    scene.allowed(scene.inputs.last_check_within.unwrap_or(WITHIN))
+fn limit(context: &StepContext<'_>) -> Duration {
+    context.allowed(context.inputs.last_check_within.unwrap_or(WITHIN))
 }
 
 async fn compare_servers(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     region: &AgentDirectory,
 ) -> Result<(), StepError> {
-    let Some(comparison) = Comparison::of(scene, region) else {
+    let Some(comparison) = Comparison::of(context, region) else {
         return Ok(());
     };
     let not_tested = |why: &str| {
-        scene.add_finding(RunFindingKind::Warning.with(format!(
+        context.add_finding(RunFindingKind::Warning.with(format!(
             "it was not tested whether the servers that have started again apply their log: {why}"
         )));
         Ok(())
     };
-    let (left_out, removed) = (region.left_out(), scene.ledger.removed());
+    let (left_out, removed) = (region.left_out(), context.ledger.removed());
     let missing = left_out
         .servers()
         .filter(|server| !removed.contains(&server.info.name));
     if missing.count() >= region.servers().count() {
         return not_tested("most servers have a fault, or cannot be asked");
     }
-    if scene.lock().changes.has_expected_no_leader {
+    if context.lock().changes.has_expected_no_leader {
         return not_tested("the scenario ends without a leader");
     }
     let what = "all servers have applied their log after the last step";
-    match scene
-        .wait(limit(scene), INTERVAL, what, || comparison.look())
+    match context
+        .wait(limit(context), INTERVAL, what, || comparison.look())
         .await
     {
         Ok(None) => Ok(()),
         Ok(Some(difference)) => Err(comparison.failure(difference).await),
         // Such a scenario may cut a server off on purpose, without a fault, or may leave it without our token.
-        Err(late) if !scene.permanent_changes().is_empty() || scene.bootstraps_itself => {
+        Err(late) if !context.permanent_changes().is_empty() || context.bootstraps_itself => {
             not_tested(late.last_seen())
         }
         Err(late) => Err(late.into()),

@@ -47,12 +47,12 @@ pub(super) fn write_description(
 }
 
 pub(super) fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     name: &str,
     at_most: Option<f64>,
     at_least: Option<f64>,
 ) -> Result<String, StepError> {
-    let measures = &mut scene.lock().measures;
+    let measures = &mut context.lock().measures;
     let mut limited = Vec::new();
     for measure in measures.iter_mut().filter(|measure| measure.name == name) {
         measure.at_most = at_most.or(measure.at_most);

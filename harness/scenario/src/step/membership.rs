@@ -83,42 +83,49 @@ impl NewAgent {
     }
 }
 
-pub(super) async fn add_client(scene: &StepContext<'_>) -> Result<String, StepError> {
-    scene.record_permanent_change("a client was added");
-    let agent = scene.target.add_client().await?;
-    scene.ledger.record_new_agent(&agent, scene.everywhere());
+pub(super) async fn add_client(context: &StepContext<'_>) -> Result<String, StepError> {
+    context.record_permanent_change("a client was added");
+    let agent = context.target.add_client().await?;
+    context
+        .ledger
+        .record_new_agent(&agent, context.everywhere());
     Ok(format!("`{agent}` has started"))
 }
 
-pub(super) async fn add(scene: &StepContext<'_>, new: &NewAgent) -> Result<String, StepError> {
-    scene.record_permanent_change(&format!("a {} was added", new.role));
-    configure::warn_if_unsecured(scene, &new.set);
-    let agent = scene
+pub(super) async fn add(context: &StepContext<'_>, new: &NewAgent) -> Result<String, StepError> {
+    context.record_permanent_change(&format!("a {} was added", new.role));
+    configure::warn_if_unsecured(context, &new.set);
+    let agent = context
         .target
         .add_agent(new.role, new.is_next, &new.set)
         .await?;
-    scene.ledger.record_new_agent(&agent, scene.everywhere());
-    scene.lock().settings.insert(agent.clone(), new.set.clone());
+    context
+        .ledger
+        .record_new_agent(&agent, context.everywhere());
+    context
+        .lock()
+        .settings
+        .insert(agent.clone(), new.set.clone());
     if new.is_next {
-        scene.lock().on_next_version.insert(agent.clone());
+        context.lock().on_next_version.insert(agent.clone());
     }
     if new.is_next || !new.set.is_empty() {
-        scene
+        context
             .ledger
             .record_change(&agent, "its start with its own version or settings");
     }
-    scene
-        .unless_cut(configure::wait_for_answer(scene, &agent))
+    context
+        .unless_cut(configure::wait_for_answer(context, &agent))
         .await?;
     Ok(format!("`{agent}` has started"))
 }
 
 pub(super) async fn remove(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     on: &AgentSelector,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
-    let working = scene.untouched();
+    let picked = context.pick(on).await?;
+    let working = context.untouched();
     for name in &picked {
         if working.servers().all(|server| server.info.name != *name) {
             return Err(StepError::inconclusive(format!(
@@ -127,11 +134,11 @@ pub(super) async fn remove(
         }
     }
     let (names, fault) = (quoted(&picked), Fault::Stop.into());
-    scene.record_permanent_change("a server was removed");
-    inject::inject_into(scene, fault, &picked).await?;
+    context.record_permanent_change("a server was removed");
+    inject::inject_into(context, fault, &picked).await?;
     for agent in picked {
-        scene.ledger.record_removal(&agent);
-        scene.mark_healed(&ActiveFault { fault, agent });
+        context.ledger.record_removal(&agent);
+        context.mark_healed(&ActiveFault { fault, agent });
     }
     Ok(format!("removed {names}"))
 }

@@ -118,7 +118,7 @@ pub use syntax::{ArgumentDependency, BlockLabel, BlockLabelKind, ParsedStepBlock
 
 // `table.rs` explains the parts of an entry.
 steps! {
-    (scene, place, f)
+    (context, place, f)
 
     // This table is released. New steps go into the second one, `AddedStep`.
     [
@@ -130,8 +130,8 @@ steps! {
     Cluster(wanted: ExactCluster) as cluster::FORM,
     interruptible: false,
     does: match &wanted.carried {
-        Some(step) => Box::pin(step.run(scene, place)).await,
-        None => cluster::check(scene, wanted),
+        Some(step) => Box::pin(step.run(context, place)).await,
+        None => cluster::check(context, wanted),
     },
     says: match &wanted.carried {
         Some(step) => write!(f, "{step}"),
@@ -142,7 +142,7 @@ steps! {
     AddClient as membership::ADD_CLIENT,
     needs: [Capability::AddClient],
     interruptible: false,
-    does: membership::add_client(scene).await,
+    does: membership::add_client(context).await,
     says: f.write_str("add a client");
 
     /// Registers a job from its text.
@@ -157,7 +157,7 @@ steps! {
         to: Option<String>,
     } as submit::FORM,
     jobs: crate::scenario::job_id(hcl),
-    does: submit::run(scene, name, hcl, to.as_deref()).await,
+    does: submit::run(context, name, hcl, to.as_deref()).await,
     says: match to {
         Some(to) => write!(f, "submit `{name}` to region `{to}`"),
         None => write!(f, "submit `{name}`"),
@@ -172,7 +172,7 @@ steps! {
         job: serde_json::Value,
     },
     jobs: [id],
-    does: submit::register(scene, id, job).await,
+    does: submit::register(context, id, job).await,
     says: write!(f, "register your job `{id}`");
 
     /// Waits until a condition is true.
@@ -188,7 +188,7 @@ steps! {
     } as expect::FORM,
     needs: that.needs(),
     jobs: that.jobs(),
-    does: expect::run(scene, that, *within, measured_as.as_deref()).await,
+    does: expect::run(context, that, *within, measured_as.as_deref()).await,
     says: f.write_str(&When::Within.describe(that, *within));
 
     /// Waits for some time. If there is a condition, it must be true all the time.
@@ -203,7 +203,7 @@ steps! {
     needs: that.iter().flat_map(Probe::needs),
     jobs: that.iter().flat_map(Probe::jobs),
     does: match that {
-        Some(that) => hold::throughout(scene, that, *lasting).await,
+        Some(that) => hold::throughout(context, that, *lasting).await,
         None => hold::wait(*lasting).await,
     },
     says: match that {
@@ -213,7 +213,7 @@ steps! {
 
     /// Waits until every client has sent a heartbeat to the current leader.
     WaitForHeartbeats as heartbeats::FORM,
-    does: heartbeats::run(scene).await,
+    does: heartbeats::run(context).await,
     says: f.write_str("wait for a heartbeat from every client");
 
     /// Waits for some time, during which a condition must never be true.
@@ -226,7 +226,7 @@ steps! {
     },
     needs: that.needs(),
     jobs: that.jobs(),
-    does: hold::never(scene, that, *lasting).await,
+    does: hold::never(context, that, *lasting).await,
     says: f.write_str(&When::Never.describe(that, *lasting));
 
     /// Injects a fault into agents.
@@ -240,7 +240,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: inject::run(scene, (*fault).into(), on).await,
+    does: inject::run(context, (*fault).into(), on).await,
     says: write!(f, "{fault} {on}");
 
     /// Heals the active faults of one kind.
@@ -252,7 +252,7 @@ steps! {
     } as heal::FORM,
     interruptible: false,
     disturbs: true,
-    does: heal::run(scene, (*fault).into(), *of).await,
+    does: heal::run(context, (*fault).into(), *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
         Some(role) => write!(f, "heal {fault} of {role}s"),
@@ -267,7 +267,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: restart::run(scene, on).await,
+    does: restart::run(context, on).await,
     says: write!(f, "stop and start {on}");
 
     /// Upgrades agents to the cluster's second version.
@@ -279,18 +279,18 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: upgrade::run(scene, on).await,
+    does: upgrade::run(context, on).await,
     says: write!(f, "upgrade {on}");
 
     /// Records the state, and what the first version says about its jobs.
     BeforeUpgrade as upgrade_check::BEFORE,
     needs: [Capability::Upgrade, Capability::RealNomad],
-    does: upgrade_check::before(scene).await,
+    does: upgrade_check::before(context).await,
     says: f.write_str("record the state and the jobs");
 
     /// Compares that with the next version.
     AfterUpgrade as upgrade_check::AFTER,
-    does: upgrade_check::after(scene).await,
+    does: upgrade_check::after(context).await,
     says: f.write_str("compare the state, the jobs and the agents' files");
 
     /// Starts a workload that runs in parallel with the steps.
@@ -299,13 +299,13 @@ steps! {
         workload: Workload,
     } as background::START,
     jobs: workload.job(),
-    does: Ok(background::start(scene, workload).await),
+    does: Ok(background::start(context, workload).await),
     says: write!(f, "start {workload}");
 
     /// Starts a load with a request of its own, or on a service of the user.
     Load(load: Box<HttpLoad>),
     jobs: [&load.job],
-    does: Ok(background::start_load(scene, load).await),
+    does: Ok(background::start_load(context, load).await),
     says: write!(f, "start {load}");
 
     /// Starts to watch the rollout of a job of the user.
@@ -316,12 +316,12 @@ steps! {
         prefix: String,
     },
     jobs: [job],
-    does: Ok(background::watch_rollout(scene, job, prefix).await),
+    does: Ok(background::watch_rollout(context, job, prefix).await),
     says: write!(f, "start watching the rollout of `{job}`");
 
     /// Stops all workloads, stores their measurements and checks whether they saw failures.
     StopAll as background::STOP,
-    does: background::stop(scene).await,
+    does: background::stop(context).await,
     says: f.write_str("stop the workloads and check their results");
 
     /// Checks an earlier measurement against limits.
@@ -335,7 +335,7 @@ steps! {
         #[serde(skip_serializing_if = "Option::is_none", default)]
         at_least: Option<f64>,
     } as measure::FORM,
-    does: measure::run(scene, name, *at_most, *at_least),
+    does: measure::run(context, name, *at_most, *at_least),
     says: measure::write_description(f, name, *at_most, *at_least);
 
     /// Changes the count of a group.
@@ -348,7 +348,7 @@ steps! {
         count: u32,
     } as scale::FORM,
     jobs: [job],
-    does: scale::run(scene, job, group, *count).await,
+    does: scale::run(context, job, group, *count).await,
     says: write!(f, "scale group `{group}` of `{job}` to {count}");
 
     /// Promotes the canaries of a job's running deployment.
@@ -357,7 +357,7 @@ steps! {
         job: String,
     } as promote::FORM,
     jobs: [job],
-    does: promote::run(scene, job).await,
+    does: promote::run(context, job).await,
     says: write!(f, "promote the canaries of `{job}`");
 
     /// Waits until the canaries of a job are healthy, if it has any, and promotes them.
@@ -369,7 +369,7 @@ steps! {
         within: Duration,
     },
     jobs: [job],
-    does: promote::when_healthy(scene, job, *within).await,
+    does: promote::when_healthy(context, job, *within).await,
     says: write!(f, "promote the canaries of `{job}` when they are healthy");
 
     /// Starts a periodic job now.
@@ -378,7 +378,7 @@ steps! {
         job: String,
     } as operator::FORCE,
     jobs: [job],
-    does: operator::launch(scene, job).await,
+    does: operator::launch(context, job).await,
     says: write!(f, "start your periodic job `{job}` now");
 
     /// Pauses a job's deployment.
@@ -389,7 +389,7 @@ steps! {
         resume: bool,
     } as operator::PAUSE,
     jobs: [job],
-    does: operator::pause(scene, job, *resume).await,
+    does: operator::pause(context, job, *resume).await,
     says: write!(f, "{} the deployment of `{job}`", if *resume { "resume" } else { "pause" });
 
     /// Writes a variable of Nomad.
@@ -401,7 +401,7 @@ steps! {
         items: BTreeMap<String, String>,
     } as operator::VARIABLE,
     jobs: path.strip_prefix("nomad/jobs/").and_then(|rest| rest.split('/').next()),
-    does: operator::put_variable(scene, path, items).await,
+    does: operator::put_variable(context, path, items).await,
     says: write!(f, "write the variable `{path}`");
 
     /// Goes back to an older version of a job, which becomes a new version.
@@ -412,7 +412,7 @@ steps! {
         version: u64,
     } as revert::FORM,
     jobs: [job],
-    does: revert::run(scene, job, *version).await,
+    does: revert::run(context, job, *version).await,
     says: write!(f, "revert `{job}` to version {version}");
 
     /// Stops a job.
@@ -423,7 +423,7 @@ steps! {
         purge: bool,
     } as stop_job::FORM,
     jobs: [job],
-    does: stop_job::run(scene, job, *purge).await,
+    does: stop_job::run(context, job, *purge).await,
     says: if *purge {
         write!(f, "stop and purge job `{job}`")
     } else {
@@ -444,7 +444,7 @@ steps! {
         times: usize,
     } as dispatch::FORM,
     jobs: [job],
-    does: dispatch::run(scene, job, meta, payload.as_deref(), *times).await,
+    does: dispatch::run(context, job, meta, payload.as_deref(), *times).await,
     says: match times {
         1 => write!(f, "dispatch `{job}`"),
         _ => write!(f, "dispatch `{job}` {times} times"),
@@ -458,7 +458,7 @@ steps! {
         signal: String,
     } as signal::FORM,
     jobs: [job],
-    does: signal::run(scene, job, signal).await,
+    does: signal::run(context, job, signal).await,
     says: write!(f, "send {signal} to a task of `{job}`");
 
     /// Drains nodes. It is healed like the fault `drain`.
@@ -476,7 +476,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: drain::run(scene, on, &drain::spec(*deadline, *force, *ignore_system_jobs)).await,
+    does: drain::run(context, on, &drain::spec(*deadline, *force, *ignore_system_jobs)).await,
     says: drain::write_description(f, on, *deadline, *force, *ignore_system_jobs);
 
     /// Transfers the leadership to another server.
@@ -486,7 +486,7 @@ steps! {
     } as transfer::FORM,
     disturbs: true,
     agents: *to,
-    does: transfer::run(scene, to).await,
+    does: transfer::run(context, to).await,
     says: write!(f, "transfer leadership to {to}");
 
     /// Sets keys of a secret in Vault.
@@ -498,17 +498,17 @@ steps! {
         values: BTreeMap<String, String>,
     } as secret::FORM,
     needs: [Capability::Vault],
-    does: secret::run(scene, path, values).await,
+    does: secret::run(context, path, values).await,
     says: write!(f, "write the secret `{path}`");
 
     /// Takes a snapshot of the servers' state.
     Snapshot as snapshot::SNAPSHOT,
-    does: snapshot::take(scene).await,
+    does: snapshot::take(context).await,
     says: f.write_str("take a snapshot");
 
     /// Restores the last snapshot.
     Restore as snapshot::RESTORE,
-    does: snapshot::restore(scene).await,
+    does: snapshot::restore(context).await,
     says: f.write_str("restore the snapshot");
 
     /// Replaces the gossip key of the servers.
@@ -516,7 +516,7 @@ steps! {
     needs: [Capability::Reconfigure],
     interruptible: false,
     disturbs: true,
-    does: rotate::gossip_key(scene).await,
+    does: rotate::gossip_key(context).await,
     says: f.write_str("rotate the gossip key");
 
     /// Gives agents new certificates.
@@ -528,13 +528,13 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: rotate::certificate(scene, on).await,
+    does: rotate::certificate(context, on).await,
     says: write!(f, "rotate the certificate of {on}");
 
     /// Rotates the servers' root key.
     RotateRootKey as rotate::ROOT_KEY,
     disturbs: true,
-    does: rotate::root_key(scene).await,
+    does: rotate::root_key(context).await,
     says: f.write_str("rotate the root key");
 
     /// Replaces the authority that servers and clients trust.
@@ -542,7 +542,7 @@ steps! {
     needs: [Capability::Reconfigure],
     interruptible: false,
     disturbs: true,
-    does: authority::run(scene).await,
+    does: authority::run(context).await,
     says: f.write_str("replace the CA");
 
     /// Sets only the agents' clocks ahead.
@@ -553,7 +553,7 @@ steps! {
     } as skip_time::FORM,
     needs: [Capability::Clock],
     disturbs: true,
-    does: skip_time::run(scene, *by).await,
+    does: skip_time::run(context, *by).await,
     says: write!(f, "skip {} h", by.as_secs_f64() / 3600.0);
 
     /// Restarts servers with other addresses.
@@ -565,7 +565,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: readdress::run(scene, on).await,
+    does: readdress::run(context, on).await,
     says: write!(f, "give {on} new addresses");
 
     /// Replaces servers by new ones.
@@ -577,7 +577,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: replace::run(scene, on).await,
+    does: replace::run(context, on).await,
     says: write!(f, "replace {on} with new servers");
 
     /// Writes the servers' addresses to their `peers.json`.
@@ -585,7 +585,7 @@ steps! {
     needs: [Capability::Reconfigure],
     interruptible: false,
     disturbs: true,
-    does: recover_peers::run(scene).await,
+    does: recover_peers::run(context).await,
     says: f.write_str("write `peers.json` and restart the servers");
 
     /// Runs a command in agents' containers.
@@ -602,7 +602,7 @@ steps! {
     } as exec::FORM,
     needs: [Capability::Exec],
     agents: *on,
-    does: exec::run(scene, on, command, *exit_code, contains.as_deref()).await,
+    does: exec::run(context, on, command, *exit_code, contains.as_deref()).await,
     says: write!(f, "run `{}` on {on}", command.join(" "));
 
     /// Runs a command on this machine. Only `rehearse run` does that, and only if its command line allows it.
@@ -616,13 +616,13 @@ steps! {
         #[serde(with = "seconds")]
         within: Duration,
     } as check::FORM,
-    does: check::run(scene, command, *phase, *within).await,
+    does: check::run(context, command, *phase, *within).await,
     says: write!(f, "check with `{command}`");
 
     /// Calls the HTTP API and checks the answer.
     Call(call: ApiCallStep) as call::FORM,
     jobs: call.jobs(),
-    does: call::run(scene, call, &BTreeMap::new()).await,
+    does: call::run(context, call, &BTreeMap::new()).await,
     says: write!(f, "{call}");
 
     /// Like [`Step::Call`], and keeps values of the answer for later steps.
@@ -633,7 +633,7 @@ steps! {
         save: BTreeMap<String, String>,
     },
     jobs: call.jobs(),
-    does: call::run(scene, call, save).await,
+    does: call::run(context, call, save).await,
     says: write!(f, "{call}");
 
     /// Runs steps at the same time.
@@ -642,7 +642,7 @@ steps! {
         steps: Vec<Step>,
     } as parallel::FORM,
     interruptible: false,
-    does: parallel::run(scene, steps, place).await,
+    does: parallel::run(context, steps, place).await,
     says: write_steps(f, "in parallel", steps);
 
     /// Runs steps for one agent after the other.
@@ -654,7 +654,7 @@ steps! {
     } as for_each::FORM,
     interruptible: false,
     agents: *agents,
-    does: for_each::run(scene, agents, steps, place).await,
+    does: for_each::run(context, agents, steps, place).await,
     says: write_steps(f, &format!("for each of {agents}"), steps);
 
     /// Runs steps in one of several regions.
@@ -665,7 +665,7 @@ steps! {
         steps: Vec<Step>,
     } as region::FORM,
     interruptible: false,
-    does: region::run(scene, region, steps, place).await,
+    does: region::run(context, region, steps, place).await,
     says: write_steps(f, &format!("in region `{region}`"), steps);
 
     /// Runs a step with further arguments.
@@ -676,7 +676,7 @@ steps! {
         inner: Box<Step>,
     },
     needs: inner.all_needs().into_iter().chain(options.keep_tasks.then_some(Capability::KeepTasks.into())),
-    does: options.excuse(scene, Box::pin(inner.run(&scene.with_options(*options), place)).await),
+    does: options.excuse(context, Box::pin(inner.run(&context.with_options(*options), place)).await),
     says: write!(f, "{inner}{options}");
 
     [
@@ -693,7 +693,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: inject::run(scene, *fault, on).await,
+    does: inject::run(context, *fault, on).await,
     says: write!(f, "{fault} {on}");
 
     /// `heal` with an added fault.
@@ -703,7 +703,7 @@ steps! {
     },
     interruptible: false,
     disturbs: true,
-    does: heal::run(scene, *fault, *of).await,
+    does: heal::run(context, *fault, *of).await,
     says: match of {
         None => write!(f, "heal {fault}"),
         Some(role) => write!(f, "heal {fault} of {role}s"),
@@ -719,33 +719,33 @@ steps! {
     },
     needs: that.get().needs(),
     jobs: that.get().jobs(),
-    does: Box::pin(expect::run_added(scene, that, *when, *time, measured_as.as_deref())).await,
+    does: Box::pin(expect::run_added(context, that, *when, *time, measured_as.as_deref())).await,
     says: f.write_str(&when.describe(that.get(), *time));
 
     /// Submits a generated job. The plan for a live cluster cannot announce it, and only local clusters can add clients.
     SampleJob(sample: sample_job::SampleJob) as sample_job::FORM,
     needs: [Capability::RealNomad, Capability::AddClient],
     jobs: [&sample.job],
-    does: Box::pin(sample.submit(scene)).await,
+    does: Box::pin(sample.submit(context)).await,
     says: write!(f, "{sample}");
 
     /// Restarts tasks of a job of the user, or changes their templates.
     Disturb(disturbance: Disturbance),
     jobs: [&disturbance.job],
-    does: Box::pin(disturbance.run(scene)).await,
+    does: Box::pin(disturbance.run(context)).await,
     says: write!(f, "{disturbance}");
 
     /// Runs the `poststop` tasks of a job of the user.
     Poststop(stop: PoststopCheck),
     jobs: [&stop.job],
-    does: Box::pin(stop.run(scene)).await,
+    does: Box::pin(stop.run(context)).await,
     says: write!(f, "{stop}");
 
     /// Starts a server, or a client with its own version or settings.
     AddAgent(new: membership::NewAgent) as membership::ADD_SERVER,
     needs: [Capability::RealNomad, Capability::AddClient].into_iter().chain(new.is_next.then_some(Capability::Upgrade)),
     interruptible: false,
-    does: membership::add(scene, new).await,
+    does: membership::add(context, new).await,
     says: write!(f, "add a {}{}", new.role, if new.is_next { " with the next version" } else { "" });
 
     /// Stops servers for good. Only a cluster that can get new agents may lose one, so never a live one.
@@ -756,7 +756,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: membership::remove(scene, on).await,
+    does: membership::remove(context, on).await,
     says: write!(f, "remove {on} for good");
 
     /// Takes an upgrade back.
@@ -767,7 +767,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: *on,
-    does: upgrade::take_back(scene, on).await,
+    does: upgrade::take_back(context, on).await,
     says: write!(f, "downgrade {on}");
 
     /// Gives agents other settings. Its JSON was released without a tag, so it must stay the last entry.
@@ -777,7 +777,7 @@ steps! {
     interruptible: false,
     disturbs: true,
     agents: change.on,
-    does: configure::run(scene, change).await,
+    does: configure::run(context, change).await,
     says: write!(f, "{change}");
 }
 

@@ -71,49 +71,49 @@ pub(super) const VARIABLE: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn pause(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     resume: bool,
 ) -> Result<String, StepError> {
     let what = format!("a deployment of `{job}`");
-    let agents = scene.agents_to_ask(&what)?;
-    let deployment = eventually(scene.allowed(BEGINS_WITHIN), INTERVAL, &what, || {
+    let agents = context.agents_to_ask(&what)?;
+    let deployment = eventually(context.allowed(BEGINS_WITHIN), INTERVAL, &what, || {
         super::promote::current_deployment(&agents, job, PollOutcome::Done)
     })
     .await?;
     let body = json!({ "DeploymentID": deployment.id, "Pause": !resume });
     let path = format!("deployment/pause/{}", deployment.id);
-    put(scene, "writing", Resend::Always, &path, &body).await?;
+    put(context, "writing", Resend::Always, &path, &body).await?;
     Ok(format!("deployment of version {}", deployment.job_version))
 }
 
 pub(super) async fn put_variable(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     path: &str,
     items: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
     let parts: Vec<String> = path.split('/').map(segment).collect();
     let body = json!({ "Path": path, "Items": items });
     let path = format!("var/{}", parts.join("/"));
-    put(scene, "writing", Resend::Always, &path, &body).await?;
+    put(context, "writing", Resend::Always, &path, &body).await?;
     Ok("written".to_owned())
 }
 
 /// Starts a periodic job without waiting for its schedule.
-pub(super) async fn launch(scene: &StepContext<'_>, id: &str) -> Result<String, StepError> {
+pub(super) async fn launch(context: &StepContext<'_>, id: &str) -> Result<String, StepError> {
     let what = format!("starting `{id}`");
     let path = format!("job/{}/periodic/force", segment(id));
-    put(scene, &what, Resend::IfNotApplied, &path, &json!({})).await?;
+    put(context, &what, Resend::IfNotApplied, &path, &json!({})).await?;
     Ok("started".to_owned())
 }
 
 async fn put(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     what: &str,
     resend: Resend,
     path: &str,
     body: &Value,
 ) -> Result<(), StepError> {
     let put = |api: Api| async move { api.put::<Value>(path, &Query::default(), body).await };
-    write(scene, what, resend, put).await.map(drop)
+    write(context, what, resend, put).await.map(drop)
 }

@@ -53,12 +53,12 @@ pub struct StepOptions {
 impl StepOptions {
     pub(super) fn excuse(
         self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         outcome: Result<String, StepError>,
     ) -> Result<String, StepError> {
         match outcome {
-            Err(error) if self.optional && !scene.is_not_simulated() => {
-                scene.lock().has_excused_step = true;
+            Err(error) if self.optional && !context.is_not_simulated() => {
+                context.lock().has_excused_step = true;
                 Ok(format!("not done: {error}"))
             }
             outcome => outcome,
@@ -87,8 +87,8 @@ impl std::fmt::Display for StepOptions {
 }
 
 /// Returns whether the current step leaves the tasks of this agent running.
-pub(super) fn keeps_tasks(scene: &StepContext<'_>, agent: &AgentName) -> bool {
-    scene.options.keep_tasks && scene.target.runs_tasks(agent)
+pub(super) fn keeps_tasks(context: &StepContext<'_>, agent: &AgentName) -> bool {
+    context.options.keep_tasks && context.target.runs_tasks(agent)
 }
 
 /// Returns the step with the options among these arguments.
@@ -110,15 +110,15 @@ pub(super) fn with_options(step: Step, args: &KeywordArguments) -> Step {
 }
 
 /// Stops an agent with SIGTERM, within the limit of the current step.
-pub(super) async fn stop(scene: &StepContext<'_>, agent: &AgentName) -> Result<(), StepError> {
-    let target = scene.target;
-    let within = scene.options.within;
-    let limit = scene.allowed(within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
+pub(super) async fn stop(context: &StepContext<'_>, agent: &AgentName) -> Result<(), StepError> {
+    let target = context.target;
+    let within = context.options.within;
+    let limit = context.allowed(within.unwrap_or(rehearse_nomad::target::STOP_WITHIN));
     let stop = match within {
-        _ if keeps_tasks(scene, agent) => target.stop_keeping_tasks(agent, limit),
+        _ if keeps_tasks(context, agent) => target.stop_keeping_tasks(agent, limit),
         Some(_) => target.stop_within(agent, limit),
         None => target.stop(agent),
     };
-    goroutines::save_if_killed(scene, agent, limit, stop).await?;
-    super::panic::check_stopped(scene, agent).await
+    goroutines::save_if_killed(context, agent, limit, stop).await?;
+    super::panic::check_stopped(context, agent).await
 }

@@ -21,10 +21,10 @@ pub(crate) async fn has_panicked_natively(target: &dyn Target, agent: &AgentName
 
 /// Fails if an agent that a step has just stopped has panicked on the way. Its next start would hide that.
 pub(super) async fn check_stopped(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
 ) -> Result<(), StepError> {
-    let target = scene.target;
+    let target = context.target;
     // The state of a machine has no exit code.
     if target.is_live() {
         return Ok(());

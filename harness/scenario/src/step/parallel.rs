@@ -23,14 +23,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     steps: &[Step],
     place: &StepPosition,
 ) -> Result<String, StepError> {
     let playing = steps
         .iter()
         .enumerate()
-        .map(|(number, step)| step.play(scene, place.inner(number + 1)));
+        .map(|(number, step)| step.play(context, place.inner(number + 1)));
     let (mut seen, mut errors) = (Vec::new(), Vec::new());
     for outcome in join_all(playing).await {
         match outcome {

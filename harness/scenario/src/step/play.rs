@@ -45,20 +45,20 @@ impl std::fmt::Display for StepPosition {
 impl Step {
     async fn run_guarded(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         place: &StepPosition,
     ) -> Result<String, StepError> {
-        if let Some(guard) = scene.guard() {
-            guard.before_step(scene, self.plain()).boxed().await?;
+        if let Some(guard) = context.guard() {
+            guard.before_step(context, self.plain()).boxed().await?;
         }
-        let mut outcome = self.run(scene, place).await;
-        if let Some(guard) = scene.guard() {
+        let mut outcome = self.run(context, place).await;
+        if let Some(guard) = context.guard() {
             if matches!(outcome, Err(StepError::Failed { .. }))
-                && let Some(why) = guard.excuse(scene, self.plain()).boxed().await
+                && let Some(why) = guard.excuse(context, self.plain()).boxed().await
             {
                 outcome = Err(StepError::Inconclusive { why });
             }
-            guard.after_step(scene, self.plain()).boxed().await;
+            guard.after_step(context, self.plain()).boxed().await;
         }
         outcome
     }
@@ -66,27 +66,27 @@ impl Step {
     /// Runs the step in the scene of its job, and keeps what later steps must know.
     async fn run_in(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         place: &StepPosition,
     ) -> Result<String, StepError> {
-        scene.record_changes_of(self.plain()).boxed().await;
+        context.record_changes_of(self.plain()).boxed().await;
         let running = async {
-            let running = Box::pin(self.run_guarded(scene, place));
-            match scene.job_of(self) {
-                Some(job) => scene.for_job(&job, running).await,
+            let running = Box::pin(self.run_guarded(context, place));
+            match context.job_of(self) {
+                Some(job) => context.for_job(&job, running).await,
                 None => running.await,
             }
         };
         let outcome = if self.plain().entry().can_be_interrupted() {
-            scene.unless_cut(running).await
+            context.unless_cut(running).await
         } else {
             running.await
         };
-        scene.note_effect_on_jobs(self.plain());
+        context.note_effect_on_jobs(self.plain());
         if outcome.is_ok() {
-            scene.settle_submissions(self.plain());
-            scene.record_expectation(self.plain());
-            scene.record_expected_waits(self.plain()).boxed().await;
+            context.settle_submissions(self.plain());
+            context.record_expectation(self.plain());
+            context.record_expected_waits(self.plain()).boxed().await;
         }
         outcome
     }
@@ -97,19 +97,19 @@ impl Step {
     /// [`StepError`].
     pub fn play<'a>(
         &'a self,
-        scene: &'a StepContext<'_>,
+        context: &'a StepContext<'_>,
         place: StepPosition,
     ) -> BoxFuture<'a, Result<String, StepError>> {
         async move {
-            let scene = &scene.with_all_agents();
-            let recorder = &scene.recorder;
+            let context = &context.with_all_agents();
+            let recorder = &context.recorder;
             recorder.record(
                 TimelineEventKind::StepStarted,
                 None,
                 format!("{place}: {self}"),
             );
-            let outcome = match scene.follow_job(self) {
-                Ok((scene, step)) => step.run_in(&scene, &place).boxed().await,
+            let outcome = match context.follow_job(self) {
+                Ok((context, step)) => step.run_in(&context, &place).boxed().await,
                 Err(error) => Err(error),
             };
             match &outcome {

@@ -28,9 +28,9 @@ impl PoststopCheck {
         Step::carrying(AddedStep::Poststop(self))
     }
 
-    pub(super) async fn run(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
+    pub(super) async fn run(&self, context: &StepContext<'_>) -> Result<String, StepError> {
         let (what, job) = (&self.to_string(), &self.job);
-        let all = write(scene, what, Resend::Always, |api| async move {
+        let all = write(context, what, Resend::Always, |api| async move {
             api.job_allocations(job).await
         })
         .await?;
@@ -41,15 +41,16 @@ impl PoststopCheck {
         }
         for alloc in &stopped {
             let path = &format!("allocation/{}/stop", alloc.id);
-            write(scene, what, Resend::Always, |api| async move {
+            write(context, what, Resend::Always, |api| async move {
                 api.post_value(path, &json!({})).await
             })
             .await?;
         }
-        let within = scene.allowed(self.within);
-        let seen = poll::eventually(within, INTERVAL, what, || self.look(scene, &stopped)).await?;
+        let within = context.allowed(self.within);
+        let seen =
+            poll::eventually(within, INTERVAL, what, || self.look(context, &stopped)).await?;
         // Nomad replaces an allocation of a system job only with the next evaluation.
-        write(scene, what, Resend::Always, |api| async move {
+        write(context, what, Resend::Always, |api| async move {
             api.evaluate_job(job).await
         })
         .await?;
@@ -57,8 +58,8 @@ impl PoststopCheck {
     }
 
     /// Checks that these allocations have ended, and that no task that was still waiting has failed.
-    async fn look(&self, scene: &StepContext<'_>, stopped: &[&AllocStub]) -> PollOutcome<String> {
-        let all = answer!(scene.agents.job_allocations(&self.job).await);
+    async fn look(&self, context: &StepContext<'_>, stopped: &[&AllocStub]) -> PollOutcome<String> {
+        let all = answer!(context.agents.job_allocations(&self.job).await);
         for before in stopped {
             let Some(now) = all.iter().find(|alloc| alloc.id == before.id) else {
                 return PollOutcome::Never(format!("`{}` is gone", before.name));

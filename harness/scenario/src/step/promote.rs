@@ -34,14 +34,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, job: &str) -> Result<String, StepError> {
-    if let Some(guard) = scene.guard() {
+pub(super) async fn run(context: &StepContext<'_>, job: &str) -> Result<String, StepError> {
+    if let Some(guard) = context.guard() {
         guard
-            .require_own_job(&scene.untouched(), job, false)
+            .require_own_job(&context.untouched(), job, false)
             .await?;
     }
     let what = format!("promoting the canaries of `{job}`");
-    let deployment = write(scene, &what, Resend::Always, |api| async move {
+    let deployment = write(context, &what, Resend::Always, |api| async move {
         api.latest_deployment(job).await
     })
     .await?;
@@ -51,7 +51,7 @@ pub(super) async fn run(scene: &StepContext<'_>, job: &str) -> Result<String, St
         );
     };
     let id = deployment.id.as_str();
-    write(scene, &what, Resend::IfNotApplied, |api| async move {
+    write(context, &what, Resend::IfNotApplied, |api| async move {
         api.promote_deployment(id).await
     })
     .await?;
@@ -59,18 +59,18 @@ pub(super) async fn run(scene: &StepContext<'_>, job: &str) -> Result<String, St
 }
 
 pub(super) async fn when_healthy(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     within: Duration,
 ) -> Result<String, StepError> {
     let what = format!("healthy canaries of `{job}`");
-    let agents = scene.agents_to_ask(&what)?;
+    let agents = context.agents_to_ask(&what)?;
     let has_canaries = poll::eventually(within, INTERVAL, &what, || {
         current_deployment(&agents, job, look_at_canaries)
     })
     .await?;
     if has_canaries {
-        run(scene, job).await
+        run(context, job).await
     } else {
         Ok("this change needs no canaries".to_owned())
     }

@@ -37,17 +37,20 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+pub(super) async fn run(
+    context: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
+    let picked = context.pick(on).await?;
     let names = quoted(&picked);
-    scene.record_permanent_change(&format!("{names} have new addresses"));
-    let moved = async { Ok(scene.target.readdress(&picked, false).await?) };
-    while_stopped(scene, &picked, TIMELINE_NAME, moved).await?;
+    context.record_permanent_change(&format!("{names} have new addresses"));
+    let moved = async { Ok(context.target.readdress(&picked, false).await?) };
+    while_stopped(context, &picked, TIMELINE_NAME, moved).await?;
     // A check that there is no leader needs an answer from each.
     for server in &picked {
-        let api = scene.target.api(server).stale();
+        let api = context.target.api(server).stale();
         let what = "a response at the new address";
-        let answered = eventually(scene.allowed(ANSWERS_WITHIN), INTERVAL, what, || async {
+        let answered = eventually(context.allowed(ANSWERS_WITHIN), INTERVAL, what, || async {
             match api.leader().await {
                 Err(error) if error.status().is_none() => PollOutcome::Silent(error.to_string()),
                 _ => PollOutcome::Done(()),
@@ -61,22 +64,22 @@ pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<S
 
 /// Stops agents, runs `action` and starts them again.
 pub(super) async fn while_stopped(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &[AgentName],
     timeline_name: &str,
     action: impl Future<Output = Result<(), StepError>>,
 ) -> Result<(), StepError> {
-    let (target, recorder) = (scene.target, &scene.recorder);
+    let (target, recorder) = (context.target, &context.recorder);
     for agent in agents {
         // If this fails half-way, it is healed like a restart: by starting the agent.
-        scene
+        context
             .record_fault(Fault::Restart.into(), agent, timeline_name)
             .await?;
     }
     for outcome in join_all(
         agents
             .iter()
-            .map(|agent| super::options::stop(scene, agent)),
+            .map(|agent| super::options::stop(context, agent)),
     )
     .await
     {
@@ -91,7 +94,7 @@ pub(super) async fn while_stopped(
     }
     for agent in agents {
         recorder.record(TimelineEventKind::Healed, Some(agent), timeline_name);
-        scene.mark_restarted(agent);
+        context.mark_restarted(agent);
     }
     Ok(())
 }

@@ -27,12 +27,12 @@ const AROUND_LOSS: Duration = Duration::from_secs(10);
 /// Adds to a failure why allocations of the probe's job do not work, or are missing. A slow machine does not explain a
 /// task that cannot start, or a job that cannot be read.
 pub(super) async fn with_reasons(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     error: StepError,
     that: &dyn Probe,
     agents: &AgentDirectory,
 ) -> StepError {
-    let (StepError::Failed { why, timed }, Some(job)) = (&error, job_of(scene, that)) else {
+    let (StepError::Failed { why, timed }, Some(job)) = (&error, job_of(context, that)) else {
         return error;
     };
     let (mut why, mut timed, job) = (why.clone(), *timed, job.as_str());
@@ -52,16 +52,16 @@ pub(super) async fn with_reasons(
     }
 
     // A broken rule has its reasons already.
-    if scene.violations().latest.is_empty() {
+    if context.violations().latest.is_empty() {
         let reasons = agents.ask(|api| async move { api.reasons(job).await });
-        why += &scene.reasons_in_words(&reasons.await.unwrap_or_default());
+        why += &context.reasons_in_words(&reasons.await.unwrap_or_default());
     }
     StepError::Failed { why, timed }
 }
 
-fn job_of(scene: &StepContext<'_>, that: &dyn Probe) -> Option<String> {
+fn job_of(context: &StepContext<'_>, that: &dyn Probe) -> Option<String> {
     if let Some(Condition::Registered { service, .. }) = that.released()
-        && let Some(job) = scene.job_with_service(service)
+        && let Some(job) = context.job_with_service(service)
     {
         return Some(job.id);
     }

@@ -18,14 +18,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let names = agent_names(&scene.untouched(), Role::Server);
+pub(super) async fn run(context: &StepContext<'_>) -> Result<String, StepError> {
+    let names = agent_names(&context.untouched(), Role::Server);
     let mut addresses = Vec::new();
     let write_peers = async {
-        addresses = scene.target.give_peers(&names).await?;
+        addresses = context.target.give_peers(&names).await?;
         Ok(())
     };
-    while_stopped(scene, &names, TIMELINE_NAME, write_peers).await?;
+    while_stopped(context, &names, TIMELINE_NAME, write_peers).await?;
     Ok(format!(
         "`peers.json` has the addresses {}",
         addresses.join(", ")

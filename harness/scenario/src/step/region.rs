@@ -35,12 +35,12 @@ pub fn measure_in(region: Option<&str>, name: &str) -> String {
 }
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     region: &str,
     steps: &[Step],
     place: &StepPosition,
 ) -> Result<String, StepError> {
-    let there = scene.in_region(region);
+    let there = context.in_region(region);
     for (number, step) in steps.iter().enumerate() {
         step.play(&there, place.inner(number + 1)).await?;
     }

@@ -26,17 +26,20 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+pub(super) async fn run(
+    context: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
+    let picked = context.pick(on).await?;
     let names = quoted(&picked);
-    scene.record_permanent_change(&format!("there are new servers in place of {names}"));
+    context.record_permanent_change(&format!("there are new servers in place of {names}"));
     let replaced = async {
         for server in &picked {
-            scene.target.wipe(server).await?;
+            context.target.wipe(server).await?;
         }
-        Ok(scene.target.readdress(&picked, true).await?)
+        Ok(context.target.readdress(&picked, true).await?)
     };
-    while_stopped(scene, &picked, TIMELINE_NAME, replaced).await?;
-    Box::pin(super::bootstrap::if_all_are_empty(scene, &picked)).await?;
+    while_stopped(context, &picked, TIMELINE_NAME, replaced).await?;
+    Box::pin(super::bootstrap::if_all_are_empty(context, &picked)).await?;
     Ok(format!("new servers in place of {names}"))
 }

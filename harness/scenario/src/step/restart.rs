@@ -25,11 +25,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
-    let picked = scene.pick_for_fault(on).await?;
-    let seen = inject::inject_into(scene, Fault::Restart.into(), &picked).await?;
+pub(super) async fn run(
+    context: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
+    let picked = context.pick_for_fault(on).await?;
+    let seen = inject::inject_into(context, Fault::Restart.into(), &picked).await?;
     for agent in &picked {
-        scene.mark_restarted(agent);
+        context.mark_restarted(agent);
     }
     Ok(seen)
 }

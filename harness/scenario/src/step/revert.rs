@@ -32,12 +32,12 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     version: u64,
 ) -> Result<String, StepError> {
     let what = format!("reverting `{job}`");
-    let reply = write(scene, &what, Resend::IfNotApplied, |api| async move {
+    let reply = write(context, &what, Resend::IfNotApplied, |api| async move {
         api.revert_job(job, version).await
     })
     .await?;

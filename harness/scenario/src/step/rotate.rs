@@ -58,7 +58,7 @@ pub(super) const ROOT_KEY: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn root_key(scene: &StepContext<'_>) -> Result<String, StepError> {
+pub(super) async fn root_key(context: &StepContext<'_>) -> Result<String, StepError> {
     let rotate = |api: Api| async move {
         match api.rotate_root_key().await {
             Ok(()) => Ok("a new root key is active".to_owned()),
@@ -66,11 +66,11 @@ pub(super) async fn root_key(scene: &StepContext<'_>) -> Result<String, StepErro
             Err(error) => Err(error),
         }
     };
-    write(scene, "rotating the root key", Resend::Always, rotate).await
+    write(context, "rotating the root key", Resend::Always, rotate).await
 }
 
-pub(super) async fn gossip_key(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let old = scene.target.gossip_key();
+pub(super) async fn gossip_key(context: &StepContext<'_>) -> Result<String, StepError> {
+    let old = context.target.gossip_key();
     let old = old.ok_or_else(|| StepError::inconclusive("the cluster's gossip key is unknown"))?;
     let new = BASE64.encode(rand::random::<[u8; 32]>());
     for (verb, key) in [("install", &new), ("use", &new), ("remove", &old)] {
@@ -82,26 +82,29 @@ pub(super) async fn gossip_key(scene: &StepContext<'_>) -> Result<String, StepEr
         } else {
             Resend::Always
         };
-        write(scene, &what, resend, |api| async move {
+        write(context, &what, resend, |api| async move {
             api.change_gossip_keys(verb, key).await
         })
         .await?;
     }
-    let seen = wait_for_new_gossip_key(scene, &new).await?;
+    let seen = wait_for_new_gossip_key(context, &new).await?;
     // All regions share one gossip network.
-    for server in scene.everywhere().servers() {
+    for server in context.everywhere().servers() {
         let name = &server.info.name;
-        scene.target.give_gossip_key(name, &new, false).await?;
+        context.target.give_gossip_key(name, &new, false).await?;
     }
-    scene.target.keep_gossip_key(&new).await?;
+    context.target.keep_gossip_key(&new).await?;
     Ok(seen)
 }
 
 /// Waits until all servers have only this key.
-async fn wait_for_new_gossip_key(scene: &StepContext<'_>, key: &str) -> Result<String, StepError> {
-    let agents = scene.untouched();
+async fn wait_for_new_gossip_key(
+    context: &StepContext<'_>,
+    key: &str,
+) -> Result<String, StepError> {
+    let agents = context.untouched();
     let what = "every server has the new gossip key, and no other";
-    let seen = poll::eventually(scene.allowed(AGREED_WITHIN), INTERVAL, what, || async {
+    let seen = poll::eventually(context.allowed(AGREED_WITHIN), INTERVAL, what, || async {
         let keys = agents.ask(|api| async move { api.gossip_keys().await });
         let keys = answer!(keys.await);
         // Keys are secrets, so only their number is reported.
@@ -121,51 +124,51 @@ async fn wait_for_new_gossip_key(scene: &StepContext<'_>, key: &str) -> Result<S
 }
 
 pub(super) async fn certificate(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     on: &AgentSelector,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
-    renew_certificates(scene, &picked).await?;
+    let picked = context.pick(on).await?;
+    renew_certificates(context, &picked).await?;
     Ok(format!("new certificates on {}", quoted(&picked)))
 }
 
 /// Gives agents new certificates, one after the other.
 pub(super) async fn renew_certificates(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &[AgentName],
 ) -> Result<(), StepError> {
-    let target = scene.target;
+    let target = context.target;
     let (shown, key) = target.caller_certificate(CertificateKind::Own).await?;
     for agent in agents {
         // An agent that was just restarted may not listen yet.
         let what = format!("the certificate of {}", target.called(agent));
-        let before = poll::eventually(scene.allowed(USED_WITHIN), INTERVAL, &what, || async {
-            answered(served_certificate(scene, agent, (&shown, &key)).await)
+        let before = poll::eventually(context.allowed(USED_WITHIN), INTERVAL, &what, || async {
+            answered(served_certificate(context, agent, (&shown, &key)).await)
         });
         let before = before.await.map_err(StepError::inconclusive)?;
         target.give_certificate(agent, CertificateKind::Own).await?;
         target.reload(agent).await?;
         let what = format!("{} uses its new certificate", target.called(agent));
-        poll::eventually(scene.allowed(USED_WITHIN), INTERVAL, &what, || async {
-            match served_certificate(scene, agent, (&shown, &key)).await {
+        poll::eventually(context.allowed(USED_WITHIN), INTERVAL, &what, || async {
+            match served_certificate(context, agent, (&shown, &key)).await {
                 Ok(now) if now != before => PollOutcome::Done(()),
                 Ok(_) => PollOutcome::NotYet("it uses the old one".to_owned()),
                 Err(error) => PollOutcome::failed(&error),
             }
         })
         .await?;
-        scene.ledger.disturb(agent);
+        context.ledger.disturb(agent);
     }
     Ok(())
 }
 
 /// Returns the certificate that an agent uses for a new connection.
 async fn served_certificate(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     shown: (&str, &str),
 ) -> Result<Vec<u8>, ApiError> {
-    let entry = scene.agents.get(agent);
+    let entry = context.agents.get(agent);
     let entry = entry.expect("agents are picked from the cluster's own");
     entry.api.showing(Some(shown))?.certificate_served().await
 }

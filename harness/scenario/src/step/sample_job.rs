@@ -178,14 +178,14 @@ impl SampleJob {
         set.map(|(name, value)| (name, value.to_string())).collect()
     }
 
-    pub(super) async fn submit(&self, scene: &StepContext<'_>) -> Result<String, StepError> {
-        let version = scene
+    pub(super) async fn submit(&self, context: &StepContext<'_>) -> Result<String, StepError> {
+        let version = context
             .target
             .engine()
             .version
             .parse()
             .map_err(StepError::inconclusive)?;
-        super::submit::register(scene, &self.job, &self.for_api(&version)).await
+        super::submit::register(context, &self.job, &self.for_api(&version)).await
     }
 
     fn is_batch(&self) -> bool {

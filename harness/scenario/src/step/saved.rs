@@ -12,7 +12,7 @@ pub(crate) fn placeholder(name: &str) -> String {
 
 /// Keeps the values at these paths of an answer.
 pub(super) fn save(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     paths: &BTreeMap<String, String>,
     answer: &str,
 ) -> Result<(), String> {
@@ -23,20 +23,20 @@ pub(super) fn save(
             [value @ (Value::Number(_) | Value::Bool(_))] => value.to_string(),
             _ => return Err(format!("the response has no single value at `{path}`")),
         };
-        scene.lock().saved.insert(placeholder(name), value);
+        context.lock().saved.insert(placeholder(name), value);
     }
     Ok(())
 }
 
-pub(super) fn fill(scene: &StepContext<'_>, text: &str) -> String {
+pub(super) fn fill(context: &StepContext<'_>, text: &str) -> String {
     let mut text = text.to_owned();
-    for (placeholder, value) in &scene.lock().saved {
+    for (placeholder, value) in &context.lock().saved {
         text = text.replace(placeholder, value);
     }
     text
 }
 
-pub(super) fn fill_call(scene: &StepContext<'_>, call: &ApiCallStep) -> ApiCallStep {
+pub(super) fn fill_call(context: &StepContext<'_>, call: &ApiCallStep) -> ApiCallStep {
     let mut call = call.clone();
     let mut texts: Vec<&mut String> = call.contains.iter_mut().chain([&mut call.path]).collect();
     let mut values: Vec<&mut Value> = call
@@ -53,7 +53,7 @@ pub(super) fn fill_call(scene: &StepContext<'_>, call: &ApiCallStep) -> ApiCallS
         }
     }
     for text in texts {
-        *text = fill(scene, text);
+        *text = fill(context, text);
     }
     call
 }

@@ -32,13 +32,13 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     group: &str,
     count: u32,
 ) -> Result<String, StepError> {
     let what = format!("scaling `{job}`");
-    let reply = write(scene, &what, Resend::Always, |api| async move {
+    let reply = write(context, &what, Resend::Always, |api| async move {
         api.scale(job, group, count).await
     })
     .await?;

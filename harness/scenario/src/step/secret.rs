@@ -30,11 +30,11 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     path: &str,
     values: &BTreeMap<String, String>,
 ) -> Result<String, StepError> {
-    let mut companions = scene.agents.companions().iter();
+    let mut companions = context.agents.companions().iter();
     let Some(vault) = companions.find(|companion| companion.product == Product::Vault) else {
         return Err(StepError::inconclusive("there is no Vault"));
     };

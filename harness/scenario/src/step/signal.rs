@@ -46,14 +46,14 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     signal: &str,
 ) -> Result<String, StepError> {
     let what = format!("sending {signal} to a task of `{job}`");
-    let out_of_contact = &scene.clients_out_of_contact();
+    let out_of_contact = &context.clients_out_of_contact();
     // A signal that may have arrived is not sent again, because the task may already have been restarted.
-    let alloc = write(scene, &what, Resend::IfNotApplied, |api| async move {
+    let alloc = write(context, &what, Resend::IfNotApplied, |api| async move {
         let mut running = api.job_allocations(job).await?;
         running.retain(|alloc| alloc.is_running());
         // A client with an active fault is the last choice, and may never respond.
@@ -62,7 +62,7 @@ pub(super) async fn run(
                 .iter()
                 .any(|name| name.as_str() == alloc.node_name)
         };
-        running.retain(|alloc| !scene.options.optional || !is_faulty(alloc));
+        running.retain(|alloc| !context.options.optional || !is_faulty(alloc));
         running.sort_by_key(|alloc| (is_faulty(alloc), alloc.name.clone()));
         let Some(first) = running.into_iter().next() else {
             return Ok(None);
@@ -77,8 +77,8 @@ pub(super) async fn run(
         )));
     };
     // No later step can rely on an optional one.
-    if signal == "SIGKILL" && !scene.options.optional {
-        wait_for_end(scene, &alloc).await?;
+    if signal == "SIGKILL" && !context.options.optional {
+        wait_for_end(context, &alloc).await?;
     }
     Ok(format!(
         "{signal} to `{}` on `{}`",
@@ -87,9 +87,9 @@ pub(super) async fn run(
 }
 
 /// Waits until the servers know that a task has ended. Until then, the next step would see it running.
-async fn wait_for_end(scene: &StepContext<'_>, before: &AllocStub) -> Result<(), StepError> {
+async fn wait_for_end(context: &StepContext<'_>, before: &AllocStub) -> Result<(), StepError> {
     let what = format!("the end of a task of `{}` is reported", before.name);
-    let agents = scene.untouched();
+    let agents = context.untouched();
     let look = || async {
         let all = answer!(agents.job_allocations(&before.job_id).await);
         match all.iter().find(|alloc| alloc.id == before.id) {
@@ -97,8 +97,8 @@ async fn wait_for_end(scene: &StepContext<'_>, before: &AllocStub) -> Result<(),
             _ => PollOutcome::Done(()),
         }
     };
-    let limit = scene.allowed(REPORTED_WITHIN);
-    let reported = scene.wait(limit, INTERVAL, &what, look).await;
+    let limit = context.allowed(REPORTED_WITHIN);
+    let reported = context.wait(limit, INTERVAL, &what, look).await;
     reported.map_err(StepError::inconclusive)
 }
 

@@ -25,20 +25,20 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, by: Duration) -> Result<String, StepError> {
-    scene.lock().skipped += by;
-    let ahead = scene.lock().skipped;
-    let agents = scene.target.agents();
+pub(super) async fn run(context: &StepContext<'_>, by: Duration) -> Result<String, StepError> {
+    context.lock().skipped += by;
+    let ahead = context.lock().skipped;
+    let agents = context.target.agents();
     let set = agents.iter().map(|agent| {
         let seconds = ahead.as_secs();
-        scene.target.set_clock(&agent.name, seconds)
+        context.target.set_clock(&agent.name, seconds)
     });
     for outcome in join_all(set).await {
         outcome?;
     }
-    scene.disturb_servers();
+    context.disturb_servers();
     let hours = ahead.as_secs_f64() / 3600.0;
     let seen = format!("the agents' clocks are {hours:.1} h ahead");
-    scene.record_permanent_change(&seen);
+    context.record_permanent_change(&seen);
     Ok(seen)
 }

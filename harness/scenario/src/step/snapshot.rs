@@ -34,9 +34,9 @@ pub(super) const RESTORE: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn take(scene: &StepContext<'_>) -> Result<String, StepError> {
+pub(super) async fn take(context: &StepContext<'_>) -> Result<String, StepError> {
     let take = |api: Api| async move { api.snapshot().await };
-    let snapshot = write(scene, "taking a snapshot", Resend::Always, take).await?;
+    let snapshot = write(context, "taking a snapshot", Resend::Always, take).await?;
     // The first bytes of a gzip file. A server that fails half-way sends something else.
     if !snapshot.starts_with(&[0x1f, 0x8b]) {
         return Err(StepFailureKind::WrongAnswer.error(format!(
@@ -45,20 +45,20 @@ pub(super) async fn take(scene: &StepContext<'_>) -> Result<String, StepError> {
         )));
     }
     let seen = format!("{} bytes", snapshot.len());
-    scene.lock().snapshot = Some(snapshot.into());
+    context.lock().snapshot = Some(snapshot.into());
     Ok(seen)
 }
 
-pub(super) async fn restore(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let Some(snapshot) = scene.lock().snapshot.clone() else {
+pub(super) async fn restore(context: &StepContext<'_>) -> Result<String, StepError> {
+    let Some(snapshot) = context.lock().snapshot.clone() else {
         return Err(StepError::inconclusive("there is no snapshot to restore"));
     };
-    let agents = scene.untouched();
+    let agents = context.untouched();
     let what = "restoring the snapshot";
     // A cluster can only be bootstrapped once, so the token is kept for the next attempt.
     let bootstrap_token = Mutex::new(None);
-    let seen = scene
-        .wait(scene.allowed(RESTORED_WITHIN), INTERVAL, what, || async {
+    let seen = context
+        .wait(context.allowed(RESTORED_WITHIN), INTERVAL, what, || async {
             let mut last = "no server to ask".to_owned();
             for entry in agents.servers() {
                 match restore_or_bootstrap(&entry.api, &snapshot, &bootstrap_token).await {
@@ -69,7 +69,7 @@ pub(super) async fn restore(scene: &StepContext<'_>) -> Result<String, StepError
             PollOutcome::NotYet(last)
         })
         .await?;
-    scene.disturb_servers();
+    context.disturb_servers();
     Ok(seen)
 }
 

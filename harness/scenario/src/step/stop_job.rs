@@ -31,12 +31,12 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     job: &str,
     purge: bool,
 ) -> Result<String, StepError> {
     let what = format!("stopping `{job}`");
-    let reply = write(scene, &what, Resend::Always, |api| async move {
+    let reply = write(context, &what, Resend::Always, |api| async move {
         api.stop_job(job, purge).await
     })
     .await?;

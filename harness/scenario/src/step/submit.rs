@@ -55,13 +55,13 @@ pub(super) const FORM: StepSyntax = StepSyntax {
 };
 
 pub(super) async fn run(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     name: &str,
     hcl: &str,
     to: Option<&str>,
 ) -> Result<String, StepError> {
     let what = format!("submitting `{name}`");
-    let target_scene = &to.map_or_else(|| scene.clone(), |region| scene.in_region(region));
+    let target_scene = &to.map_or_else(|| context.clone(), |region| context.in_region(region));
     let submit = |api: Api| async move {
         let api = match to {
             Some(region) => api.in_region(region),
@@ -69,22 +69,22 @@ pub(super) async fn run(
         };
         let mut job = api.parse_job(hcl).await?;
         if is_built_in_job(name, hcl) {
-            scene.target.fit_sample_job(&mut job);
+            context.target.fit_sample_job(&mut job);
         }
         let id = job.get("ID").and_then(Value::as_str).unwrap_or_default();
-        let job_scene = &target_scene.in_namespace(scene.namespace_for(&job));
+        let job_scene = &target_scene.in_namespace(context.namespace_for(&job));
         let api = api.in_namespace(job_scene.agents.namespace());
         let submission = json!({ "Source": hcl, "Format": "hcl2", "VariableFlags": {} });
         let sent = send(job_scene, &api, id, &job, submission).await?;
         Ok(sent.map(|reply| accepted(job_scene, id, &job, &reply)))
     };
     // Registering the same text twice creates only one version.
-    write(scene, &what, Resend::Always, |api| async move {
+    write(context, &what, Resend::Always, |api| async move {
         match submit(api).await {
-            Err(error) if scene.options.refused && is_refusal(&error) => {
+            Err(error) if context.options.refused && is_refusal(&error) => {
                 Ok(Ok(format!("refused: {error}")))
             }
-            Ok(Ok(seen)) if scene.options.refused => {
+            Ok(Ok(seen)) if context.options.refused => {
                 Ok(Err(StepFailureKind::WrongAnswer
                     .error(format!("`{name}` was not rejected: {seen}"))))
             }
@@ -104,38 +104,38 @@ fn is_refusal(error: &ApiError) -> bool {
 
 /// Registers a job that was already parsed.
 pub(super) async fn register(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     id: &str,
     job: &Value,
 ) -> Result<String, StepError> {
     let what = format!("registering `{id}`");
-    let scene = &scene.in_namespace(scene.namespace_for(job));
-    let reply = write(scene, &what, Resend::Always, |api| async move {
-        send(scene, &api, id, job, submission_of(scene, id, job)).await
+    let context = &context.in_namespace(context.namespace_for(job));
+    let reply = write(context, &what, Resend::Always, |api| async move {
+        send(context, &api, id, job, submission_of(context, id, job)).await
     })
     .await??;
-    Ok(accepted(scene, id, job, &reply))
+    Ok(accepted(context, id, job, &reply))
 }
 
 /// Returns the file of one of the user's jobs. A live cluster does not get the values of its variables, which others could
 /// read there.
-fn submission_of(scene: &StepContext<'_>, id: &str, job: &Value) -> Value {
-    let Some(own) = scene.inputs.own_jobs().find(|own| own.id == id) else {
+fn submission_of(context: &StepContext<'_>, id: &str, job: &Value) -> Value {
+    let Some(own) = context.inputs.own_jobs().find(|own| own.id == id) else {
         return Value::Null;
     };
     let next = own.next.as_ref().filter(|_| own.first.job != *job);
     let submission = &next.unwrap_or(&own.first).lines.submission;
-    if scene.target.is_live() && submission.is_object() {
+    if context.target.is_live() && submission.is_object() {
         return json!({ "Source": submission["Source"], "Format": submission["Format"] });
     }
     submission.clone()
 }
 
 /// Records a registration, and returns a description of the servers' reply.
-fn accepted(scene: &StepContext<'_>, id: &str, job: &Value, reply: &JobRegistered) -> String {
-    scene.note_registered(id, job);
-    scene.await_deployment(id, reply.job_modify_index);
-    scene.record_registration(id, job, reply.job_modify_index);
+fn accepted(context: &StepContext<'_>, id: &str, job: &Value, reply: &JobRegistered) -> String {
+    context.note_registered(id, job);
+    context.await_deployment(id, reply.job_modify_index);
+    context.record_registration(id, job, reply.job_modify_index);
     let mut seen = format!("`{id}` registered at index {}", reply.job_modify_index);
     if !reply.warnings.is_empty() {
         seen.push_str(&format!("; warnings: {}", reply.warnings.trim()));
@@ -146,20 +146,20 @@ fn accepted(scene: &StepContext<'_>, id: &str, job: &Value, reply: &JobRegistere
 /// Registers a job, unless it is somebody else's. The servers also store its file, unless that exceeds their
 /// `job_max_source_size`: then they warn.
 async fn send(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     api: &Api,
     id: &str,
     job: &Value,
     submission: Value,
 ) -> Result<Result<JobRegistered, StepError>, ApiError> {
-    if let Err(error) = claim(scene, api, id).await? {
+    if let Err(error) = claim(context, api, id).await? {
         return Ok(Err(error));
     }
-    scene.record_change_of(id, false).await;
-    scene.lock().has_containers |= crate::job::adapt::has_containers(job);
-    scene.lock().uses_task_api |= names_task_api(job);
+    context.record_change_of(id, false).await;
+    context.lock().has_containers |= crate::job::adapt::has_containers(job);
+    context.lock().uses_task_api |= names_task_api(job);
     let body = json!({ "Job": job, "Submission": submission });
-    let Some(guard) = scene.guard() else {
+    let Some(guard) = context.guard() else {
         return api.register_at(body, None).await.map(Ok);
     };
     let index = match guard.check_job(api, id, true).await? {
@@ -168,7 +168,7 @@ async fn send(
     };
     let registered = api.register_at(body, index).await;
     match &registered {
-        Ok(_) => guard.after_write(&scene.untouched(), id).await,
+        Ok(_) => guard.after_write(&context.untouched(), id).await,
         // Nomad has refused it, so a new version would be somebody else's.
         Err(error) if !error.is_retryable() => guard.set_being_written(id, false).await,
         Err(_) => {}
@@ -178,17 +178,17 @@ async fn send(
 
 /// Records a job before it is registered, together with the one that it replaces.
 async fn claim(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     api: &Api,
     id: &str,
 ) -> Result<Result<(), StepError>, ApiError> {
     // At a second attempt, the existing job may be ours.
-    if scene.has_recorded_job(id) {
+    if context.has_recorded_job(id) {
         return Ok(Ok(()));
     }
-    let existing = existing_job(scene, api, id).await?;
+    let existing = existing_job(context, api, id).await?;
     if existing.is_some()
-        && let Some(replaceable) = &scene.inputs.replaceable_jobs
+        && let Some(replaceable) = &context.inputs.replaceable_jobs
         && !replaceable.iter().any(|allowed| allowed == id)
     {
         let why = format!(
@@ -196,20 +196,20 @@ async fn claim(
         );
         return Ok(Err(StepError::Inconclusive { why }));
     }
-    if let Some(guard) = scene.guard() {
+    if let Some(guard) = context.guard() {
         guard.add_job(id, existing.as_ref()).await;
     }
-    Ok(scene.record_job(id, existing).map_err(StepError::from))
+    Ok(context.record_job(id, existing).map_err(StepError::from))
 }
 
 /// Returns the existing job with this ID, unless it is dead. On a live cluster, a dead one is kept, too.
 async fn existing_job(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     api: &Api,
     id: &str,
 ) -> Result<Option<Value>, ApiError> {
     match api.job_whole(id).await {
-        Ok(job) => Ok((job["Status"] != "dead" || scene.target.is_live()).then_some(job)),
+        Ok(job) => Ok((job["Status"] != "dead" || context.target.is_live()).then_some(job)),
         Err(ApiError::Status { status: 404, .. }) => Ok(None),
         Err(error) => Err(error),
     }

@@ -87,14 +87,14 @@ pub(super) fn replaces_deployment(call: &ApiCallStep, job: &JobName) -> bool {
 
 /// Checks a job's deployment. If that of the submitted version has failed, no later one counts.
 pub(super) async fn look(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agents: &AgentDirectory,
     job: &str,
     wanted: &str,
 ) -> PollOutcome<String> {
     let latest = deployment::look(agents, job, wanted).await;
-    let key = (scene.region_of_agents(), scene.job_name(job));
-    let Some(submission) = scene.lock().submitted.get(&key).copied() else {
+    let key = (context.region_of_agents(), context.job_name(job));
+    let Some(submission) = context.lock().submitted.get(&key).copied() else {
         return latest;
     };
     // These are read second, so that they include each failure before `latest`.

@@ -23,9 +23,12 @@ pub(super) const FORM: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, to: &AgentSelector) -> Result<String, StepError> {
-    let picked = scene.pick(to).await?;
-    let chosen = picked.first().and_then(|name| scene.agents.get(name));
+pub(super) async fn run(
+    context: &StepContext<'_>,
+    to: &AgentSelector,
+) -> Result<String, StepError> {
+    let picked = context.pick(to).await?;
+    let chosen = picked.first().and_then(|name| context.agents.get(name));
     let Some(entry) = chosen else {
         return Err(StepError::Inconclusive {
             why: format!("{to} matches no server"),
@@ -34,10 +37,10 @@ pub(super) async fn run(scene: &StepContext<'_>, to: &AgentSelector) -> Result<S
     let name = &entry.info.name;
     let what = format!("transferring leadership to `{name}`");
     // Repeating this is harmless, because a transfer to the current leader changes nothing.
-    let peer = write(scene, &what, Resend::Always, |api| async move {
+    let peer = write(context, &what, Resend::Always, |api| async move {
         let peers = api.raft_configuration().await?.servers;
         let chosen_peer = peers.into_iter().find(|peer| {
-            let agent = scene.agents.at(&peer.address);
+            let agent = context.agents.at(&peer.address);
             agent.is_some_and(|agent| agent.info.name == *name)
         });
         let Some(peer) = chosen_peer else {
@@ -47,7 +50,7 @@ pub(super) async fn run(scene: &StepContext<'_>, to: &AgentSelector) -> Result<S
         Ok(Some(peer.id))
     })
     .await?;
-    scene.disturb_servers();
+    context.disturb_servers();
     match peer {
         Some(_) => Ok(format!("transferred to `{name}`")),
         None => {

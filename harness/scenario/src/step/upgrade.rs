@@ -57,58 +57,61 @@ pub(super) const DOWNGRADE: StepSyntax = StepSyntax {
     ..StepSyntax::USUAL
 };
 
-pub(super) async fn run(scene: &StepContext<'_>, on: &AgentSelector) -> Result<String, StepError> {
-    let Some(version) = scene.target.next_version() else {
+pub(super) async fn run(
+    context: &StepContext<'_>,
+    on: &AgentSelector,
+) -> Result<String, StepError> {
+    let Some(version) = context.target.next_version() else {
         return Err(StepError::Inconclusive {
-            why: format!("cluster `{}` has no second version", scene.target.name()),
+            why: format!("cluster `{}` has no second version", context.target.name()),
         });
     };
-    let picked = scene.pick(on).await?;
-    scene.lock().upgraded = Some(version.clone());
-    scene.lock().on_next_version.extend(picked.clone());
-    start_as(scene, &picked, &version.to_string(), true).await
+    let picked = context.pick(on).await?;
+    context.lock().upgraded = Some(version.clone());
+    context.lock().on_next_version.extend(picked.clone());
+    start_as(context, &picked, &version.to_string(), true).await
 }
 
 pub(super) async fn take_back(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     on: &AgentSelector,
 ) -> Result<String, StepError> {
-    let picked = scene.pick(on).await?;
+    let picked = context.pick(on).await?;
     for agent in &picked {
-        if !scene.lock().on_next_version.remove(agent) {
+        if !context.lock().on_next_version.remove(agent) {
             return Err(StepError::inconclusive(format!(
                 "`{agent}` has no upgrade to take back"
             )));
         }
     }
-    start_as(scene, &picked, &scene.target.engine().version, false).await
+    start_as(context, &picked, &context.target.engine().version, false).await
 }
 
 async fn start_as(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     picked: &[AgentName],
     version: &str,
     is_next: bool,
 ) -> Result<String, StepError> {
     let word = if is_next { "upgrade" } else { "downgrade" };
-    let (target, recorder) = (scene.target, &scene.recorder);
+    let (target, recorder) = (context.target, &context.recorder);
     for agent in picked {
-        scene
+        context
             .ledger
             .record_change(agent, &format!("its change to version {version}"));
         // If this fails half-way, it is healed like a restart: by starting the agent.
-        scene
+        context
             .record_fault(Fault::Restart.into(), agent, word)
             .await?;
     }
     let upgraded = join_all(picked.iter().map(|agent| async move {
-        let in_place = options::keeps_tasks(scene, agent);
+        let in_place = options::keeps_tasks(context, agent);
         if in_place {
             target.install_upgrade(agent).await?;
         }
         // A target would not report that it had to kill the agent.
         if target.state(agent).await? == AgentState::Running {
-            options::stop(scene, agent).await?;
+            options::stop(context, agent).await?;
         }
         if in_place {
             target.start(agent).await?;
@@ -126,11 +129,11 @@ async fn start_as(
         outcome?;
     }
     for agent in picked {
-        scene.mark_restarted(agent);
+        context.mark_restarted(agent);
     }
     for agent in picked {
-        scene
-            .unless_cut(wait_for_start(scene, agent, version))
+        context
+            .unless_cut(wait_for_start(context, agent, version))
             .await?;
     }
     Ok(format!("{} started as {version}", quoted(picked)))
@@ -138,25 +141,30 @@ async fn start_as(
 
 /// Shows that the new program runs. A client attaches to its tasks before it registers.
 async fn wait_for_start(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     agent: &AgentName,
     version: &str,
 ) -> Result<(), StepError> {
-    if !options::keeps_tasks(scene, agent) {
-        if !scene.target.engine().simulated {
+    if !options::keeps_tasks(context, agent) {
+        if !context.target.engine().simulated {
             // This waits only to see whether it exits. Later steps say how long it may take to load its state.
-            drop(super::configure::wait_for_answer(scene, agent).await);
+            drop(super::configure::wait_for_answer(context, agent).await);
         }
         return Ok(());
     }
     let what = format!("`{agent}` registered with version {version}");
-    let agents = scene.agents_to_ask(&what)?;
-    scene
-        .wait(scene.allowed(REGISTERS_WITHIN), INTERVAL, &what, || async {
-            let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
-            nodes.retain(|node| node.name == agent.as_str() && node.version == version);
-            done_if(!nodes.is_empty(), "it has not".to_owned())
-        })
+    let agents = context.agents_to_ask(&what)?;
+    context
+        .wait(
+            context.allowed(REGISTERS_WITHIN),
+            INTERVAL,
+            &what,
+            || async {
+                let mut nodes = answer!(agents.ask(|api| async move { api.nodes().await }).await);
+                nodes.retain(|node| node.name == agent.as_str() && node.version == version);
+                done_if(!nodes.is_empty(), "it has not".to_owned())
+            },
+        )
         .await?;
     Ok(())
 }

@@ -40,7 +40,7 @@ impl Resend {
 
 /// Repeats a write until a server accepts it.
 pub(super) async fn write<T, F, Fut>(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     what: &str,
     resend: Resend,
     call: F,
@@ -49,7 +49,7 @@ where
     F: Fn(Api) -> Fut,
     Fut: Future<Output = Result<T, ApiError>>,
 {
-    let agents = scene.untouched();
+    let agents = context.untouched();
     let call = &call;
     let timed = |api| async move {
         let began = Instant::now();
@@ -61,7 +61,7 @@ where
         written
     };
     let harmless = |error: &ApiError| resend.is_harmless(error);
-    let written = poll::eventually(scene.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
+    let written = poll::eventually(context.allowed(ACCEPTED_WITHIN), INTERVAL, what, || async {
         match agents.ask_while(harmless, timed).await {
             Err(error) if error.is_retryable() && harmless(&error) => {
                 PollOutcome::NotYet(format!("no server accepted it: {error}"))
@@ -77,7 +77,7 @@ where
             }
         } else {
             let why = format!("{what}: {error}");
-            StepError::answered(scene, why, error.status(), StepFailureKind::Refused)
+            StepError::answered(context, why, error.status(), StepFailureKind::Refused)
         }
     })
 }

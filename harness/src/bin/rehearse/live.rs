@@ -227,13 +227,13 @@ impl Listing {
         }
     }
 
-    pub fn of_address(survey: &DiscoveredCluster) -> Self {
-        let (name, engine) = (&survey.name, survey.engine());
+    pub fn of_address(discovered: &DiscoveredCluster) -> Self {
+        let (name, engine) = (&discovered.name, discovered.engine());
         Self {
             lines: vec![format!(
                 "cluster  `{name}`, {}, in the region `{}`",
                 engine.label(),
-                survey.region()
+                discovered.region()
             )],
             json: json!({ "dry_run": true, "cluster": name, "engine": engine, "would": [] }),
         }
@@ -358,10 +358,10 @@ impl LiveRun<'_> {
             )
         } else {
             let operator = self.attach.operator(context);
-            let survey = DiscoveredCluster::of_address(&operator).await?;
-            let listing = Listing::of_address(&survey);
+            let discovered = DiscoveredCluster::of_address(&operator).await?;
+            let listing = Listing::of_address(&discovered);
             request.local_program = local_program(&operator, context).await;
-            (LiveSession::by_address(survey, request).await, listing)
+            (LiveSession::by_address(discovered, request).await, listing)
         };
         let mut session = session.inspect_err(|_| {
             if !self.attach.yes {

@@ -18,10 +18,10 @@ const READS_AT_ONCE: usize = 16;
 /// Returns the jobs that are known to keep no data on a sticky disk.
 pub(in crate::live_runs) async fn read_disks(
     api: &Api,
-    census: &ExistingJobs,
+    existing_jobs: &ExistingJobs,
 ) -> BTreeSet<JobName> {
     let mut names = Vec::new();
-    for (name, job) in &census.jobs {
+    for (name, job) in &existing_jobs.jobs {
         if job.placed().next().is_some() {
             names.push(name.clone());
         }

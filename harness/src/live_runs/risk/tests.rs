@@ -8,14 +8,14 @@ use super::*;
 type Placed<'a> = (&'a str, &'a str, &'a [u16]);
 
 fn census(jobs: &[Placed<'_>]) -> ExistingJobs {
-    let mut census = ExistingJobs::default();
+    let mut existing_jobs = ExistingJobs::default();
     for &(name, kind, clients) in jobs {
         let (namespace, id) = name.split_once('/').unwrap();
         let name = JobName {
             namespace: namespace.to_owned(),
             id: id.to_owned(),
         };
-        let counted = census.jobs.entry(name).or_default();
+        let counted = existing_jobs.jobs.entry(name).or_default();
         kind.clone_into(&mut counted.job.job_type);
         for number in clients {
             counted.allocations.push(AllocStub {
@@ -26,7 +26,7 @@ fn census(jobs: &[Placed<'_>]) -> ExistingJobs {
             });
         }
     }
-    census
+    existing_jobs
 }
 
 fn reach(steps: &str, avoided: BTreeSet<AgentName>) -> Reach {

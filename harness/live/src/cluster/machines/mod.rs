@@ -56,7 +56,7 @@ impl Default for AwsTimeouts {
 /// The machines of an attached cluster.
 pub struct LiveMachines {
     attachment: AwsClusterDescription,
-    pub(super) courier: ScriptRunner,
+    pub(super) script_runner: ScriptRunner,
     journal: Mutex<MachineJournal>,
     faults: Mutex<scripted::Faults>,
 }
@@ -80,7 +80,7 @@ impl LiveMachines {
     ) -> Self {
         Self {
             attachment,
-            courier: ScriptRunner {
+            script_runner: ScriptRunner {
                 aws,
                 waits,
                 shell: ScriptTransport::default(),
@@ -92,12 +92,12 @@ impl LiveMachines {
     }
 
     pub(crate) fn with_shell(mut self, shell: ScriptTransport) -> Self {
-        self.courier.shell = shell;
+        self.script_runner.shell = shell;
         self
     }
 
     pub(super) fn aws(&self) -> &AwsClient {
-        &self.courier.aws
+        &self.script_runner.aws
     }
 
     /// Returns the description of the cluster.
@@ -109,7 +109,7 @@ impl LiveMachines {
     /// Returns the timeouts.
     #[must_use]
     pub fn waits(&self) -> &AwsTimeouts {
-        &self.courier.waits
+        &self.script_runner.waits
     }
 
     fn journal(&self) -> MutexGuard<'_, MachineJournal> {
@@ -169,14 +169,14 @@ impl LiveMachines {
     /// # Errors
     /// The error of AWS.
     pub async fn look(&self) -> Result<BTreeMap<String, Ec2Instance>, AwsError> {
-        instances(&self.attachment, &self.courier.aws).await
+        instances(&self.attachment, &self.script_runner.aws).await
     }
 
     /// Like [`LiveMachines::look`], for a task of its own.
     pub(super) fn look_later(
         &self,
     ) -> impl Future<Output = Result<BTreeMap<String, Ec2Instance>, AwsError>> + use<> {
-        let (attachment, aws) = (self.attachment.clone(), self.courier.aws.clone());
+        let (attachment, aws) = (self.attachment.clone(), self.script_runner.aws.clone());
         async move { instances(&attachment, &aws).await }
     }
 

@@ -146,16 +146,21 @@ impl LiveMachines {
         };
         let token = rand::random();
         self.forget_token(agent, fault);
-        self.courier
+        self.script_runner
             .run(&machine, &fault.grant(token, lifetime))
             .await?;
         self.faults().tokens.insert((agent.clone(), fault), token);
         let mut renewal = JoinSet::new();
         if is_renewed {
-            renewal.spawn(renew(self.courier.clone(), machine.clone(), fault, token));
+            renewal.spawn(renew(
+                self.script_runner.clone(),
+                machine.clone(),
+                fault,
+                token,
+            ));
         }
         let ran = self
-            .courier
+            .script_runner
             .run(&machine, &fault.inject(token, script))
             .await?;
         self.faults()
@@ -173,7 +178,7 @@ impl LiveMachines {
         let was_active = self.stop_renewing(agent, fault);
         let machine = self.machine_to_heal(agent).await?;
         let token = self.faults().tokens.get(&(agent.clone(), fault)).copied();
-        let ran = self.courier.run(&machine, &fault.undo(token)).await?;
+        let ran = self.script_runner.run(&machine, &fault.undo(token)).await?;
         self.forget_token(agent, fault);
         // A packet filter also ends with a stop of its machine, which may be the run's own.
         if was_active
@@ -206,7 +211,8 @@ impl LiveMachines {
         let answer = self.machine(agent).await;
         match (answer, self.faults().machines.get(agent)) {
             (Err(MachineError::Aws(_)), Some(known))
-                if self.courier.uses_ssh(&known.id) && !self.has(agent, &MachineChange::Stop) =>
+                if self.script_runner.uses_ssh(&known.id)
+                    && !self.has(agent, &MachineChange::Stop) =>
             {
                 Ok(known.clone())
             }
@@ -248,7 +254,7 @@ impl LiveMachines {
             return None;
         }
         let output = self
-            .courier
+            .script_runner
             .run(machine, scripts::INSPECT)
             .await
             .ok()?
@@ -278,13 +284,18 @@ impl LiveMachines {
     }
 }
 
-async fn renew(courier: ScriptRunner, machine: Ec2Instance, fault: ScriptedFault, token: u64) {
+async fn renew(
+    script_runner: ScriptRunner,
+    machine: Ec2Instance,
+    fault: ScriptedFault,
+    token: u64,
+) {
     let granted = Instant::now();
     loop {
         poll::rest(RENEW_EVERY).await;
         let script = fault.extend(token, granted.elapsed() + LIFETIME);
         // One that hangs must not hold up the next. If all fail, the undo finds that the fault has ended early.
-        drop(tokio::time::timeout(RENEW_EVERY, courier.run(&machine, &script)).await);
+        drop(tokio::time::timeout(RENEW_EVERY, script_runner.run(&machine, &script)).await);
     }
 }
 

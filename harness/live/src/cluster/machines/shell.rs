@@ -93,15 +93,15 @@ impl LiveMachines {
         machines: &[&Ec2Instance],
         script: &str,
     ) -> Vec<Result<String, MachineError>> {
-        let courier = &self.courier;
+        let script_runner = &self.script_runner;
         let mut ids: Vec<&str> = machines.iter().map(|machine| machine.id.as_str()).collect();
-        ids.retain(|id| !courier.uses_ssh(id));
+        ids.retain(|id| !script_runner.uses_ssh(id));
         let mut commands = BTreeMap::new();
         for ids in ids.chunks(MACHINES_PER_COMMAND) {
             // AWS refuses the whole command for the sake of one machine. Each then gets its own.
-            if let Ok(command) = courier
+            if let Ok(command) = script_runner
                 .aws
-                .send_to_all(ids, script, courier.seconds())
+                .send_to_all(ids, script, script_runner.seconds())
                 .await
             {
                 commands.extend(ids.iter().map(|id| (*id, command.clone())));
@@ -109,8 +109,8 @@ impl LiveMachines {
         }
         let outputs = stream::iter(machines).map(async |machine| {
             let ended = match commands.get(machine.id.as_str()) {
-                Some(command) => courier.wait_for(command, &machine.id).await?,
-                None => courier.run_to_end(machine, script).await?,
+                Some(command) => script_runner.wait_for(command, &machine.id).await?,
+                None => script_runner.run_to_end(machine, script).await?,
             };
             Ok(successful(ended, machine)?.output)
         });
@@ -120,14 +120,22 @@ impl LiveMachines {
     /// Cancels the commands whose end this computer has not seen.
     #[doc(hidden)]
     pub async fn cancel_commands(&self) {
-        let courier = &self.courier;
-        for file in courier.pending.read_dir().into_iter().flatten().flatten() {
-            courier.cancel(&file.file_name().to_string_lossy()).await;
+        let script_runner = &self.script_runner;
+        for file in script_runner
+            .pending
+            .read_dir()
+            .into_iter()
+            .flatten()
+            .flatten()
+        {
+            script_runner
+                .cancel(&file.file_name().to_string_lossy())
+                .await;
         }
     }
 
     pub(in crate::cluster) fn shell(&self) -> &ScriptTransport {
-        &self.courier.shell
+        &self.script_runner.shell
     }
 
     /// Runs a script on an agent's machine. It is an error if the script fails.
@@ -140,7 +148,7 @@ impl LiveMachines {
         script: &str,
     ) -> Result<SsmInvocation, MachineError> {
         let machine = self.machine(agent).await?;
-        self.courier.run(&machine, script).await
+        self.script_runner.run(&machine, script).await
     }
 
     /// Runs a script on an agent's machine and returns its result, even if it fails.
@@ -153,7 +161,7 @@ impl LiveMachines {
         script: &str,
     ) -> Result<SsmInvocation, MachineError> {
         let machine = self.machine(agent).await?;
-        self.courier.run_to_end(&machine, script).await
+        self.script_runner.run_to_end(&machine, script).await
     }
 }
 

@@ -13,31 +13,37 @@ const OF_OWN_NETWORK: [&str; 3] = ["dns_servers", "hostname", "mac_address"];
 
 /// Also gives each service and check the address of its client.
 pub(super) fn fit(group: &mut Value, changes: &mut Changes) {
-    for (spot, service) in services(group) {
+    for (setting_path, service) in services(group) {
         // Its address is that of another machine, or of a proxy.
         if !text(service, "Address").is_empty() || !service["Connect"].is_null() {
             continue;
         }
         let label = text(service, "PortLabel");
-        check_address(group, service, &spot, label, changes);
+        check_address(group, service, &setting_path, label, changes);
         if has_inner_address(service) {
             let name = text(service, "Name");
             changes.replace(
-                spot.join("address_mode"),
+                setting_path.join("address_mode"),
                 Assumption::Route(name.to_owned()),
                 format!("service `{name}`: has the address of its client, not of its container"),
             );
         }
-        for (spot, check) in blocks(service, &spot, "Checks", "check") {
+        for (setting_path, check) in blocks(service, &setting_path, "Checks", "check") {
             if has_inner_address(check) {
                 let what = "the check asks the address of its client";
-                changes.leave_out(spot.join("address_mode"), None, what);
+                changes.leave_out(setting_path.join("address_mode"), None, what);
             }
             let own_label = Some(text(check, "PortLabel")).filter(|own| !own.is_empty());
             if check["Type"] != "script"
                 && (own_label.is_some() || has_inner_address(check) != has_inner_address(service))
             {
-                check_address(group, check, &spot, own_label.unwrap_or(label), changes);
+                check_address(
+                    group,
+                    check,
+                    &setting_path,
+                    own_label.unwrap_or(label),
+                    changes,
+                );
             }
         }
     }
@@ -70,12 +76,12 @@ fn has_inner_address(service_or_check: &Value) -> bool {
 fn check_address(
     group: &Value,
     service_or_check: &Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     label: &str,
     changes: &mut Changes,
 ) {
     if text(service_or_check, "AddressMode").starts_with("alloc") && !has_own_network(group) {
-        changes.mistake(spot.join("address_mode"), "`address_mode = \"alloc\"` needs a network in mode `bridge`: in mode `host`, an allocation has no address");
+        changes.mistake(setting_path.join("address_mode"), "`address_mode = \"alloc\"` needs a network in mode `bridge`: in mode `host`, an allocation has no address");
     }
     if has_inner_address(service_or_check) {
         return;
@@ -116,14 +122,14 @@ fn check_address(
         && (are_isolated || has_own_network(group))
         && !ports(group).any(|port| port["Value"] == number)
     {
-        changes.flaw(is_checked, spot.join("port"), format!("port {number} is one of the client, which does not lead into the task's network: use the label of a port"));
+        changes.flaw(is_checked, setting_path.join("port"), format!("port {number} is one of the client, which does not lead into the task's network: use the label of a port"));
     }
 }
 
 /// Checks that the containers of a group with its own network can join it.
 fn check_containers(group: &Value, changes: &mut Changes) {
-    for (spot, task) in tasks(group).filter(|(_, task)| task["Driver"] == DOCKER) {
-        let (spot, config) = (spot.join("config"), &task["Config"]);
+    for (setting_path, task) in tasks(group).filter(|(_, task)| task["Driver"] == DOCKER) {
+        let (setting_path, config) = (setting_path.join("config"), &task["Config"]);
         let mode = text(config, "network_mode");
         let has_ports = ports(group).next().is_some()
             && (list(group, "Tasks").len() == 1 || !list(config, "ports").is_empty());
@@ -132,15 +138,15 @@ fn check_containers(group: &Value, changes: &mut Changes) {
                 .into_iter()
                 .filter(|key| !config[key].is_null())
             {
-                changes.mistake(spot.join(key), format!("Docker rejects `{key}` for a container in the network of its group: set it in the group's `network`"));
+                changes.mistake(setting_path.join(key), format!("Docker rejects `{key}` for a container in the network of its group: set it in the group's `network`"));
             }
         } else if has_ports {
             let is_checked =
                 services(group).any(|(_, service)| !list(service, "Checks").is_empty());
-            changes.flaw(is_checked, spot.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
+            changes.flaw(is_checked, setting_path.join("network_mode"), format!("`network_mode = \"{mode}\"` takes the container out of the group's network, to which its ports lead"));
         } else {
             changes.replace(
-                spot.join("network_mode"),
+                setting_path.join("network_mode"),
                 Assumption::Network(mode.to_owned()),
                 "`network_mode`: replaced by the group's network",
             );

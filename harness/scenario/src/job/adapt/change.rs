@@ -62,31 +62,36 @@ impl Changes {
         );
     }
 
-    pub fn assume(&mut self, spot: JobSettingPath, fact: Assumption, what: impl Into<String>) {
-        self.add(ChangeKind::Assumption(fact), spot, what, None);
+    pub fn assume(
+        &mut self,
+        setting_path: JobSettingPath,
+        fact: Assumption,
+        what: impl Into<String>,
+    ) {
+        self.add(ChangeKind::Assumption(fact), setting_path, what, None);
     }
 
     /// Adds an assumption because of which a setting does not run as it is written.
     pub(super) fn replace(
         &mut self,
-        spot: JobSettingPath,
+        setting_path: JobSettingPath,
         fact: Assumption,
         what: impl Into<String>,
     ) {
-        self.replace_within(spot.clone(), spot, fact, what);
+        self.replace_within(setting_path.clone(), setting_path, fact, what);
     }
 
     /// Like [`Self::replace`], if `spot` is only the line to show, and all of `scope` is replaced.
     pub(super) fn replace_within(
         &mut self,
         scope: JobSettingPath,
-        spot: JobSettingPath,
+        setting_path: JobSettingPath,
         fact: Assumption,
         what: impl Into<String>,
     ) {
         let what = what.into();
         self.leave_out(scope, Some(&fact), &what);
-        self.assume(spot, fact, what);
+        self.assume(setting_path, fact, what);
     }
 
     /// Records that a setting does not run as it is written, without an assumption of its own.
@@ -105,33 +110,33 @@ impl Changes {
         }
     }
 
-    pub fn mistake(&mut self, spot: JobSettingPath, why: impl Into<String>) {
-        self.add(ChangeKind::Mistake, spot, why, None);
+    pub fn mistake(&mut self, setting_path: JobSettingPath, why: impl Into<String>) {
+        self.add(ChangeKind::Mistake, setting_path, why, None);
     }
 
     pub(super) fn empty_volume(
         &mut self,
-        spot: JobSettingPath,
+        setting_path: JobSettingPath,
         option: Option<String>,
         what: String,
     ) {
-        self.add(ChangeKind::EmptyVolume(option), spot, what, None);
+        self.add(ChangeKind::EmptyVolume(option), setting_path, what, None);
     }
 
-    pub fn warn(&mut self, spot: JobSettingPath, why: impl Into<String>) {
-        self.add(ChangeKind::Warning, spot, why, None);
+    pub fn warn(&mut self, setting_path: JobSettingPath, why: impl Into<String>) {
+        self.add(ChangeKind::Warning, setting_path, why, None);
     }
 
     /// Adds a mistake if the job cannot work, and a warning otherwise.
-    pub(super) fn flaw(&mut self, is_fatal: bool, spot: JobSettingPath, why: String) {
-        self.conflict(is_fatal, spot, "", why);
+    pub(super) fn flaw(&mut self, is_fatal: bool, setting_path: JobSettingPath, why: String) {
+        self.conflict(is_fatal, setting_path, "", why);
     }
 
     /// Adds a flaw that could also be mended at a place in another job.
     pub(super) fn conflict(
         &mut self,
         is_fatal: bool,
-        spot: JobSettingPath,
+        setting_path: JobSettingPath,
         other_place: &str,
         why: String,
     ) {
@@ -140,19 +145,19 @@ impl Changes {
         } else {
             ChangeKind::Warning
         };
-        self.add(kind, spot, why, Some(other_place));
+        self.add(kind, setting_path, why, Some(other_place));
     }
 
     fn add(
         &mut self,
         kind: ChangeKind,
-        spot: JobSettingPath,
+        setting_path: JobSettingPath,
         what: impl Into<String>,
         other: Option<&str>,
     ) {
         let change = JobChange {
             kind,
-            spot,
+            spot: setting_path,
             what: what.into(),
             other_place: other.map(str::to_owned),
         };

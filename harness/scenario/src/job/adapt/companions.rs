@@ -67,14 +67,14 @@ pub async fn fill_companions(
             .iter()
             .find(|companion| companion.product == product)
     });
-    for (spot, task) in Vec::from_iter(all_tasks(job)) {
+    for (setting_path, task) in Vec::from_iter(all_tasks(job)) {
         let role = text(&task["Vault"], "Role");
         if let Some(vault) = vault
             && !role.is_empty()
         {
             vault.add_role(role).await?;
             changes.assume(
-                spot.join("vault.role"),
+                setting_path.join("vault.role"),
                 Assumption::VaultRole(role.to_owned()),
                 "",
             );

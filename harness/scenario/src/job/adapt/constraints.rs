@@ -45,7 +45,7 @@ pub(super) fn fit(
         return;
     };
     for (index, written) in std::mem::take(constraints).into_iter().enumerate() {
-        let spot = JobSettingPath::new(place, &format!("constraint[{index}].attribute"));
+        let setting_path = JobSettingPath::new(place, &format!("constraint[{index}].attribute"));
         let Ok(constraint) = serde_json::from_value(written.clone()) else {
             constraints.push(written);
             continue;
@@ -53,11 +53,11 @@ pub(super) fn fit(
         if let Some(client) = pin(&constraint, eligible) {
             let machine = &constraint.r_target;
             let what = format!("the machine `{machine}`: `{client}` takes its place");
-            changes.replace_within(spot.parent(), spot, fact(&constraint), what);
+            changes.replace_within(setting_path.parent(), setting_path, fact(&constraint), what);
             constraints.push(
                 json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }),
             );
-        } else if stays(&constraint, spot, eligible, changes) {
+        } else if stays(&constraint, setting_path, eligible, changes) {
             constraints.push(written);
         }
     }
@@ -94,7 +94,7 @@ pub(super) fn names_one_machine(attribute: &str, operand: &str) -> bool {
 
 fn stays(
     constraint: &Constraint,
-    spot: JobSettingPath,
+    setting_path: JobSettingPath,
     eligible: &mut ClusterFeatures,
     changes: &mut Changes,
 ) -> bool {
@@ -122,21 +122,21 @@ fn stays(
             eligible.required.insert(l_target.clone(), r_target.clone());
         }
         if setting.is_some_and(|key| eligible.is_made_up(&key)) {
-            changes.assume(spot, fact, "");
+            changes.assume(setting_path, fact, "");
         }
         return true;
     }
     let written = format!("constraint `{l_target} {operand} {r_target}`");
     if let Some(why) = why_impossible(constraint, eligible) {
         changes.mistake(
-            spot,
+            setting_path,
             format!("no node of any cluster satisfies the {written}: {why}"),
         );
     } else if setting.is_some_and(|key| eligible.is_given(&key))
         || l_target == "${node.datacenter}" && eligible.is_given("datacenter")
     {
         changes.mistake(
-            spot,
+            setting_path,
             format!(
                 "none of your clients satisfies the {written}: {}",
                 values_here(l_target, eligible)
@@ -144,8 +144,8 @@ fn stays(
         );
     } else {
         changes.replace_within(
-            spot.parent(),
-            spot,
+            setting_path.parent(),
+            setting_path,
             fact,
             format!("{written}: left out, because no client satisfies it"),
         );

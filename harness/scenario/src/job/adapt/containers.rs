@@ -218,13 +218,13 @@ impl ConfigChanges<'_> {
     /// Records that a setting was not tested, and what happens in its place. With a text, that is only true of the
     /// element that has it.
     fn untested(&mut self, key: &str, text: &str, what: &str) {
-        let (spot, fact) = (
+        let (setting_path, fact) = (
             self.spot.join(key),
             Assumption::DockerOption(key.to_owned()),
         );
         let what = format!("`{key}`: {what}");
         self.all
-            .replace_within(spot.with_text(text), spot, fact, what);
+            .replace_within(setting_path.with_text(text), setting_path, fact, what);
     }
 }
 
@@ -232,8 +232,11 @@ impl ConfigChanges<'_> {
 pub(super) fn fit(group: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let of = text(group, "Name").to_owned();
     for task in containers_mut(group) {
-        let spot = JobSettingPath::new(&format!("{of}.{}", text(task, "Name")), "config");
-        let changes = &mut ConfigChanges { spot, all: changes };
+        let setting_path = JobSettingPath::new(&format!("{of}.{}", text(task, "Name")), "config");
+        let changes = &mut ConfigChanges {
+            spot: setting_path,
+            all: changes,
+        };
         let login = login(&task["Config"]);
         let is_pulled_by_client = login.is_of_client();
         if !login.user.is_empty() {
@@ -309,8 +312,10 @@ fn replace_modes(config: &mut Value, changes: &mut ConfigChanges<'_>) {
     let is_known = matches!(mode.as_str(), "" | "bridge" | "default" | "host" | "none");
     if !is_known && !mode.starts_with("container:") {
         let what = format!("network `{mode}`: replaced by the cluster's network");
-        let spot = changes.spot.join("network_mode");
-        changes.all.replace(spot, Assumption::Network(mode), what);
+        let setting_path = changes.spot.join("network_mode");
+        changes
+            .all
+            .replace(setting_path, Assumption::Network(mode), what);
         config["network_mode"] = Value::Null;
     }
     if text(config, "ipc_mode") == "host" {

@@ -196,15 +196,20 @@ impl JobDiff {
 
     fn part(
         job: &str,
-        spot: &JobSettingPath,
+        setting_path: &JobSettingPath,
         settings: &[&ChangedSetting],
         finding: RunFinding,
     ) -> UntestedChange {
         let mut content = String::new();
-        for ChangedSetting { spot, value, .. } in settings {
-            content += &format!("{spot} = {value}\n");
+        for ChangedSetting {
+            spot: setting_path,
+            value,
+            ..
+        } in settings
+        {
+            content += &format!("{setting_path} = {value}\n");
         }
-        let subject = format!("{job}:{spot}");
+        let subject = format!("{job}:{setting_path}");
         UntestedChange::new(finding, subject.trim_end_matches(':'), &content)
     }
 
@@ -241,7 +246,7 @@ impl FittedJob {
     ) -> Vec<(JobSettingPath, Assumption)> {
         let known = old.map(Self::assumptions).unwrap_or_default();
         let mut new: Vec<(JobSettingPath, Assumption)> = Vec::new();
-        for (spot, fact, mut keys) in self.assumptions() {
+        for (setting_path, fact, mut keys) in self.assumptions() {
             let mut same = known
                 .iter()
                 .filter(|(_, old, _)| old.implies(&fact))
@@ -250,13 +255,13 @@ impl FittedJob {
             for (.., old_keys) in same {
                 keys.retain(|key| !old_keys.contains(key));
             }
-            let spot = match keys.first() {
-                Some(key) if is_known => spot.with_text(key),
+            let setting_path = match keys.first() {
+                Some(key) if is_known => setting_path.with_text(key),
                 None if is_known => continue,
-                _ => spot,
+                _ => setting_path,
             };
             if new.iter().all(|(_, other)| *other != fact) {
-                new.push((spot, fact));
+                new.push((setting_path, fact));
             }
         }
         // How a new volume is attached is a part of the assumption that it exists.

@@ -114,9 +114,9 @@ const REMOVED: &str = "removed";
 
 impl ChangedSetting {
     /// Returns one of which no single element or line is known to be new.
-    fn whole(spot: JobSettingPath, value: &str) -> Self {
+    fn whole(setting_path: JobSettingPath, value: &str) -> Self {
         Self {
-            spot,
+            spot: setting_path,
             added: Vec::new(),
             value: value.to_owned(),
         }
@@ -184,8 +184,9 @@ impl JobDiff {
     }
 
     /// Adds a setting whose own value is the same, but not that of an input.
-    pub fn add_input(&mut self, spot: JobSettingPath, digest: &str) {
-        self.settings.push(ChangedSetting::whole(spot, digest));
+    pub fn add_input(&mut self, setting_path: JobSettingPath, digest: &str) {
+        self.settings
+            .push(ChangedSetting::whole(setting_path, digest));
     }
 
     #[must_use]
@@ -209,8 +210,8 @@ impl JobDiff {
     pub(crate) fn place(&self, setting: &ChangedSetting, text: &str) -> &str {
         let mut added = setting.added.iter().map(|part| part.trim());
         let line = added.find(|part| !part.is_empty() && has_word(part, text));
-        let spot = setting.spot.with_text(line.unwrap_or_default());
-        let found = self.outline.search(&spot);
+        let setting_path = setting.spot.with_text(line.unwrap_or_default());
+        let found = self.outline.search(&setting_path);
         found
             .first()
             .copied()
@@ -218,15 +219,15 @@ impl JobDiff {
     }
 
     /// Returns the place of the changed line that is closest to a setting.
-    pub fn place_near(&self, spot: &JobSettingPath) -> &str {
-        let scopes = [spot.clone(), spot.parent()];
+    pub fn place_near(&self, setting_path: &JobSettingPath) -> &str {
+        let scopes = [setting_path.clone(), setting_path.parent()];
         let changed = scopes
             .iter()
             .filter(|scope| !scope.path().is_empty())
             .find_map(|scope| self.settings.iter().find(|setting| setting.is_in(scope)));
         match changed {
-            Some(setting) => self.place(setting, spot.text()),
-            None => self.outline.place(spot),
+            Some(setting) => self.place(setting, setting_path.text()),
+            None => self.outline.place(setting_path),
         }
     }
 }
@@ -257,23 +258,24 @@ struct Walk<'s> {
 }
 
 impl Walk<'_> {
-    fn add(&mut self, spot: JobSettingPath, value: &str) {
-        self.settings.push(ChangedSetting::whole(spot, value));
+    fn add(&mut self, setting_path: JobSettingPath, value: &str) {
+        self.settings
+            .push(ChangedSetting::whole(setting_path, value));
     }
 
     /// `kind` is the type of both blocks.
-    fn block(&mut self, kind: &str, spot: &JobSettingPath, old: &Block, new: &Block) {
+    fn block(&mut self, kind: &str, setting_path: &JobSettingPath, old: &Block, new: &Block) {
         for (name, attribute) in &new.attributes {
             let before = old.attributes.get(name);
             match (attribute, self.other_text) {
-                (Attribute::Unknown, Some(text)) => self.add(spot.join(name), text),
+                (Attribute::Unknown, Some(text)) => self.add(setting_path.join(name), text),
                 (Attribute::Known(value), _) if before != Some(attribute) => {
                     let kept =
                         BTreeSet::from_iter(before.map(Attribute::parts).unwrap_or_default());
                     let mut added = attribute.parts();
                     added.retain(|part| !kept.contains(part));
                     self.settings.push(ChangedSetting {
-                        spot: spot.join(name),
+                        spot: setting_path.join(name),
                         added,
                         value: value.clone(),
                     });
@@ -283,20 +285,20 @@ impl Walk<'_> {
         }
         for name in old.attributes.keys() {
             if !new.attributes.contains_key(name) {
-                self.add(spot.join(name), REMOVED);
+                self.add(setting_path.join(name), REMOVED);
             }
         }
         for key in BTreeSet::from_iter(old.blocks.keys().chain(new.blocks.keys())) {
             let [old, new] =
                 [old, new].map(|block| block.blocks.get(key).map_or(&[][..], Vec::as_slice));
-            self.blocks_of_one_kind((kind, spot), key, old, new);
+            self.blocks_of_one_kind((kind, setting_path), key, old, new);
         }
     }
 
     /// A block that is inserted or removed does not change those after it.
     fn blocks_of_one_kind(
         &mut self,
-        (outer, spot): (&str, &JobSettingPath),
+        (outer, setting_path): (&str, &JobSettingPath),
         (kind, label): &(String, String),
         old: &[Block],
         new: &[Block],
@@ -305,7 +307,7 @@ impl Walk<'_> {
         let (none, mut previous) = (Block::default(), None);
         for (index, (block, partner)) in new.iter().zip(partners).enumerate() {
             let (inner, count) = (
-                spot.of_block(outer, kind, label, index),
+                setting_path.of_block(outer, kind, label, index),
                 self.settings.len(),
             );
             let before = partner.map_or(&none, |partner| &old[partner]);
@@ -319,7 +321,7 @@ impl Walk<'_> {
         }
         for index in new.len()..new.len() + removed {
             // It belongs to the block around it, because a task that is gone cannot run.
-            self.add(spot.of_block("", kind, label, index), REMOVED);
+            self.add(setting_path.of_block("", kind, label, index), REMOVED);
         }
     }
 }

@@ -184,8 +184,8 @@ fn coverage(job: &FittedJob) -> JobCoverage {
         replaced: job.changes.replaced.clone(),
         ..JobCoverage::default()
     };
-    for (spot, task) in all_tasks(&job.job) {
-        let (group, name) = spot.owner().split_once('.').unwrap();
+    for (setting_path, task) in all_tasks(&job.job) {
+        let (group, name) = setting_path.owner().split_once('.').unwrap();
         let run = if is_stand_in(task) {
             TaskRun::Never("a stand-in")
         } else {

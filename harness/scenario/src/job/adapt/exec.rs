@@ -25,12 +25,12 @@ const FOLDERS: [(&str, &str); 3] = [
     ("/alloc", "NOMAD_ALLOC_DIR"),
 ];
 
-pub(super) fn check(task: &Value, spot: &JobSettingPath, changes: &mut Changes) {
+pub(super) fn check(task: &Value, setting_path: &JobSettingPath, changes: &mut Changes) {
     let user = text_or(task, "User", "nobody");
-    for (spot, template) in blocks(task, spot, "Templates", "template") {
+    for (setting_path, template) in blocks(task, setting_path, "Templates", "template") {
         if user != "root" && is_only_for_root(template) && is_opened(template, task) {
             let (file, mode) = (text(template, "DestPath"), text(template, "Perms"));
-            changes.mistake(spot.join("perms"), format!("the task cannot read `{file}`: `exec` runs it as `{user}`, and the file belongs to root and has mode {mode}. Set `uid`, or other `perms`"));
+            changes.mistake(setting_path.join("perms"), format!("the task cannot read `{file}`: `exec` runs it as `{user}`, and the file belongs to root and has mode {mode}. Set `uid`, or other `perms`"));
         }
     }
     for program in called_programs(task) {
@@ -41,7 +41,11 @@ pub(super) fn check(task: &Value, spot: &JobSettingPath, changes: &mut Changes) 
         if program.starts_with('/')
             && !visible.any(|folder| Path::new(&program).starts_with(folder))
         {
-            changes.assume(spot.with_text(&program), Assumption::Chroot(program), "");
+            changes.assume(
+                setting_path.with_text(&program),
+                Assumption::Chroot(program),
+                "",
+            );
         }
     }
 }
@@ -66,13 +70,13 @@ fn is_opened(template: &Value, task: &Value) -> bool {
 /// Lets a task without a container run on a client that is not root.
 pub(super) fn fit(
     task: &mut Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
     if task["Driver"] == "exec" && !features.offers("exec") {
         changes.replace(
-            spot.join("driver"),
+            setting_path.join("driver"),
             Assumption::Exec,
             format!("driver `exec`: its program runs without isolation (`{RAW_EXEC}`)"),
         );
@@ -81,7 +85,7 @@ pub(super) fn fit(
         for key in ["cap_add", "cap_drop", "ipc_mode", "pid_mode"] {
             remove_fields(&mut task["Config"], &[key]);
             let what = "left out, because the program runs without isolation";
-            changes.leave_out(spot.join("config").join(key), None, what);
+            changes.leave_out(setting_path.join("config").join(key), None, what);
         }
         change_texts(&mut task["Config"], &replace_in_value);
         change_texts(&mut task["Env"], &replace_in_value);
@@ -92,7 +96,7 @@ pub(super) fn fit(
     let user = text(task, "User").to_owned();
     if task["Driver"] == RAW_EXEC && !user.is_empty() {
         changes.replace(
-            spot.join("user"),
+            setting_path.join("user"),
             Assumption::User(user),
             "`user`: it runs as the user of its client",
         );
@@ -105,7 +109,7 @@ pub(super) fn fit(
                 "template `{}`: everybody may read it, because only root can give a file away",
                 text(template, "DestPath")
             );
-            let block = spot.join(&format!("template[{index}]"));
+            let block = setting_path.join(&format!("template[{index}]"));
             changes.leave_out(block.join("gid"), None, &what);
             if is_container {
                 changes.leave_out(block.join("perms"), None, &what);

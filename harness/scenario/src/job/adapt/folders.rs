@@ -213,7 +213,7 @@ impl Mounts<'_> {
             self.changes.harmless(self.spot.owner(), what);
             return Some(mount("bind", place_of_copy(&path)));
         }
-        let (spot, fact) = (
+        let (setting_path, fact) = (
             self.spot.with_text(written),
             Assumption::HostPath(path.clone()),
         );
@@ -226,11 +226,11 @@ impl Mounts<'_> {
             .is_some_and(|last| last.trim_start_matches('.').contains('.'));
         if of_machine || is_file || path == "/" {
             let what = format!("`{path}` of the client: left out");
-            self.changes.replace_within(scope, spot, fact, what);
+            self.changes.replace_within(scope, setting_path, fact, what);
             return None;
         }
         let what = format!("`{path}` of the client: replaced by an empty volume");
-        self.changes.assume(spot, fact, what);
+        self.changes.assume(setting_path, fact, what);
         Some(mount("volume", volume_name(&path)))
     }
 }

@@ -81,20 +81,21 @@ pub(crate) fn all_tasks(job: &Value) -> impl Iterator<Item = (JobSettingPath, &V
 /// Returns the items of a list, each with the place of the block that it comes from.
 pub(crate) fn blocks<'v>(
     owner: &'v Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     field: &str,
     block: &str,
 ) -> Vec<(JobSettingPath, &'v Value)> {
     list(owner, field)
         .iter()
         .enumerate()
-        .map(|(index, item)| (spot.join(&format!("{block}[{index}]")), item))
+        .map(|(index, item)| (setting_path.join(&format!("{block}[{index}]")), item))
         .collect()
 }
 
 /// Returns the services of a group and its tasks.
 pub(crate) fn services(group: &Value) -> impl Iterator<Item = (JobSettingPath, &Value)> {
-    group_and_tasks(group).flat_map(|(spot, owner)| blocks(owner, &spot, "Services", "service"))
+    group_and_tasks(group)
+        .flat_map(|(setting_path, owner)| blocks(owner, &setting_path, "Services", "service"))
 }
 
 /// Returns the ports of a group's networks.

@@ -114,16 +114,16 @@ pub struct FittedJob {
 impl FittedJob {
     /// Takes a name such as `web.server`.
     pub fn has_task(&self, name: &str) -> bool {
-        all_tasks(&self.job).any(|(spot, _)| spot.owner == name)
+        all_tasks(&self.job).any(|(setting_path, _)| setting_path.owner == name)
     }
 
     /// Returns the place of each task that names this image.
-    pub fn spots_of_image(&self, image: &str) -> Vec<JobSettingPath> {
+    pub fn paths_of_image(&self, image: &str) -> Vec<JobSettingPath> {
         let mut job = self.written.clone();
         containers::resolve_images(&mut job);
         all_tasks(&job)
             .filter(|(_, task)| task["Config"]["image"] == image)
-            .map(|(spot, _)| spot.join("config.image"))
+            .map(|(setting_path, _)| setting_path.join("config.image"))
             .collect()
     }
 
@@ -143,14 +143,14 @@ impl FittedJob {
         let groups = list_mut(&mut self.job, "TaskGroups").iter_mut();
         for (group, same_group) in groups.zip(json::list(&job, "TaskGroups")) {
             let tasks = list_mut(group, "Tasks").iter_mut();
-            for (task, (spot, same_task)) in tasks.zip(json::tasks(same_group)) {
+            for (task, (setting_path, same_task)) in tasks.zip(json::tasks(same_group)) {
                 for (index, artifact) in list_mut(task, "Artifacts").iter_mut().enumerate() {
                     let headers = artifact["GetterHeaders"].as_object();
                     if headers.is_none_or(serde_json::Map::is_empty) {
                         let source = text(artifact, "GetterSource");
                         let source = folders::resolve(source, &job, same_group, same_task);
-                        let spot = spot.join(&format!("artifact[{index}].source"));
-                        found.push((spot, source, &mut artifact["GetterSource"]));
+                        let setting_path = setting_path.join(&format!("artifact[{index}].source"));
+                        found.push((setting_path, source, &mut artifact["GetterSource"]));
                     }
                 }
             }

@@ -91,12 +91,12 @@ pub(super) fn fit(
         .for_each(containers::remove_port_map);
     let keeps_to = into_containers || uses_client_network && !all_replaced;
     for DeclaredPort { label, value, to } in &ports {
-        let spot = JobSettingPath::new(&place, "network.port").join(label);
+        let setting_path = JobSettingPath::new(&place, "network.port").join(label);
         let what = "left out, because the ports are assigned again here";
-        changes.leave_out(spot.join("ignore_collision"), None, what);
+        changes.leave_out(setting_path.join("ignore_collision"), None, what);
         if !keeps_to && to.unsigned_abs() != *value {
             let what = "left out, because the client's network maps no ports";
-            changes.leave_out(spot.join("to"), None, what);
+            changes.leave_out(setting_path.join("to"), None, what);
         }
     }
     group["Networks"] = network(&ports, keeps_to);
@@ -123,9 +123,10 @@ fn note_host_networks(group: &Value, place: &str, changes: &mut Changes) {
     for port in super::json::ports(group) {
         let (label, network) = (text(port, "Label"), text(port, "HostNetwork"));
         if !matches!(network, "" | "default") {
-            let spot = JobSettingPath::new(place, &format!("network.port.{label}.host_network"));
+            let setting_path =
+                JobSettingPath::new(place, &format!("network.port.{label}.host_network"));
             changes.replace(
-                spot,
+                setting_path,
                 Assumption::Network(network.to_owned()),
                 format!("port `{label}`: in the client's only network, not in `{network}`"),
             );
@@ -155,8 +156,8 @@ fn free_repeated_ports(ports: &mut [DeclaredPort], place: &str, changes: &mut Ch
                 "port `{}`: {} is used by another port of the group, so it gets a free one",
                 port.label, port.value
             );
-            let spot = JobSettingPath::new(place, "network.port").join(&port.label);
-            changes.replace(spot, Assumption::FreePort(port.value), what);
+            let setting_path = JobSettingPath::new(place, "network.port").join(&port.label);
+            changes.replace(setting_path, Assumption::FreePort(port.value), what);
             port.value = 0;
         }
     }

@@ -15,10 +15,14 @@ impl ParsedJob {
     /// Finds the tasks called `TASK` or `GROUP.TASK`. Returns the long name of each, and whether it is a container.
     pub fn tasks_for_program(&self, name: &str) -> Result<Vec<(String, bool)>, String> {
         let (mut found, mut others) = (Vec::new(), Vec::new());
-        for (spot, task) in all_tasks(&self.job) {
+        for (setting_path, task) in all_tasks(&self.job) {
             match text(task, "Driver") {
-                _ if task["Name"] != name && spot.owner != name => others.push(text(task, "Name")),
-                driver @ (DOCKER | RAW_EXEC | "exec") => found.push((spot.owner, driver == DOCKER)),
+                _ if task["Name"] != name && setting_path.owner != name => {
+                    others.push(text(task, "Name"))
+                }
+                driver @ (DOCKER | RAW_EXEC | "exec") => {
+                    found.push((setting_path.owner, driver == DOCKER))
+                }
                 driver => {
                     return Err(format!(
                         "its driver is `{driver}`, not `docker`, `raw_exec` or `exec`"

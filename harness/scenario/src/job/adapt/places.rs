@@ -42,16 +42,16 @@ pub(super) fn fit_job(
         && let Some(own) = features.regions.first()
     {
         // `global` is only Nomad's default, so changing it is not reported.
-        let spot = JobSettingPath::new("", "region");
+        let setting_path = JobSettingPath::new("", "region");
         let is_fixed = features.is_given("region")
             && matches!(&features.spec, Some(spec) if spec.further_regions.is_empty());
         if region != "global" && is_fixed {
             let why =
                 format!("the job is for the region `{region}`, and your cluster is in `{own}`");
-            changes.mistake(spot, why);
+            changes.mistake(setting_path, why);
         } else if region != "global" {
             let what = format!("region `{region}`: replaced by the cluster's region `{own}`");
-            changes.assume(spot, Assumption::Region(region), what);
+            changes.assume(setting_path, Assumption::Region(region), what);
         }
         job["Region"] = json!(own);
     }
@@ -130,22 +130,22 @@ pub(super) fn pool_or_default(pool: &str) -> &str {
 
 fn fit_pool(job: &mut Value, features: &ClusterFeatures, changes: &mut Changes) {
     let pool = text_or(job, "NodePool", "default").to_owned();
-    let (spot, fact) = (
+    let (setting_path, fact) = (
         JobSettingPath::new("", "node_pool"),
         Assumption::NodePool(pool.clone()),
     );
     if features.nodes.is_empty() || features.nodes.iter().any(|node| is_in_pool(node, &pool)) {
         if features.is_made_up("client.node_pool") && pool != "default" && pool != "all" {
-            changes.assume(spot, fact, "");
+            changes.assume(setting_path, fact, "");
         }
     } else if features.is_given("client.node_pool") {
         changes.mistake(
-            spot,
+            setting_path,
             format!("none of your clients is in the node pool `{pool}`"),
         );
     } else {
         changes.assume(
-            spot,
+            setting_path,
             fact,
             format!("node pool `{pool}`: has no clients, so the job runs in any pool"),
         );
@@ -161,11 +161,11 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Ch
         .map(|node| &*node.datacenter)
         .collect();
     let has_client = available.iter().any(|own| allows_datacenter(&wanted, own));
-    let spot = JobSettingPath::new("", "datacenters");
+    let setting_path = JobSettingPath::new("", "datacenters");
     let fact = Assumption::Datacenter(wanted.join(","));
     if has_client || features.nodes.is_empty() {
         if features.is_made_up("datacenter") && !allows_datacenter(&wanted, "dc1") {
-            changes.assume(spot, fact, "");
+            changes.assume(setting_path, fact, "");
         }
         return;
     }
@@ -176,9 +176,12 @@ fn fit_datacenters(job: &mut Value, features: &ClusterFeatures, changes: &mut Ch
         available.join("`, `")
     );
     if features.is_given("datacenter") {
-        changes.mistake(spot, format!("none of your clients is in the {what}"));
+        changes.mistake(
+            setting_path,
+            format!("none of your clients is in the {what}"),
+        );
     } else {
-        changes.assume(spot, fact, what);
+        changes.assume(setting_path, fact, what);
     }
     job["Datacenters"] = json!(available);
 }
@@ -250,12 +253,12 @@ fn limit_count(
     let what = format!(
         "count {wanted}: with {why}, each instance needs its own client, and only {nodes} can run them"
     );
-    let spot = JobSettingPath::new(&name, "count");
+    let setting_path = JobSettingPath::new(&name, "count");
     match (wanted > nodes, features.has_all_clients() && is_written) {
-        (true, true) => changes.mistake(spot, what),
-        (true, false) => changes.replace(spot, Assumption::Clients(wanted), what),
+        (true, true) => changes.mistake(setting_path, what),
+        (true, false) => changes.replace(setting_path, Assumption::Clients(wanted), what),
         (false, false) if wanted > USUAL_CLIENTS && !features.production.has_client_count => {
-            changes.assume(spot, Assumption::Clients(wanted), "")
+            changes.assume(setting_path, Assumption::Clients(wanted), "")
         }
         (false, _) => {}
     }
@@ -272,8 +275,8 @@ fn limit_disk(group: &mut Value, features: &ClusterFeatures, changes: &mut Chang
     let free = features.highest("unique.storage.bytesfree") >> 20;
     let wanted = group["EphemeralDisk"]["SizeMB"].as_u64().unwrap_or(0);
     if wanted > USUAL_DISK_MIB && wanted > free / DISK_SHARE {
-        let spot = JobSettingPath::new(text(group, "Name"), "ephemeral_disk.size");
-        changes.replace(spot, Assumption::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
+        let setting_path = JobSettingPath::new(text(group, "Name"), "ephemeral_disk.size");
+        changes.replace(setting_path, Assumption::Size("size", wanted), format!("{wanted} MiB of disk space: only {USUAL_DISK_MIB} MiB are reserved, because all clients share a disk"));
         group["EphemeralDisk"]["SizeMB"] = json!(USUAL_DISK_MIB);
     }
 }
@@ -314,12 +317,12 @@ fn limit_resources(
     // Only half of the client is used, so that there is space for other jobs and for a replacement.
     let share = most / 2;
     let largest = super::json::tasks(group).max_by_key(|(_, task)| requested(task));
-    let spot = largest
+    let setting_path = largest
         .map(|(task, _)| task.join("resources").join(name))
         .unwrap_or_default();
     if sum <= share {
         if sum > u64::from(usual) {
-            changes.assume(spot, Assumption::Size(name, sum), "");
+            changes.assume(setting_path, Assumption::Size(name, sum), "");
         }
         return;
     }
@@ -328,7 +331,7 @@ fn limit_resources(
     for (task, _) in super::json::tasks(group) {
         changes.leave_out(task.join("resources").join(name), Some(&fact), &what);
     }
-    changes.assume(spot, fact, what);
+    changes.assume(setting_path, fact, what);
     for task in list_mut(group, "Tasks") {
         let own = u128::from(requested(task)) * u128::from(share) / u128::from(sum);
         let least = if field == "CPU" { 1 } else { 10 };

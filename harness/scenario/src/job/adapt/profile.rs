@@ -41,10 +41,13 @@ impl JobProfile {
             let is_single = count(group) == 1 && job["Type"] != "system";
             profile.has_single |= is_single;
             profile.has_several |= !is_single || group["Update"]["Canary"].as_u64() > Some(0);
-            for (spot, service) in services(group) {
-                profile
-                    .provides
-                    .push(queries::registered_name(service, job, "default", &spot));
+            for (setting_path, service) in services(group) {
+                profile.provides.push(queries::registered_name(
+                    service,
+                    job,
+                    "default",
+                    &setting_path,
+                ));
                 if service["Provider"] != "nomad" {
                     profile.companions.push(Product::Consul);
                 }

@@ -31,10 +31,10 @@ pub(crate) fn of_job(job: &Value) -> Vec<TemplateQuery<'_>> {
 pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<TemplateQuery<'j>> {
     let mut queries = Vec::new();
     for group in list(job, "TaskGroups") {
-        for (spot, task) in tasks(group) {
+        for (setting_path, task) in tasks(group) {
             let group = text(group, "Name");
             let env = known_env(task, namespace, text(job, "ID"), group);
-            for (block, written) in blocks(task, &spot, "Templates", "template") {
+            for (block, written) in blocks(task, &setting_path, "Templates", "template") {
                 let template: Arc<Template> =
                     Arc::new(serde_json::from_value(written.clone()).unwrap_or_default());
                 for call in
@@ -182,9 +182,12 @@ pub(crate) const STALE_MOUNT: &str =
     "a file that is mounted alone keeps its old content when its template changes";
 
 /// Returns the place of each template of a task that does not parse, and the reason.
-pub(crate) fn syntax_errors(task: &Value, spot: &JobSettingPath) -> Vec<(JobSettingPath, String)> {
+pub(crate) fn syntax_errors(
+    task: &Value,
+    setting_path: &JobSettingPath,
+) -> Vec<(JobSettingPath, String)> {
     let mut errors = Vec::new();
-    for (block, written) in blocks(task, spot, "Templates", "template") {
+    for (block, written) in blocks(task, setting_path, "Templates", "template") {
         let template: Template = serde_json::from_value(written.clone()).unwrap_or_default();
         errors.extend(template::syntax_error(&template).map(|why| (block.join("data"), why)));
     }
@@ -194,10 +197,10 @@ pub(crate) fn syntax_errors(task: &Value, spot: &JobSettingPath) -> Vec<(JobSett
 /// Checks that each template parses, and that its task gets a token for its secrets and can see what it is told to
 /// reload.
 pub(super) fn check_templates(job: &Value, changes: &mut Changes) {
-    for (spot, task) in all_tasks(job) {
-        for (spot, why) in syntax_errors(task, &spot) {
+    for (setting_path, task) in all_tasks(job) {
+        for (setting_path, why) in syntax_errors(task, &setting_path) {
             changes.warn(
-                spot,
+                setting_path,
                 format!("this template does not parse, so its task cannot start: {why}"),
             );
         }
@@ -251,9 +254,12 @@ pub(crate) fn registered_name(
     service: &Value,
     job: &Value,
     namespace: &str,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
 ) -> String {
-    let (group, task) = spot.owner.split_once('.').unwrap_or((&spot.owner, ""));
+    let (group, task) = setting_path
+        .owner
+        .split_once('.')
+        .unwrap_or((&setting_path.owner, ""));
     let mut name = text(service, "Name").to_owned();
     let named_task = serde_json::json!({ "Name": task });
     for (variable, value) in known_env(&named_task, namespace, text(job, "ID"), group) {
@@ -285,9 +291,9 @@ pub fn check_services(
     let mut catalog = features.services.clone();
     for (index, fitted) in jobs.iter().enumerate() {
         let job = &fitted.written;
-        for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
+        for (setting_path, service) in list(job, "TaskGroups").iter().flat_map(services) {
             has_gateway |= !service["Connect"]["Gateway"]["Terminating"].is_null();
-            let name = registered_name(service, job, fitted.namespace(), &spot);
+            let name = registered_name(service, job, fitted.namespace(), &setting_path);
             catalog
                 .entry(name.clone())
                 .or_default()
@@ -298,7 +304,7 @@ pub fn check_services(
                 is_in_mesh: !service["Connect"].is_null(),
                 namespace: namespace(job).to_owned(),
                 tags: format!("{}{}", service["Tags"], service["CanaryTags"]),
-                place: place(index, &spot.join("provider")),
+                place: place(index, &setting_path.join("provider")),
             });
         }
     }
@@ -308,16 +314,16 @@ pub fn check_services(
         }
         let (written, changes) = (&job.written, &mut job.changes);
         let here = namespace(&job.job);
-        for (spot, name) in super::upstreams::destinations(written) {
+        for (setting_path, name) in super::upstreams::destinations(written) {
             let named = registered.iter().filter(|service| service.name == name);
             match named.max_by_key(|service| service.is_in_mesh) {
-                None => changes.assume(spot, Assumption::Service(name.to_owned()), ""),
+                None => changes.assume(setting_path, Assumption::Service(name.to_owned()), ""),
                 Some(service) if !service.is_in_mesh && !has_gateway => {
                     let place = &service.place;
                     let why = format!(
                         "the service `{name}` ({place}) has no `sidecar_service`, so this upstream reaches nothing"
                     );
-                    changes.conflict(true, spot, place, why);
+                    changes.conflict(true, setting_path, place, why);
                 }
                 Some(_) => {}
             }
@@ -380,8 +386,8 @@ impl Registration {
 /// Returns the Consul services that the templates and upstreams of a job look for.
 fn wanted_consul_services(job: &Value, namespace: &str) -> Vec<(JobSettingPath, String)> {
     let mut wanted = Vec::new();
-    for (spot, name) in super::upstreams::destinations(job) {
-        wanted.push((spot, name.to_owned()));
+    for (setting_path, name) in super::upstreams::destinations(job) {
+        wanted.push((setting_path, name.to_owned()));
     }
     for query in in_namespace(job, namespace) {
         if let Some(name) = query.service()
@@ -422,12 +428,12 @@ pub(super) fn namespace_of_consul_services<'f>(
 /// Warns of the Consul services that a job cannot find, because no single namespace has them all yet.
 fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTreeSet<String>>) {
     let here = namespace(&job.job);
-    for (spot, name) in wanted_consul_services(&job.written, here) {
+    for (setting_path, name) in wanted_consul_services(&job.written, here) {
         if catalog.get(&name).is_some_and(|all| !all.contains(here)) {
             let why = format!(
                 "the service `{name}` is in another namespace, where it is found only with `--consul`"
             );
-            job.changes.warn(spot, why);
+            job.changes.warn(setting_path, why);
         }
     }
 }

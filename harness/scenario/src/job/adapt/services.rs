@@ -60,12 +60,12 @@ pub(super) fn fit(
         let (place, is_replaced) = (format!("{place}.{}", text(task, "Name")), is_replaced(task));
         fit_services(task, &place, is_replaced, &network, features, changes);
     }
-    for (spot, task) in
+    for (setting_path, task) in
         tasks(group).filter(|(_, task)| !features.has_consul() && !is_replaced(task))
     {
         for (what, word) in uses_of_consul(task) {
             changes.assume(
-                spot.with_text(word),
+                setting_path.with_text(word),
                 Assumption::Consul,
                 format!("{what}, because there is no Consul here (`--consul` adds it)"),
             );
@@ -83,29 +83,29 @@ fn fit_services(
     changes: &mut Changes,
 ) {
     for (index, service) in list_mut(owner, "Services").iter_mut().enumerate() {
-        let spot = JobSettingPath::new(place, &format!("service[{index}]"));
+        let setting_path = JobSettingPath::new(place, &format!("service[{index}]"));
         let is_converted = service["Provider"] != "nomad" && !features.has_consul();
-        without_connect(service, network, &spot, changes);
+        without_connect(service, network, &setting_path, changes);
         if is_converted {
-            register_with_nomad(service, &spot, changes);
+            register_with_nomad(service, &setting_path, changes);
         }
         if is_converted || is_replaced || features.is_simulated() {
-            fit_checks(service, is_replaced, &spot, changes);
+            fit_checks(service, is_replaced, &setting_path, changes);
         }
     }
 }
 
-fn register_with_nomad(service: &mut Value, spot: &JobSettingPath, changes: &mut Changes) {
+fn register_with_nomad(service: &mut Value, setting_path: &JobSettingPath, changes: &mut Changes) {
     let name = text(service, "Name").to_owned();
     let what = format!("Consul services: registered with Nomad ({name})");
     for setting in CONSUL_SETTINGS {
         changes.leave_out(
-            spot.join(&snake_case(setting)),
+            setting_path.join(&snake_case(setting)),
             Some(&Assumption::Consul),
             &what,
         );
     }
-    changes.replace(spot.join("provider"), Assumption::Consul, what);
+    changes.replace(setting_path.join("provider"), Assumption::Consul, what);
     service["Provider"] = json!("nomad");
     service["AddressMode"] = json!("auto");
     remove_fields(service, CONSUL_SETTINGS);
@@ -113,8 +113,8 @@ fn register_with_nomad(service: &mut Value, spot: &JobSettingPath, changes: &mut
         if check["Interval"].as_u64() > Some(MAX_CHECK_INTERVAL) {
             check["Interval"] = json!(MAX_CHECK_INTERVAL);
             changes.replace_within(
-                spot.join(&format!("check[{index}].interval")),
-                spot.clone(),
+                setting_path.join(&format!("check[{index}].interval")),
+                setting_path.clone(),
                 Assumption::Consul,
                 format!("service `{name}`: checked every 10 s"),
             );
@@ -145,18 +145,18 @@ pub(super) fn uses_of_consul(task: &Value) -> BTreeSet<(String, &str)> {
 fn without_connect(
     service: &mut Value,
     network: &Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     changes: &mut Changes,
 ) {
     let name = text(service, "Name").to_owned();
     if !service["Connect"].is_null() {
         let what = format!("service `{name}`: plain connections in place of Consul Connect");
-        changes.leave_out(spot.join("kind"), Some(&Assumption::Connect), &what);
-        changes.replace(spot.join("connect"), Assumption::Connect, what);
+        changes.leave_out(setting_path.join("kind"), Some(&Assumption::Connect), &what);
+        changes.replace(setting_path.join("connect"), Assumption::Connect, what);
         remove_fields(service, &["Connect", "Kind"]);
     }
     for (index, check) in list_mut(service, "Checks").iter_mut().enumerate() {
-        let block = spot.join(&format!("check[{index}]"));
+        let block = setting_path.join(&format!("check[{index}]"));
         remove_fields(check, &["Expose"]);
         let what = "left out, because Connect's proxies do not run here";
         changes.leave_out(block.join("expose"), Some(&Assumption::Connect), what);
@@ -170,7 +170,7 @@ fn without_connect(
             );
             changes.replace_within(
                 block.join("port"),
-                spot.join("check"),
+                setting_path.join("check"),
                 Assumption::Connect,
                 what,
             );
@@ -183,7 +183,7 @@ fn without_connect(
 fn fit_checks(
     service: &mut Value,
     is_replaced: bool,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     changes: &mut Changes,
 ) {
     let name = text(service, "Name").to_owned();
@@ -196,13 +196,13 @@ fn fit_checks(
         return;
     };
     for (index, mut check) in std::mem::take(checks).into_iter().enumerate() {
-        let block = spot.join(&format!("check[{index}]"));
+        let block = setting_path.join(&format!("check[{index}]"));
         let mut note = |what: &str| {
             let (what, fact) = (
                 format!("service `{name}`: its {what}"),
                 Assumption::Check(name.clone()),
             );
-            changes.replace_within(block.clone(), spot.join("check"), fact, what);
+            changes.replace_within(block.clone(), setting_path.join("check"), fact, what);
         };
         if text(&check, "Type").eq_ignore_ascii_case("script") {
             note(&format!(

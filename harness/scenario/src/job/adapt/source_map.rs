@@ -133,19 +133,19 @@ impl JobSourceMap {
         outline
     }
 
-    fn add(&mut self, spot: &JobSettingPath, block: &JobFileBlock, line_ends: &[usize]) {
+    fn add(&mut self, setting_path: &JobSettingPath, block: &JobFileBlock, line_ends: &[usize]) {
         let attributes = block
             .attribute_places()
-            .map(|(name, at)| (spot.join(name).path, at));
-        let settings = self.settings.entry(spot.owner.clone()).or_default();
-        for (path, at) in attributes.chain([(spot.path.clone(), block.at)]) {
+            .map(|(name, at)| (setting_path.join(name).path, at));
+        let settings = self.settings.entry(setting_path.owner.clone()).or_default();
+        for (path, at) in attributes.chain([(setting_path.path.clone(), block.at)]) {
             settings.insert(path, line_ends.partition_point(|end| *end < at));
         }
         for (index, inner) in block
             .blocks_by_type()
             .flat_map(|blocks| blocks.iter().enumerate())
         {
-            let inner_spot = spot.of_block(&block.name, &inner.name, inner.label(), index);
+            let inner_spot = setting_path.of_block(&block.name, &inner.name, inner.label(), index);
             self.add(&inner_spot, inner, line_ends);
         }
     }
@@ -156,19 +156,19 @@ impl JobSourceMap {
             let own = settings.iter().filter(|(_, index)| **index + 1 == line);
             own.map(|(path, _)| JobSettingPath::new(owner, path))
         });
-        all.max_by_key(|spot| spot.path.len())
+        all.max_by_key(|setting_path| setting_path.path.len())
     }
 
-    pub(crate) fn has(&self, spot: &JobSettingPath) -> bool {
+    pub(crate) fn has(&self, setting_path: &JobSettingPath) -> bool {
         self.settings
-            .get(&spot.owner)
-            .is_some_and(|settings| settings.contains_key(&spot.path))
+            .get(&setting_path.owner)
+            .is_some_and(|settings| settings.contains_key(&setting_path.path))
     }
 
     /// Returns the lines of a setting, or of the block in which it would be.
-    fn range(&self, spot: &JobSettingPath) -> Option<Range<usize>> {
-        let settings = self.settings.get(&spot.owner)?;
-        let mut path = spot.path.as_str();
+    fn range(&self, setting_path: &JobSettingPath) -> Option<Range<usize>> {
+        let settings = self.settings.get(&setting_path.owner)?;
+        let mut path = setting_path.path.as_str();
         while !path.is_empty() && !settings.contains_key(path) {
             path = path.rsplit_once('.').map_or("", |(outer, _)| outer);
         }
@@ -176,7 +176,8 @@ impl JobSourceMap {
         let mut end = self.lines.len();
         for (owner, settings) in &self.settings {
             for (other, line) in settings.iter().filter(|(_, line)| **line > start) {
-                if *owner != spot.owner || !(path.is_empty() || other.starts_with(&inside)) {
+                if *owner != setting_path.owner || !(path.is_empty() || other.starts_with(&inside))
+                {
                     end = end.min(*line);
                 }
             }
@@ -185,20 +186,25 @@ impl JobSourceMap {
     }
 
     /// Returns the places of the lines of a setting that have its text.
-    pub(crate) fn search(&self, spot: &JobSettingPath) -> Vec<&str> {
-        self.places_with(self.range(spot).unwrap_or_default(), &spot.text)
+    pub(crate) fn search(&self, setting_path: &JobSettingPath) -> Vec<&str> {
+        self.places_with(
+            self.range(setting_path).unwrap_or_default(),
+            &setting_path.text,
+        )
     }
 
     /// Returns the first place at which one of these blocks has a text.
     pub(crate) fn first_in(&self, blocks: &[JobSettingPath], text: &str) -> Option<&str> {
-        let mut spots = blocks.iter().map(|block| block.with_text(text));
-        spots.find_map(|spot| self.search(&spot).first().copied())
+        let mut setting_paths = blocks.iter().map(|block| block.with_text(text));
+        setting_paths.find_map(|setting_path| self.search(&setting_path).first().copied())
     }
 
     /// Returns whether the block around a setting may get a value from this variable of the file.
-    pub fn uses_variable(&self, spot: &JobSettingPath, name: &str) -> bool {
-        let block =
-            JobSettingPath::new(&spot.owner, spot.path.split('.').next().unwrap_or_default());
+    pub fn uses_variable(&self, setting_path: &JobSettingPath, name: &str) -> bool {
+        let block = JobSettingPath::new(
+            &setting_path.owner,
+            setting_path.path.split('.').next().unwrap_or_default(),
+        );
         [&format!("var.{name}"), "local."]
             .iter()
             .any(|text| !self.search(&block.with_text(text)).is_empty())
@@ -217,18 +223,18 @@ impl JobSourceMap {
     }
 
     /// Returns the place of a setting, such as `web.nomad.hcl:5`.
-    pub fn place(&self, spot: &JobSettingPath) -> &str {
-        let mut found = self.search(spot);
-        if found.is_empty() && !spot.text.is_empty() {
+    pub fn place(&self, setting_path: &JobSettingPath) -> &str {
+        let mut found = self.search(setting_path);
+        if found.is_empty() && !setting_path.text.is_empty() {
             // The text may be that of a variable or a local value.
             found = self.places_with(
                 0..self
                     .range(&JobSettingPath::default())
                     .unwrap_or_default()
                     .start,
-                &spot.text,
+                &setting_path.text,
             );
-            found.extend(self.search(&spot.with_text("")));
+            found.extend(self.search(&setting_path.with_text("")));
         }
         match found.first() {
             Some(place) => place,

@@ -51,7 +51,7 @@ const DRIVERS: [&str; 7] = [DOCKER, RAW_EXEC, "exec", "exec2", "java", "podman",
 /// Records the mistakes of a task that a stand-in or another driver would hide.
 fn check_task(
     task: &Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
@@ -60,29 +60,29 @@ fn check_task(
         *known != driver && known.len().abs_diff(driver.len()) < 2 && !features.offers(driver)
     }) {
         changes.mistake(
-            spot.join("driver"),
+            setting_path.join("driver"),
             format!("Nomad has no driver `{driver}` (did you mean `{known}`?)"),
         );
     }
     if driver == DOCKER
         && let Some(why) = containers::wrong_image(task, features)
     {
-        changes.mistake(spot.join("config.image"), why);
+        changes.mistake(setting_path.join("config.image"), why);
     }
     if driver == RAW_EXEC && !list(task, "VolumeMounts").is_empty() {
         changes.mistake(
-            spot.join("volume_mount"),
+            setting_path.join("volume_mount"),
             "the driver `raw_exec` cannot mount volumes",
         );
     }
     if driver == RAW_EXEC && features.is_off_in_production("plugin.raw_exec.config.enabled") {
         changes.mistake(
-            spot.join("driver"),
+            setting_path.join("driver"),
             "none of your clients enables the driver `raw_exec`",
         );
     }
     if driver == "exec" {
-        exec::check(task, spot, changes);
+        exec::check(task, setting_path, changes);
     }
 }
 
@@ -182,30 +182,30 @@ pub(super) fn replace_unavailable_tasks(
     for task in list_mut(group, "Tasks") {
         let name = text(task, "Name").to_owned();
         let place = format!("{of}.{name}");
-        let spot = JobSettingPath::new(&place, "");
-        check_task(task, &spot, features, changes);
+        let setting_path = JobSettingPath::new(&place, "");
+        check_task(task, &setting_path, features, changes);
         for action in field_texts(task, "Actions", "Name") {
             let what = "no run invokes an action";
-            changes.leave_out(spot.join("action").join(action), None, what);
+            changes.leave_out(setting_path.join("action").join(action), None, what);
         }
         let Some((setting, why)) = obstacle(task, &written, features) else {
             template_data::fit(task, (job, &of), features, changes);
-            exec::fit(task, &spot, features, changes);
-            remove_unavailable_files(task, &spot, &written, features, changes);
+            exec::fit(task, &setting_path, features, changes);
+            remove_unavailable_files(task, &setting_path, &written, features, changes);
             continue;
         };
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
         changes.replace_within(
-            spot.clone(),
-            spot.join(setting),
+            setting_path.clone(),
+            setting_path.join(setting),
             Assumption::Program(why),
             what,
         );
         replace_with_workload(task, kind, has_main_task);
         keep_templates(task);
         template_data::fit(task, (job, &of), features, changes);
-        remove_unavailable_files(task, &spot, &written, features, changes);
+        remove_unavailable_files(task, &setting_path, &written, features, changes);
         replaced.push(name);
     }
     // A Consul gateway has no task in the file. Nomad creates one that runs Envoy.
@@ -249,15 +249,20 @@ fn keep_templates(task: &mut Value) {
 /// Removes artifacts that must not be downloaded, and templates that simulated agents cannot create.
 fn remove_unavailable_files(
     task: &mut Value,
-    spot: &JobSettingPath,
+    setting_path: &JobSettingPath,
     group: &Value,
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
     if features.never_downloads() && !list(task, "Artifacts").is_empty() {
         let what = "artifacts: left out, because downloads are off";
-        for (artifact, _) in blocks(task, spot, "Artifacts", "artifact") {
-            changes.replace_within(artifact, spot.join("artifact"), Assumption::Download, what);
+        for (artifact, _) in blocks(task, setting_path, "Artifacts", "artifact") {
+            changes.replace_within(
+                artifact,
+                setting_path.join("artifact"),
+                Assumption::Download,
+                what,
+            );
         }
         remove_fields(task, &["Artifacts"]);
     }
@@ -266,7 +271,7 @@ fn remove_unavailable_files(
     let Some(Value::Array(all)) = task.get_mut("Templates") else {
         return;
     };
-    let mut blocks = (0..).map(|index| spot.join(&format!("template[{index}]")));
+    let mut blocks = (0..).map(|index| setting_path.join(&format!("template[{index}]")));
     all.retain(|entry| {
         let block = blocks.next().unwrap_or_default();
         let source = text(entry, "SourcePath");
@@ -295,7 +300,7 @@ fn remove_unavailable_files(
         let to = text(entry, "DestPath");
         changes.replace_within(
             block,
-            spot.with_text(to),
+            setting_path.with_text(to),
             fact,
             format!("template `{to}`: left out: {why}"),
         );
@@ -365,9 +370,11 @@ fn replace_with_workload(task: &mut Value, kind: &str, has_main_task: bool) {
 
 /// Records the values of `meta` that the `config` of a replaced task uses, such as the tag of its image.
 pub(super) fn leave_out_meta(written: &Value, stand_ins: &[String], changes: &mut Changes) {
-    for (spot, task) in all_tasks(written).filter(|(spot, _)| stand_ins.contains(&spot.owner)) {
-        let (group, _) = spot.owner.split_once('.').unwrap_or_default();
-        let what = format!("a stand-in replaces `{spot}`, which uses it");
+    for (setting_path, task) in
+        all_tasks(written).filter(|(setting_path, _)| stand_ins.contains(&setting_path.owner))
+    {
+        let (group, _) = setting_path.owner.split_once('.').unwrap_or_default();
+        let what = format!("a stand-in replaces `{setting_path}`, which uses it");
         let config = task["Config"].to_string();
         for key in regex::regex!(r"\$\{NOMAD_META_([\w-]+)").captures_iter(&config) {
             for owner in ["", group] {
@@ -408,9 +415,9 @@ pub(super) fn pass_ports(group: &mut Value, replaced: &[String], changes: &mut C
         let what = format!("the stand-in for `{task}` responds at port `{label}`");
         let port = JobSettingPath::new(text(group, "Name"), "network.port").join(label);
         changes.leave_out(port, None, &what);
-        for (spot, service) in services(group) {
+        for (setting_path, service) in services(group) {
             if ports_of_service(service).any(|port| port == label) {
-                changes.leave_out(spot, None, &what);
+                changes.leave_out(setting_path, None, &what);
             }
         }
     }

@@ -61,7 +61,7 @@ pub(super) fn fit(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let spot = JobSettingPath::new(&format!("{group}.{}", text(task, "Name")), "");
+    let setting_path = JobSettingPath::new(&format!("{group}.{}", text(task, "Name")), "");
     let env = known_env(task, super::queries::namespace(job), text(job, "ID"), group);
     let lacks_token = features.has_vault() && task["Vault"].is_null();
     for (index, written) in list_mut(task, "Templates").iter_mut().enumerate() {
@@ -69,7 +69,7 @@ pub(super) fn fit(
             continue;
         };
         let calls = template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default();
-        let block = spot.join(&format!("template[{index}]"));
+        let block = setting_path.join(&format!("template[{index}]"));
         // Start with the last call, so that the positions of the others stay valid.
         for call in calls.iter().rev() {
             if lacks_token && may_need_no_token(call) || has_given_response(call, features) {
@@ -106,7 +106,7 @@ pub(super) fn fit(
         }
         written["EmbeddedTmpl"] = json!(template.embedded_tmpl);
     }
-    replace_vault(task, features, (group, &spot), changes);
+    replace_vault(task, features, (group, &setting_path), changes);
 }
 
 /// Returns whether the user has given the response to a call that only another of Vault's engines could answer.
@@ -240,14 +240,14 @@ pub(super) fn service_name(query: &str) -> &str {
 fn replace_vault(
     task: &mut Value,
     features: &ClusterFeatures,
-    (group, spot): (&str, &JobSettingPath),
+    (group, setting_path): (&str, &JobSettingPath),
     changes: &mut Changes,
 ) {
     if task["Vault"].is_null() || features.has_vault() {
         return;
     }
     let what = "Vault: its token is a placeholder";
-    changes.replace(spot.join("vault"), Assumption::Vault, what);
+    changes.replace(setting_path.join("vault"), Assumption::Vault, what);
     // The task may have inherited the block.
     for owner in [group, ""] {
         changes.leave_out(

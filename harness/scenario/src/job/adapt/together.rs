@@ -78,10 +78,10 @@ fn check_static_ports(jobs: &mut [(&str, &mut FittedJob)], features: &ClusterFea
                         })
                 });
                 if let Some((other, ..)) = rival {
-                    let spot = JobSettingPath::new(text(group, "Name"), "network.port")
+                    let setting_path = JobSettingPath::new(text(group, "Name"), "network.port")
                         .join(text(port, "Label"))
                         .join("static");
-                    changes.flaw(features.has_all_clients(), spot, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
+                    changes.flaw(features.has_all_clients(), setting_path, format!("a group in {other} needs the static port {number} on the same clients, so Nomad cannot place all instances"));
                 }
                 others.push((file, nodes.clone(), count));
             }
@@ -158,7 +158,7 @@ impl JobsOnCluster {
 
     /// Removes the checks of ports that this machine cannot reach, from a group that cannot get other ports.
     fn leave_out_closed_checks(&self, group: &mut Value, changes: &mut Changes) {
-        let spot = JobSettingPath::new(text(group, "Name"), "network");
+        let setting_path = JobSettingPath::new(text(group, "Name"), "network");
         let ports = list(&group["Networks"][0], "ReservedPorts").iter();
         let ports = ports.filter(|port| self.is_closed_port(port["Value"].as_u64().unwrap_or(0)));
         let closed = Vec::from_iter(ports.map(|port| port["Label"].clone()));
@@ -173,14 +173,19 @@ impl JobsOnCluster {
                          cannot be reached without `--job-network open`"
                     );
                     let scope = JobSettingPath::new(place, &format!("service[{index}]"));
-                    changes.replace_within(scope, spot.clone(), Assumption::Check(name), what);
+                    changes.replace_within(
+                        scope,
+                        setting_path.clone(),
+                        Assumption::Check(name),
+                        what,
+                    );
                     remove_fields(service, &["Checks"]);
                 }
             }
         };
-        leave_out(group, spot.owner());
+        leave_out(group, setting_path.owner());
         for task in list_mut(group, "Tasks") {
-            let place = format!("{}.{}", spot.owner(), text(task, "Name"));
+            let place = format!("{}.{}", setting_path.owner(), text(task, "Name"));
             leave_out(task, &place);
         }
     }
@@ -270,8 +275,8 @@ impl JobsOnCluster {
                 "is in use on the clients"
             };
             let what = format!("port `{label}`: {value} {why}, so it gets a free one");
-            let spot = JobSettingPath::new(&place, &format!("network.port.{label}.static"));
-            changes.replace(spot, Assumption::FreePort(value), what);
+            let setting_path = JobSettingPath::new(&place, &format!("network.port.{label}.static"));
+            changes.replace(setting_path, Assumption::FreePort(value), what);
             if port["To"].as_i64().unwrap_or(0) == 0 && port_use != PortUse::AnyPort {
                 port["To"] = json!(value);
             }

@@ -33,13 +33,13 @@ fn upstreams(group: &Value) -> Vec<Upstream> {
 /// Returns the services of its own datacenter that a job reaches through upstreams.
 pub(super) fn destinations(job: &Value) -> Vec<(JobSettingPath, &str)> {
     let mut found = Vec::new();
-    for (spot, service) in list(job, "TaskGroups").iter().flat_map(services) {
+    for (setting_path, service) in list(job, "TaskGroups").iter().flat_map(services) {
         for upstream in list(&service["Connect"]["SidecarService"]["Proxy"], "Upstreams") {
             let name = text(upstream, "DestinationName");
             if text(upstream, "Datacenter").is_empty()
                 && text(upstream, "DestinationPeer").is_empty()
             {
-                found.push((spot.join("connect").with_text(name), name));
+                found.push((setting_path.join("connect").with_text(name), name));
             }
         }
     }

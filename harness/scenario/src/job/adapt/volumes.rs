@@ -45,10 +45,10 @@ pub(super) fn fit(
         };
         for (index, mount) in mounts.iter().enumerate() {
             if missing.contains_key(text(mount, "Volume")) {
-                let spot = JobSettingPath::new(&of_task, &format!("volume_mount[{index}]"));
+                let setting_path = JobSettingPath::new(&of_task, &format!("volume_mount[{index}]"));
                 for setting in ["propagation_mode", "selinux_label"] {
                     let what = "left out, because a Docker volume replaces the volume";
-                    changes.leave_out(spot.join(setting), None, what);
+                    changes.leave_out(setting_path.join(setting), None, what);
                 }
             }
         }
@@ -78,7 +78,7 @@ fn note_missing(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let spot = JobSettingPath::new(text(group, "Name"), "volume").join(name);
+    let setting_path = JobSettingPath::new(text(group, "Name"), "volume").join(name);
     let count = count(group);
     let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let source = text(volume, "Source").to_owned();
@@ -94,17 +94,17 @@ fn note_missing(
         "sticky",
     ] {
         let what = format!("no client has the volume `{source}`, so Nomad does not claim it");
-        changes.leave_out(spot.join(setting), Some(&fact), &what);
+        changes.leave_out(setting_path.join(setting), Some(&fact), &what);
     }
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
-            changes.mistake(spot.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
+            changes.mistake(setting_path.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
         }
         if volume["AccessMode"] == "single-node-writer" && has_canary && volume["ReadOnly"] != true
         {
-            changes.mistake(spot.join("access_mode"), format!("a `canary` cannot claim the volume `{source}` while the old instance has it, so no rollout ends"));
+            changes.mistake(setting_path.join("access_mode"), format!("a `canary` cannot claim the volume `{source}` while the old instance has it, so no rollout ends"));
         }
-        changes.assume(spot.join("source"), fact, "");
+        changes.assume(setting_path.join("source"), fact, "");
     } else if !features.production.volume_clients.contains_key(&source)
         && !features.production.files.contains_key(&source)
     {
@@ -113,9 +113,9 @@ fn note_missing(
                 &source,
                 features.volumes.iter().map(String::as_str),
             );
-            changes.mistake(spot.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
+            changes.mistake(setting_path.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
         } else {
-            changes.assume(spot.join("source"), fact, "");
+            changes.assume(setting_path.join("source"), fact, "");
         }
     }
 }

@@ -41,10 +41,10 @@ impl Instance<'_> {
         is_rendered: bool,
     ) -> Option<&str> {
         let mut templates = blocks(task.written, &task.spot, "Templates", "template");
-        templates.retain(|(spot, template)| {
-            self.outline().has(spot) && !(is_rendered && template["Envvars"] == true)
+        templates.retain(|(setting_path, template)| {
+            self.outline().has(setting_path) && !(is_rendered && template["Envvars"] == true)
         });
-        templates.iter().find_map(|(spot, template)| {
+        templates.iter().find_map(|(setting_path, template)| {
             // A program knows the file by the name under which it is mounted.
             let path = text(template, "DestPath");
             let targets = queries::mounts_of_file(task.written, path).map(|(_, target)| target);
@@ -60,7 +60,7 @@ impl Instance<'_> {
             let number: usize = found.get(1).or(found.get(2))?.as_str().parse().ok()?;
             let ((place, _), above) = self
                 .outline()
-                .template_lines(spot)
+                .template_lines(setting_path)
                 .get(..number)?
                 .split_last()?;
             let moves_lines = |line: &str| {

@@ -233,19 +233,19 @@ fn describe_crash(
 /// Returns the setting that has to do with the end of a program.
 fn why_ended(instance: &Instance<'_>, task: &str, end: &ReportedTaskEvent) -> Option<RunFinding> {
     let Instance { group, alloc, .. } = instance;
-    let spot = group.task_spot(task);
+    let setting_path = group.task_spot(task);
     if was_signalled(alloc, task, end) {
-        let place = instance.place(&spot.with_text("change_signal"));
+        let place = instance.place(&setting_path.with_text("change_signal"));
         return Some(problem("a template had just sent it its `change_signal`").naming(place));
     }
     if end.detail("exit_code") != "0" {
         return instance.clue(task);
     }
     if group.version(alloc).task(group.name, task)["Lifecycle"]["Sidecar"] == true {
-        let place = instance.place(&spot.join("lifecycle.sidecar"));
+        let place = instance.place(&setting_path.join("lifecycle.sidecar"));
         return Some(problem(format!("a `sidecar` ({place}) must keep running")).at(place));
     }
-    let place = instance.place(&spot.join("config.args"));
+    let place = instance.place(&setting_path.join("config.args"));
     let text = format!("the task of a service ({place}) must keep running in the foreground");
     let remedy = "work that ends needs a `lifecycle` or `type = \"batch\"`";
     let ended = problem(text).at(place).with_remedy(", and ", remedy);
@@ -278,7 +278,7 @@ fn describe_restart(
     }
     let outline = &group.version(alloc).lines.outline;
     let mut checks = crate::job::adapt::json::services(group.written(alloc))
-        .flat_map(|(spot, _)| outline.search(&spot.with_text("check_restart")));
+        .flat_map(|(setting_path, _)| outline.search(&setting_path.with_text("check_restart")));
     let place = checks
         .next()
         .unwrap_or(group.place(alloc, &GroupSetting::Service));

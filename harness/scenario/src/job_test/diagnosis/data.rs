@@ -186,7 +186,7 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
         "data was lost: `{}` had written `{path}`, which ends with its container",
         alloc.name
     );
-    let spot = group.task_spot(task);
+    let setting_path = group.task_spot(task);
     let volumes = writable_volumes(version.task(group.name, task));
     let folders = Vec::from_iter(volumes.map(|volume| text(volume, "target")));
     let outer = folders
@@ -201,7 +201,7 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
         } else {
             format!(", and not to its volume at `{folder}`")
         };
-        let place = instance.place(&spot.with_text(folder));
+        let place = instance.place(&setting_path.with_text(folder));
         let is_promised = is_data || empty_volume.is_some();
         (
             "mount the volume where the program writes",
@@ -216,7 +216,7 @@ fn lost_with_container(instance: &Instance<'_>) -> Option<(RunFinding, bool)> {
             true,
         )
     } else {
-        ("mount a volume there", instance.place(&spot), false)
+        ("mount a volume there", instance.place(&setting_path), false)
     };
     // The next version may be the one that mends it.
     let fails = is_data && is_promised && (!group.job.has_next() || group.is_updated(alloc));

@@ -42,25 +42,26 @@ pub(crate) struct FailureWatcher {
 }
 
 impl FailureWatcher {
-    pub(crate) async fn start(scene: &StepContext<'_>, head_start: Duration) -> Self {
+    pub(crate) async fn start(context: &StepContext<'_>, head_start: Duration) -> Self {
         let mut seen = RunObservations::default();
-        if let Some(application) = &scene.inputs.application {
-            (seen.jobs, seen.mistakes) = (application.jobs.clone(), application.mistakes.clone());
-            seen.mode = application.mode;
-            seen.were_running = application.at_start == JobsAtStart::Running;
+        if let Some(scenario_jobs) = &context.inputs.scenario_jobs {
+            (seen.jobs, seen.mistakes) =
+                (scenario_jobs.jobs.clone(), scenario_jobs.mistakes.clone());
+            seen.mode = scenario_jobs.mode;
+            seen.were_running = scenario_jobs.at_start == JobsAtStart::Running;
         }
         for mistake in &seen.mistakes {
-            scene.recorder.record(
+            context.recorder.record(
                 TimelineEventKind::Note,
                 None,
                 format!("{SUSPECTED}{}", mistake.text),
             );
             for job in mistake.jobs() {
-                scene.drop_job(job, &mistake.text, false, true);
+                context.drop_job(job, &mistake.text, false, true);
             }
         }
         Self {
-            history: History::start(scene, head_start).await,
+            history: History::start(context, head_start).await,
             seen,
             suspicions: BTreeMap::new(),
             blocked_since_ms: None,
@@ -73,9 +74,9 @@ impl FailureWatcher {
     }
 
     /// Looks at what the containers of single instances have written, before a step replaces them.
-    async fn read_containers(&mut self, scene: &StepContext<'_>) {
+    async fn read_containers(&mut self, context: &StepContext<'_>) {
         self.seen.allocations = self.history.so_far();
-        let (now, mut found) = (millis(scene.recorder.elapsed()), Vec::new());
+        let (now, mut found) = (millis(context.recorder.elapsed()), Vec::new());
         for group in self.seen.groups() {
             for alloc in Vec::from_iter(group.running_at(now)) {
                 if group.job.is_single(group.name)
@@ -84,7 +85,7 @@ impl FailureWatcher {
                 {
                     found.push((
                         alloc.id.clone(),
-                        data::unsaved(scene.target, alloc, group.written(alloc)).await,
+                        data::unsaved(context.target, alloc, group.written(alloc)).await,
                     ));
                 }
             }
@@ -96,14 +97,14 @@ impl FailureWatcher {
     pub(crate) async fn play(
         &mut self,
         step: &Step,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         position: StepPosition,
     ) -> Result<String, StepError> {
         if may_replace_containers(step) {
-            Box::pin(self.read_containers(scene)).await;
+            Box::pin(self.read_containers(context)).await;
         }
-        let mut playing = step.play(scene, position);
-        if self.seen.jobs.is_empty() || !waits_for_jobs(step, scene) {
+        let mut playing = step.play(context, position);
+        if self.seen.jobs.is_empty() || !waits_for_jobs(step, context) {
             return playing.await;
         }
         self.blocked_since_ms = None;
@@ -112,7 +113,7 @@ impl FailureWatcher {
                 outcome = &mut playing => return outcome,
                 () = poll::rest(INTERVAL) => {}
             }
-            let mut look = Box::pin(self.hopeless_jobs(scene));
+            let mut look = Box::pin(self.hopeless_jobs(context));
             let hopeless = tokio::select! {
                 outcome = &mut playing => {
                     // It may have started a container, which it must remove.
@@ -122,12 +123,12 @@ impl FailureWatcher {
                 hopeless = &mut look => hopeless,
             };
             let why = "the jobs cannot become healthy, so the run does not wait longer";
-            if scene.spares_other_jobs(step) {
+            if context.spares_other_jobs(step) {
                 for job in hopeless {
-                    scene.drop_job(&job, why, true, true);
+                    context.drop_job(&job, why, true, true);
                 }
             } else if !hopeless.is_empty() {
-                scene
+                context
                     .recorder
                     .record(TimelineEventKind::StepFailed, None, why);
                 return Err(StepFailureKind::GivenUp.error(why.to_owned()));
@@ -135,26 +136,27 @@ impl FailureWatcher {
         }
     }
 
-    async fn hopeless_jobs(&mut self, scene: &StepContext<'_>) -> Vec<String> {
-        let now = millis(scene.recorder.elapsed());
-        let patience =
-            millis(scene.allowed(REACTS_WITHIN) + scene.extra_time(REACTS_WITHIN, Instant::now()));
+    async fn hopeless_jobs(&mut self, context: &StepContext<'_>) -> Vec<String> {
+        let now = millis(context.recorder.elapsed());
+        let patience = millis(
+            context.allowed(REACTS_WITHIN) + context.extra_time(REACTS_WITHIN, Instant::now()),
+        );
         (self.seen.allocations, self.seen.end_ms) = (self.history.so_far(), now);
-        let dropped = scene.dropped_jobs();
+        let dropped = context.dropped_jobs();
         self.seen
             .allocations
             .retain(|alloc| !dropped.contains_key(&alloc.job));
-        if scene.ledger.ever_touched().is_empty() {
-            self.inspect_late_instances(scene).await;
-            self.update_suspicions(scene, patience);
-            self.report_stragglers(scene);
+        if context.ledger.ever_touched().is_empty() {
+            self.inspect_late_instances(context).await;
+            self.update_suspicions(context, patience);
+            self.report_stragglers(context);
             let mut jobs = self.cannot_start(patience);
-            jobs.extend(self.dead_jobs(scene).await);
+            jobs.extend(self.dead_jobs(context).await);
             if !jobs.is_empty() {
                 return jobs;
             }
         } else {
-            self.seen.hits = observe::hits(&scene.recorder.timeline());
+            self.seen.hits = observe::hits(&context.recorder.timeline());
         }
         let is_stopping = self
             .seen
@@ -168,7 +170,7 @@ impl FailureWatcher {
                 .iter()
                 .all(|group| group.unready(now).next().is_none());
         if is_calm {
-            self.seen.read_evaluations(scene, None).await;
+            self.seen.read_evaluations(context, None).await;
         }
         let mut blocked = Vec::new();
         for found in gaps::unplaced(&self.seen) {
@@ -188,7 +190,7 @@ impl FailureWatcher {
     }
 
     /// Returns the jobs that have failed, and of which Nomad will start nothing more.
-    async fn dead_jobs(&self, scene: &StepContext<'_>) -> Vec<String> {
+    async fn dead_jobs(&self, context: &StepContext<'_>) -> Vec<String> {
         let mut dead = Vec::new();
         for job in &self.seen.jobs {
             let mut all = self.seen.allocations.iter();
@@ -199,7 +201,7 @@ impl FailureWatcher {
                     && !self.seen.allocations.iter().any(|next| next.follows(alloc))
             });
             if has_failed {
-                let is_dead = own_services::is_dead(&scene.agents, &job.id, job.kind).await;
+                let is_dead = own_services::is_dead(&context.agents, &job.id, job.kind).await;
                 if is_dead.unwrap_or(false) {
                     dead.push(job.id.clone());
                 }
@@ -208,13 +210,14 @@ impl FailureWatcher {
         dead
     }
 
-    fn report_stragglers(&self, scene: &StepContext<'_>) {
-        let application = scene.inputs.application.as_ref();
-        let Some(sender) = application.and_then(|application| application.stragglers.as_ref())
+    fn report_stragglers(&self, context: &StepContext<'_>) {
+        let scenario_jobs = context.inputs.scenario_jobs.as_ref();
+        let Some(sender) =
+            scenario_jobs.and_then(|scenario_jobs| scenario_jobs.stragglers.as_ref())
         else {
             return;
         };
-        let scaled = |time| millis(scene.target.engine().time_scale.exact(time));
+        let scaled = |time| millis(context.target.engine().time_scale.exact(time));
         let (groups, now, lag) = (
             self.seen.groups(),
             self.seen.end_ms,
@@ -251,8 +254,8 @@ impl FailureWatcher {
     }
 
     /// Prints each new suspicion at once.
-    fn update_suspicions(&mut self, scene: &StepContext<'_>, patience_ms: f64) {
-        hide_secrets(scene.recorder.secrets(), &mut self.seen.allocations);
+    fn update_suspicions(&mut self, context: &StepContext<'_>, patience_ms: f64) {
+        hide_secrets(context.recorder.secrets(), &mut self.seen.allocations);
         let (seen, now) = (&self.seen, self.seen.end_ms);
         let groups = seen.groups();
         for group in &groups {
@@ -290,7 +293,7 @@ impl FailureWatcher {
             let finding = finding.after(SUSPECTED);
             let old = self.suspicions.get(&group.title());
             if old.is_none_or(|old| old.places != finding.places) {
-                scene
+                context
                     .recorder
                     .record(TimelineEventKind::Note, None, &finding.text);
             }
@@ -333,7 +336,7 @@ impl FailureWatcher {
         if is_starting { Vec::new() } else { stuck }
     }
 
-    async fn inspect_late_instances(&mut self, scene: &StepContext<'_>) {
+    async fn inspect_late_instances(&mut self, context: &StepContext<'_>) {
         let (seen, mut inspections) = (&self.seen, Vec::new());
         for group in seen.groups() {
             for alloc in Vec::from_iter(group.unready(seen.end_ms).take(1)) {
@@ -347,7 +350,7 @@ impl FailureWatcher {
                 {
                     inspections.push((
                         alloc.id.clone(),
-                        inspect(scene, alloc, group.written(alloc)).await,
+                        inspect(context, alloc, group.written(alloc)).await,
                     ));
                 }
             }
@@ -365,8 +368,8 @@ fn may_replace_containers(step: &Step) -> bool {
 }
 
 /// After a fault, a job may run with fewer instances, and the step's own condition decides.
-fn waits_for_jobs(step: &Step, scene: &StepContext<'_>) -> bool {
-    let is_before_faults = scene.ledger.ever_touched().is_empty();
+fn waits_for_jobs(step: &Step, context: &StepContext<'_>) -> bool {
+    let is_before_faults = context.ledger.ever_touched().is_empty();
     match step {
         Step::Expect { that, .. } => match that {
             Condition::Deployment { status, .. } => {
@@ -377,7 +380,7 @@ fn waits_for_jobs(step: &Step, scene: &StepContext<'_>) -> bool {
             _ => false,
         },
         Step::PromoteWhenHealthy { .. } => is_before_faults,
-        Step::Parallel { steps } => steps.iter().all(|step| waits_for_jobs(step, scene)),
+        Step::Parallel { steps } => steps.iter().all(|step| waits_for_jobs(step, context)),
         _ => false,
     }
 }

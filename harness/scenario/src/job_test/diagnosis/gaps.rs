@@ -203,9 +203,9 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
             [group.name, ""].map(|owner| JobSettingPath::new(owner, "migrate.max_parallel"));
         let migrate = migrate
             .iter()
-            .find(|spot| is_hit && version.lines.outline.has(spot));
+            .find(|setting_path| is_hit && version.lines.outline.has(setting_path));
         let place = match migrate {
-            Some(spot) => version.lines.outline.place(spot),
+            Some(setting_path) => version.lines.outline.place(setting_path),
             None => last.lines.of(group.name, &GroupSetting::MaxParallel),
         };
         let text = format!("Nomad stopped all instances of {title} at once when {when}");
@@ -355,7 +355,7 @@ fn limiting_settings(job: &ScenarioJob, group: &str, why: &str) -> RunFinding {
     ];
     let lines = &job.last().lines;
     let owners: Vec<JobSettingPath> = group_and_tasks(job.last().group(group))
-        .map(|(spot, _)| spot)
+        .map(|(setting_path, _)| setting_path)
         .chain([JobSettingPath::default()])
         .collect();
     let (mut found, mut places) = (Vec::new(), Vec::new());

@@ -57,16 +57,16 @@ struct Past {
 }
 
 impl History {
-    pub(crate) async fn start(scene: &StepContext<'_>, head_start: Duration) -> Self {
+    pub(crate) async fn start(context: &StepContext<'_>, head_start: Duration) -> Self {
         let now = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
-        let start_ms = millis(now.saturating_sub(scene.recorder.elapsed() + head_start));
+        let start_ms = millis(now.saturating_sub(context.recorder.elapsed() + head_start));
         let mut reader = Reader {
-            agents: scene.agents.clone(),
-            recorder: scene.recorder.clone(),
-            inputs: Arc::clone(&scene.inputs),
-            start_ms: scene
+            agents: context.agents.clone(),
+            recorder: context.recorder.clone(),
+            inputs: Arc::clone(&context.inputs),
+            start_ms: context
                 .target
                 .engine()
                 .time_scale
@@ -76,14 +76,14 @@ impl History {
             head_start,
             past: Arc::default(),
         };
-        if let Some(application) = &scene.inputs.application
-            && application.at_start == JobsAtStart::Running
+        if let Some(scenario_jobs) = &context.inputs.scenario_jobs
+            && scenario_jobs.at_start == JobsAtStart::Running
         {
             reader.read_own_jobs().await;
             reader.past = Arc::new(reader.forget_past());
         }
         let mut tasks = JoinSet::new();
-        if scene.inputs.application.is_some() {
+        if context.inputs.scenario_jobs.is_some() {
             let (first, second) = (reader.clone(), reader.clone());
             tasks.spawn(async move {
                 loop {
@@ -106,16 +106,16 @@ impl History {
     }
 
     /// Returns the allocations by their names, and the oldest first.
-    pub(crate) async fn finish(mut self, scene: &StepContext<'_>) -> Vec<ReportedAllocation> {
+    pub(crate) async fn finish(mut self, context: &StepContext<'_>) -> Vec<ReportedAllocation> {
         self.tasks.shutdown().await;
         let reader = self.reader;
         reader.read_own_jobs().await;
         reader.read_files(|alloc| alloc.stop_ms.is_some()).await;
         let mut others = Vec::new();
-        for job in scene.run_jobs() {
+        for job in context.run_jobs() {
             let is_own = reader.own_jobs().any(|own| own.id == job.left.id);
             if job.left.region.is_none() && !(is_own && job.namespace.is_none()) {
-                let name = scene.name_of(&job);
+                let name = context.name_of(&job);
                 let reader = Reader {
                     agents: reader.agents.in_namespace(&name.namespace),
                     ..reader.clone()
@@ -147,8 +147,8 @@ impl Reader {
     }
 
     fn own_jobs(&self) -> std::slice::Iter<'_, ScenarioJob> {
-        let application = self.inputs.application.as_ref();
-        application.map(|all| all.jobs.iter()).unwrap_or_default()
+        let scenario_jobs = self.inputs.scenario_jobs.as_ref();
+        scenario_jobs.map(|all| all.jobs.iter()).unwrap_or_default()
     }
 
     fn forget_past(&self) -> Past {

@@ -62,21 +62,21 @@ pub(super) struct CheckResponse {
 }
 
 pub(super) async fn inspect(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     alloc: &ReportedAllocation,
     group: &Value,
 ) -> Inspection {
     let mut inspection = Inspection {
-        at_ms: millis(scene.recorder.elapsed()),
+        at_ms: millis(context.recorder.elapsed()),
         ..Inspection::default()
     };
-    for (spot, service) in Vec::from_iter(services(group)) {
-        let checks = blocks(service, &spot, "Checks", "check");
-        for (spot, check) in checks.into_iter().chain([(spot, &Value::Null)]) {
+    for (setting_path, service) in Vec::from_iter(services(group)) {
+        let checks = blocks(service, &setting_path, "Checks", "check");
+        for (setting_path, check) in checks.into_iter().chain([(setting_path, &Value::Null)]) {
             if alloc.status == "running" && check["Type"] != "script" {
                 inspection
                     .answers
-                    .extend(ask(scene, alloc, group, [service, check], spot).await);
+                    .extend(ask(context, alloc, group, [service, check], setting_path).await);
             }
         }
     }
@@ -88,7 +88,7 @@ pub(super) async fn inspect(
         let name = text(task, "Name");
         if is_silent && alloc.runs(name) {
             let container = (task["Driver"] == "docker").then(|| format!("{name}-{}", alloc.id));
-            if let Some(mut open) = scene
+            if let Some(mut open) = context
                 .target
                 .listeners(&AgentName(alloc.node.clone()), container.as_deref())
                 .await
@@ -101,7 +101,7 @@ pub(super) async fn inspect(
     let has_script = services(group)
         .flat_map(|(_, service)| list(service, "Checks"))
         .any(|check| check["Type"] == "script");
-    inspection.failing_checks = failing_checks(scene, alloc, has_script).await;
+    inspection.failing_checks = failing_checks(context, alloc, has_script).await;
     let answers = inspection.answers.drain(..);
     (inspection.closed, inspection.answers) =
         answers.partition(|answer| answer.is_optional && answer.refusal.is_some());
@@ -110,14 +110,14 @@ pub(super) async fn inspect(
 
 /// Asks a check of a service. If that is null, only connects to the service.
 async fn ask(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     alloc: &ReportedAllocation,
     group: &Value,
     [service, check]: [&Value; 2],
-    spot: JobSettingPath,
+    setting_path: JobSettingPath,
 ) -> Option<CheckResponse> {
     let label = text_or(check, "PortLabel", text(service, "PortLabel"));
-    let at = place(&scene.agents, &alloc.id, label).await.ok()?.at?;
+    let at = place(&context.agents, &alloc.id, label).await.ok()?.at?;
     let to = ports(group)
         .find(|port| port["Label"] == label)
         .and_then(|port| u16::try_from(port["To"].as_u64()?).ok());
@@ -134,20 +134,20 @@ async fn ask(
     };
     let limit = |name: &str| Some(millis(Duration::from_nanos(check[name].as_u64()?)));
     let began = Instant::now();
-    let refusal = TaskPort::of(&scene.agents, at)
+    let refusal = TaskPort::of(&context.agents, at)
         .ask(&question, ANSWER_WITHIN)
         .await
         .err();
-    let application = scene.inputs.application.as_ref()?;
+    let scenario_jobs = context.inputs.scenario_jobs.as_ref()?;
     let is_own = |to: &ServiceEndpoint| to.service.job == alloc.job && to.service.port == label;
     let is_optional = check.is_null()
-        && application
+        && scenario_jobs
             .endpoints()
             .any(|to| is_own(to) && to.is_optional)
-        && !application.requests().any(|(to, _)| is_own(to));
+        && !scenario_jobs.requests().any(|(to, _)| is_own(to));
     Some(CheckResponse {
         is_optional,
-        spot,
+        spot: setting_path,
         subject,
         refusal,
         label: label.to_owned(),
@@ -163,19 +163,19 @@ fn values(object: &Value) -> impl Iterator<Item = Value> {
 }
 
 async fn failing_checks(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     alloc: &ReportedAllocation,
     only_scripts: bool,
 ) -> Vec<String> {
     let path = &format!("client/allocation/{}/checks", alloc.id);
-    let of_nomad = scene.agents.ask(|api| async move {
+    let of_nomad = context.agents.ask(|api| async move {
         api.timeout(ANSWER_WITHIN)
             .get_value(path, &rehearse_nomad::client::Query::default())
             .await
     });
     let of_nomad = of_nomad.await.map(|reply| reply.value).unwrap_or_default();
     let mut results: Vec<Value> = values(&of_nomad).collect();
-    if let Some(consul) = scene.agents.companions().iter().find(|companion| {
+    if let Some(consul) = context.agents.companions().iter().find(|companion| {
         companion.name == Product::Consul.on(Some(&AgentName(alloc.node.clone())))
     }) {
         // The servers get a new output only every five minutes.
@@ -188,7 +188,7 @@ async fn failing_checks(
         .iter()
         .map(|result| {
             let mut output = text(result, "Output").to_owned();
-            scene.recorder.secrets().hide(&mut output);
+            context.recorder.secrets().hide(&mut output);
             shortened(&output)
         })
         .collect()

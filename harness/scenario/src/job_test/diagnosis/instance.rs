@@ -29,11 +29,11 @@ impl<'s> Instance<'s> {
     pub(super) fn tasks(&self) -> impl Iterator<Item = InstanceTask<'s>> {
         let own =
             tasks(self.group.written(self.alloc)).filter(|(_, task)| task["Name"] != NETWORK_TASK);
-        own.filter_map(|(spot, written)| {
+        own.filter_map(|(setting_path, written)| {
             let name = text(written, "Name");
             Some(InstanceTask {
                 name,
-                spot,
+                spot: setting_path,
                 written,
                 seen: self.alloc.tasks.get(name)?,
             })
@@ -48,8 +48,8 @@ impl<'s> Instance<'s> {
         &self.group.version(self.alloc).lines.outline
     }
 
-    pub(super) fn place(&self, spot: &JobSettingPath) -> &'s str {
-        self.outline().place(spot)
+    pub(super) fn place(&self, setting_path: &JobSettingPath) -> &'s str {
+        self.outline().place(setting_path)
     }
 
     pub(super) fn inspection(&self) -> Option<&'s Inspection> {

@@ -91,17 +91,17 @@ pub(super) struct WrongAnswer {
 
 /// `failed` is the step at which the run has failed. What no server answers is left out.
 pub(crate) async fn observe(
-    scene: &StepContext<'_>,
-    lookout: FailureWatcher,
+    context: &StepContext<'_>,
+    failure_watcher: FailureWatcher,
     failed: Option<&Step>,
 ) -> RunObservations {
     let mut seen = RunObservations {
-        allocations: lookout.history.finish(scene).await,
+        allocations: failure_watcher.history.finish(context).await,
         has_waited: failed.is_some_and(has_waited),
-        end_ms: millis(scene.recorder.elapsed()),
-        together_ms: millis(scene.target.engine().time_scale.exact(TOGETHER)),
+        end_ms: millis(context.recorder.elapsed()),
+        together_ms: millis(context.target.engine().time_scale.exact(TOGETHER)),
         has_failed: failed.is_some(),
-        dropped: scene.dropped_jobs(),
+        dropped: context.dropped_jobs(),
         has_failed_check: matches!(
             failed,
             Some(Step::Check {
@@ -109,26 +109,26 @@ pub(crate) async fn observe(
                 ..
             })
         ),
-        ..lookout.seen
+        ..failure_watcher.seen
     };
-    if let Some(application) = &scene.inputs.application {
-        Box::pin(look_at_jobs(scene, application, failed, &mut seen)).await;
+    if let Some(scenario_jobs) = &context.inputs.scenario_jobs {
+        Box::pin(look_at_jobs(context, scenario_jobs, failed, &mut seen)).await;
     }
     // Now, because a finding may quote only the start of a line.
-    hide_secrets(scene.recorder.secrets(), &mut seen.allocations);
+    hide_secrets(context.recorder.secrets(), &mut seen.allocations);
     seen
 }
 
 async fn look_at_jobs(
-    scene: &StepContext<'_>,
-    application: &ScenarioJobs,
+    context: &StepContext<'_>,
+    scenario_jobs: &ScenarioJobs,
     failed: Option<&Step>,
     seen: &mut RunObservations,
 ) {
-    seen.hits = hits(&scene.recorder.timeline());
-    seen.sent = scene.losses.take();
-    let agents = &scene.agents;
-    for job in &application.jobs {
+    seen.hits = hits(&context.recorder.timeline());
+    seen.sent = context.losses.take();
+    let agents = &context.agents;
+    for job in &scenario_jobs.jobs {
         let deployments = agents.ask(|api| async move { api.job_deployments(&job.id).await });
         seen.deployments
             .extend(deployments.await.unwrap_or_default());
@@ -139,22 +139,22 @@ async fn look_at_jobs(
         .filter(|_| !seen.hits.is_empty());
     let has_failed = seen.has_failed || !seen.dropped.is_empty();
     if !seen.dropped.is_empty() || seen.has_waited && seen.evaluations.is_empty() {
-        seen.read_evaluations(scene, only).await;
+        seen.read_evaluations(context, only).await;
     }
     if has_failed {
-        for (to, request) in application.requests() {
+        for (to, request) in scenario_jobs.requests() {
             seen.wrong_answers
-                .extend(wrong_answer(agents, application, to, request).await);
+                .extend(wrong_answer(agents, scenario_jobs, to, request).await);
         }
     }
-    seen.inspect_instances(scene).await;
+    seen.inspect_instances(context).await;
     if has_failed {
-        seen.read_outputs(scene).await;
+        seen.read_outputs(context).await;
     }
     let has_crashed = seen.allocations.iter().any(ReportedAllocation::has_crashed);
     let starts_baseline = !seen.were_running && seen.jobs.iter().any(|job| job.is_baseline);
     if has_failed || has_crashed || starts_baseline {
-        seen.blocked = scene.target.blocked_egress().await;
+        seen.blocked = context.target.blocked_egress().await;
     }
 }
 
@@ -192,11 +192,11 @@ impl RunObservations {
             && job.is_single(group)
             && !job.has_canary(group)
     }
-    pub(super) async fn read_evaluations(&mut self, scene: &StepContext<'_>, only: Option<&str>) {
+    pub(super) async fn read_evaluations(&mut self, context: &StepContext<'_>, only: Option<&str>) {
         self.evaluations.clear();
         for job in &self.jobs {
             if only.is_none_or(|id| id == job.id) {
-                let evaluations = scene
+                let evaluations = context
                     .agents
                     .ask(|api| async move { api.job_evaluations(&job.id).await });
                 self.evaluations
@@ -206,7 +206,7 @@ impl RunObservations {
     }
 
     /// Inspects one instance of each group that is in trouble, or that has a port without a check.
-    async fn inspect_instances(&mut self, scene: &StepContext<'_>) {
+    async fn inspect_instances(&mut self, context: &StepContext<'_>) {
         let mut inspections = Vec::new();
         for group in self.groups() {
             let is_suspect = self.has_waited_for(&group.job.id) || !self.wrong_answers.is_empty();
@@ -231,7 +231,7 @@ impl RunObservations {
                     && is_alive
                     && self.hits.is_empty()
                     && group.ready_ms(alloc, self.end_ms).is_some();
-                let inspection = inspect(scene, alloc, group.written(alloc)).await;
+                let inspection = inspect(context, alloc, group.written(alloc)).await;
                 let is_unhealthy = is_settled && inspection.first_refused().is_some();
                 inspections.push((alloc.id.clone(), is_unhealthy, inspection));
             }
@@ -242,7 +242,7 @@ impl RunObservations {
             }
             self.inspections.insert(id, inspection);
         }
-        let listed = scene
+        let listed = context
             .agents
             .ask(|api| async move { api.get_value("vars", &Query::default()).await })
             .await;
@@ -255,7 +255,7 @@ impl RunObservations {
             .collect();
     }
 
-    async fn read_outputs(&mut self, scene: &StepContext<'_>) {
+    async fn read_outputs(&mut self, context: &StepContext<'_>) {
         let mut reads = Vec::new();
         for ReportedAllocation { id, tasks, .. } in &mut self.allocations {
             let id = &*id;
@@ -265,7 +265,7 @@ impl RunObservations {
                     && task.output.as_ref().is_none_or(Vec::is_empty)
                 {
                     reads.push(async move {
-                        let lines = scene.agents.ask(|api| async move {
+                        let lines = context.agents.ask(|api| async move {
                             Ok(api
                                 .timeout(ANSWER_WITHIN)
                                 .last_task_output(id, name, super::output::last_words)
@@ -320,13 +320,13 @@ fn awaited_job(step: &Step) -> Option<&str> {
 /// Finds the instance that gives a wrong answer. If the request goes to a proxy, one behind it gives the same.
 async fn wrong_answer(
     agents: &AgentDirectory,
-    application: &ScenarioJobs,
+    scenario_jobs: &ScenarioJobs,
     asked: &ServiceEndpoint,
     request: &HttpCheck,
 ) -> Option<WrongAnswer> {
     let (mut alloc, mut refusal) = first_wrong(agents, asked, request, None).await?;
     let mut to = asked;
-    for other in application.endpoints() {
+    for other in scenario_jobs.endpoints() {
         if other == asked || other.check == PortCheck::Open {
             continue;
         }

@@ -14,21 +14,21 @@ use crate::step::Step;
 
 /// Names the jobs in the report. Returns whether its verdict needs no run: they have a mistake, or cannot be tested here.
 pub(crate) fn begin(
-    application: Option<&ScenarioJobs>,
+    scenario_jobs: Option<&ScenarioJobs>,
     mistakes: &[RunFinding],
     report: &mut FullReport,
 ) -> bool {
     let mut mistakes = mistakes.to_vec();
-    if let Some(application) = application {
-        report.findings.push(application.names());
+    if let Some(scenario_jobs) = scenario_jobs {
+        report.findings.push(scenario_jobs.names());
         let is_sound = |job: &str| {
-            !application
+            !scenario_jobs
                 .mistakes
                 .iter()
                 .any(|mistake| mistake.is_about(job))
         };
-        if !application.judges_each() || !application.jobs.iter().any(|job| is_sound(&job.id)) {
-            mistakes.extend_from_slice(&application.mistakes);
+        if !scenario_jobs.judges_each() || !scenario_jobs.jobs.iter().any(|job| is_sound(&job.id)) {
+            mistakes.extend_from_slice(&scenario_jobs.mistakes);
         }
     }
     let Some(first) = mistakes.first_mut() else {
@@ -47,15 +47,15 @@ pub(crate) fn begin(
 /// Adds the line at each place of the cause, or of each job's cause.
 pub(crate) fn add_lines_of_cause(
     findings: &mut Vec<RunFinding>,
-    application: Option<&ScenarioJobs>,
+    scenario_jobs: Option<&ScenarioJobs>,
     may_be_secret: fn(&str, &[&str]) -> bool,
 ) {
-    let Some(application) = application else {
+    let Some(scenario_jobs) = scenario_jobs else {
         return;
     };
     let mut causes: Vec<RunFinding> = Vec::new();
     for finding in &*findings {
-        let is_first = application.judges_each()
+        let is_first = scenario_jobs.judges_each()
             && causes
                 .iter()
                 .all(|cause| cause.subjects != finding.subjects);
@@ -72,7 +72,7 @@ pub(crate) fn add_lines_of_cause(
         .iter()
         .flat_map(|cause| std::iter::repeat(cause).zip(&cause.places))
     {
-        let jobs = application.jobs.iter();
+        let jobs = scenario_jobs.jobs.iter();
         let mut versions = jobs.flat_map(|job| [&job.first, job.last()]);
         if let Some(mut above) = versions.find_map(|version| version.lines.outline.up_to(place)) {
             let line = above.pop().filter(|line| !may_be_secret(line, &above));
@@ -88,7 +88,7 @@ pub(crate) fn add_lines_of_cause(
 /// Returns how much of the user's application a run has tested.
 pub(crate) fn tested(
     scenario: &Scenario,
-    application: &ScenarioJobs,
+    scenario_jobs: &ScenarioJobs,
     allocations: &[ReportedAllocation],
 ) -> Vec<RunFinding> {
     let mut started = BTreeSet::new();
@@ -100,7 +100,7 @@ pub(crate) fn tested(
         }
     }
     let (mut all, mut own) = (0, 0);
-    for job in &application.jobs {
+    for job in &scenario_jobs.jobs {
         for group in list(&job.first.job, "TaskGroups") {
             let name = text(group, "Name");
             for task in list(group, "Tasks")
@@ -118,7 +118,7 @@ pub(crate) fn tested(
     if own == 0 {
         text.push_str(", so this shows nothing about your programs");
     }
-    let has_http = application
+    let has_http = scenario_jobs
         .endpoints()
         .any(|endpoint| matches!(endpoint.check, crate::job::request::PortCheck::Http(_)));
     let loads = scenario.steps.iter().filter_map(|step| match step {
@@ -126,9 +126,11 @@ pub(crate) fn tested(
         _ => None,
     });
     let requests = match loads.min() {
-        None if !application.requests.is_empty() => return vec![RunFindingKind::Tested.with(text)],
+        None if !scenario_jobs.requests.is_empty() => {
+            return vec![RunFindingKind::Tested.with(text)];
+        }
         Some(false) => return vec![RunFindingKind::Tested.with(text)],
-        Some(true) if application.check.is_none() && has_http => RunFindingKind::OnlyChecks
+        Some(true) if scenario_jobs.check.is_none() && has_http => RunFindingKind::OnlyChecks
             .with("only health checks were asked")
             .with_remedy(" (", "add `--request URL`")
             .followed_by(")"),

@@ -363,10 +363,10 @@ impl Instance<'_> {
     fn given_up(&self) -> Option<(RunFinding, StepFailureKind)> {
         let (name, written) = (&self.alloc.name, self.group.written(self.alloc));
         let checks: Vec<_> = services(written)
-            .flat_map(|(spot, service)| {
-                blocks(service, &spot, "Checks", "check")
+            .flat_map(|(setting_path, service)| {
+                blocks(service, &setting_path, "Checks", "check")
                     .into_iter()
-                    .chain([(spot, service)])
+                    .chain([(setting_path, service)])
             })
             .collect();
         let (inspection, deadline_ms) = (self.inspection()?, millis(healthy_deadline(written)));
@@ -387,11 +387,11 @@ impl Instance<'_> {
                 problem(why).at(place)
             }
             (None, None, Some(output)) => {
-                let (spot, check) = checks
+                let (setting_path, check) = checks
                     .iter()
                     .min_by_key(|(_, check)| matches!(text(check, "Type"), "" | "http" | "tcp"))?;
                 let why = problem(format!("`{name}` accepts connections, but its check"))
-                    .naming(self.place(&spot.join("command")))
+                    .naming(self.place(&setting_path.join("command")))
                     .followed_by(format!(" fails: {output}").trim_end_matches([':', ' ']));
                 let kind = if check["Type"] == "script" {
                     StepFailureKind::WrongAnswer
@@ -404,9 +404,16 @@ impl Instance<'_> {
                 problem("it responds, but has not for its whole `min_healthy_time`")
                     .naming(self.update_place("min_healthy_time"))
             }
-            (Some(CheckResponse { subject, spot, .. }), ..) => {
+            (
+                Some(CheckResponse {
+                    subject,
+                    spot: setting_path,
+                    ..
+                }),
+                ..,
+            ) => {
                 let why = format!("it does not listen yet for TCP, which {subject} needs");
-                problem(why).naming(self.place(spot))
+                problem(why).naming(self.place(setting_path))
             }
         };
         let (deadline, place) = (seconds(deadline_ms), self.update_place("healthy_deadline"));

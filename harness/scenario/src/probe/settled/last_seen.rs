@@ -46,8 +46,8 @@ impl LastSeen {
 }
 
 /// Records all allocations before a step collects garbage. One request is quick enough to keep the step's timing.
-pub(crate) async fn remember_allocations(scene: &StepContext<'_>) {
-    let agents = scene.in_all_namespaces(&scene.untouched());
+pub(crate) async fn remember_allocations(context: &StepContext<'_>) {
+    let agents = context.in_all_namespaces(&context.untouched());
     let read = |api: Api| async move {
         api.get_pages::<Alloc>("allocations", &Query::default())
             .await
@@ -56,8 +56,8 @@ pub(crate) async fn remember_allocations(scene: &StepContext<'_>) {
         return;
     };
 
-    let mut violations = scene.violations();
-    let last_seen = violations.last_seen_in(scene.region_of_agents());
+    let mut violations = context.violations();
+    let last_seen = violations.last_seen_in(context.region_of_agents());
     for alloc in listed.into_value() {
         last_seen.add(alloc);
     }

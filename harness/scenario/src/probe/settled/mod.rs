@@ -108,29 +108,29 @@ impl fmt::Display for SettledProbe {
 impl SettledProbe {
     async fn read(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         agents: &AgentDirectory,
     ) -> Result<View, ApiError> {
-        let must_exist = scene
+        let must_exist = context
             .registered_jobs()
             .into_iter()
             .filter(|job| job.lifetime == JobLifetime::Lasting);
-        let faulty = scene.clients_out_of_contact().into_iter();
+        let faulty = context.clients_out_of_contact().into_iter();
         let mut selection = Selection {
-            only: self.job.as_ref().map(|id| scene.job_name(id)),
+            only: self.job.as_ref().map(|id| context.job_name(id)),
             without: BTreeSet::new(),
             must_exist: must_exist.map(|job| job.name).collect(),
             faulty: faulty.map(|name| name.0).collect(),
         };
-        let mut agents = fresh::with_ended_tasks(scene, agents).await;
+        let mut agents = fresh::with_ended_tasks(context, agents).await;
         if self.job.is_none() {
-            selection.without = scene.violations().broken_jobs();
-            agents = scene.in_all_namespaces(&agents);
+            selection.without = context.violations().broken_jobs();
+            agents = context.in_all_namespaces(&agents);
         }
         let mut view = View::read(&agents, &selection).await?;
 
-        let mut violations = scene.violations();
-        let last_seen = violations.last_seen_in(scene.region_of_agents());
+        let mut violations = context.violations();
+        let last_seen = violations.last_seen_in(context.region_of_agents());
         last_seen.exchange_with(&mut view);
         if self.job.is_none() {
             last_seen.keep_only(&view.jobs);
@@ -139,15 +139,15 @@ impl SettledProbe {
     }
 
     /// A soak draws jobs that fit nowhere, so all its waits are intended. Every release has saved one with `keep_going`.
-    fn is_of_soak(&self, scene: &StepContext<'_>) -> bool {
-        let jobs = scene.registered_jobs();
+    fn is_of_soak(&self, context: &StepContext<'_>) -> bool {
+        let jobs = context.registered_jobs();
         self.keep_going && !jobs.is_empty() && jobs.iter().all(|job| job.is_sample)
     }
 
     /// Adds a job's first broken rule to `judged`, or else its waits.
     fn judge(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         view: &View,
         job: &SettledProbeJob,
         judged: &mut Judged,
@@ -158,21 +158,21 @@ impl SettledProbe {
                 judged.unknown = Some(why.clone());
             }
         }
-        if let Some(violation) = Violation::find(scene, view, job, &wanted) {
+        if let Some(violation) = Violation::find(context, view, job, &wanted) {
             judged.violations.push(violation);
             return;
         }
 
-        let is_soak = self.is_of_soak(scene);
+        let is_soak = self.is_of_soak(context);
         let (expected, unexpected): (Vec<&str>, Vec<&str>) = wanted
             .never_run(view, job)
             .into_iter()
-            .partition(|group| is_soak || scene.has_expected_wait(&job.root(), group));
+            .partition(|group| is_soak || context.has_expected_wait(&job.root(), group));
         if let Some(group) = unexpected.first()
-            && !scene.may_have_shown_wait(&job.root())
+            && !context.may_have_shown_wait(&job.root())
         {
             let text = format!("the group `{group}` has never run an allocation");
-            let violation = Violation::new(scene, view, job, SchedulerRule::Count, text);
+            let violation = Violation::new(context, view, job, SchedulerRule::Count, text);
             judged.violations.push(violation);
             return;
         }
@@ -183,7 +183,7 @@ impl SettledProbe {
             match wait {
                 _ if is_soak => continue,
                 Wait::Node(group) if expected.contains(&group.as_str()) => continue,
-                Wait::Node(_) => text += &scene.reasons_in_words(&view.reasons(job)),
+                Wait::Node(_) => text += &context.reasons_in_words(&view.reasons(job)),
                 _ => {}
             }
             judged.unexpected_waits.push(text);
@@ -191,25 +191,25 @@ impl SettledProbe {
     }
 
     /// A job that the run has stopped may be gone. Of any other, nobody can tell then how it has ended.
-    fn names_unknown_job(&self, scene: &StepContext<'_>, view: &View) -> bool {
+    fn names_unknown_job(&self, context: &StepContext<'_>, view: &View) -> bool {
         let Some(id) = &self.job else { return false };
-        let mut submitted = scene.registered_jobs().into_iter();
+        let mut submitted = context.registered_jobs().into_iter();
         view.registered_jobs() == 0
             && !submitted
-                .any(|job| job.lifetime == JobLifetime::Stopped && job.name == scene.job_name(id))
+                .any(|job| job.lifetime == JobLifetime::Stopped && job.name == context.job_name(id))
     }
 
     /// Returns whether the state stays the same for some time. That also shows that `view` is consistent.
     async fn stays(
         &self,
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         agents: &AgentDirectory,
         view: &View,
         time: Duration,
     ) -> Result<bool, ApiError> {
         for _ in 0..time.as_millis().div_ceil(MOMENT.as_millis()) {
             poll::rest(MOMENT).await;
-            if self.read(scene, agents).await? != *view {
+            if self.read(context, agents).await? != *view {
                 return Ok(false);
             }
         }
@@ -218,8 +218,8 @@ impl SettledProbe {
 }
 
 /// Returns what is unsettled about the nodes themselves.
-fn unsettled_node(scene: &StepContext<'_>, view: &View) -> Option<String> {
-    let clients = scene
+fn unsettled_node(context: &StepContext<'_>, view: &View) -> Option<String> {
+    let clients = context
         .agents
         .clients()
         .map(|client| client.info.name.as_str());
@@ -240,15 +240,19 @@ fn unsettled_node(scene: &StepContext<'_>, view: &View) -> Option<String> {
 
 #[async_trait]
 impl Probe for SettledProbe {
-    async fn look(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> PollOutcome<String> {
+    async fn look(
+        &self,
+        context: &StepContext<'_>,
+        agents: &AgentDirectory,
+    ) -> PollOutcome<String> {
         let view = self
-            .read(scene, agents)
+            .read(context, agents)
             .await
-            .inspect_err(|_| scene.violations().latest.clear());
+            .inspect_err(|_| context.violations().latest.clear());
         let view = answer!(view);
         let mut judged = Judged::default();
         for job in &view.jobs {
-            self.judge(scene, &view, job, &mut judged);
+            self.judge(context, &view, job, &mut judged);
         }
         let Judged {
             violations: found,
@@ -256,8 +260,8 @@ impl Probe for SettledProbe {
             unexpected_waits,
             unknown,
         } = judged;
-        let before = std::mem::replace(&mut scene.violations().latest, found.clone());
-        let node = unsettled_node(scene, &view);
+        let before = std::mem::replace(&mut context.violations().latest, found.clone());
+        let node = unsettled_node(context, &view);
         if !found.is_empty() || node.is_some() {
             let is_idle = node.is_none()
                 && !view
@@ -273,7 +277,7 @@ impl Probe for SettledProbe {
             if self.keep_going
                 && is_idle
                 && !before.is_empty()
-                && answer!(self.stays(scene, agents, &view, STALLED_AFTER).await)
+                && answer!(self.stays(context, agents, &view, STALLED_AFTER).await)
             {
                 return PollOutcome::Never(seen);
             }
@@ -287,15 +291,15 @@ impl Probe for SettledProbe {
         if self.must_be_whole && !waits.is_empty() {
             return PollOutcome::NotYet(unexpected_waits.join("; "));
         }
-        if self.names_unknown_job(scene, &view) {
+        if self.names_unknown_job(context, &view) {
             return PollOutcome::NotYet("the job is not registered".to_owned());
         }
-        if !answer!(self.stays(scene, agents, &view, MOMENT).await) {
+        if !answer!(self.stays(context, agents, &view, MOMENT).await) {
             return PollOutcome::NotYet(
                 "no rule is broken, but the state keeps changing".to_owned(),
             );
         }
-        scene.violations().accepted_waits = unexpected_waits;
+        context.violations().accepted_waits = unexpected_waits;
         let mut seen = vec![format!(
             "{} settled",
             counted(view.registered_jobs(), "job")
@@ -311,8 +315,8 @@ impl Probe for SettledProbe {
         PollOutcome::Done(seen.join("; "))
     }
 
-    async fn evidence(&self, scene: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
-        Ok(of_heartbeats(scene, agents.clients().collect()).await)
+    async fn evidence(&self, context: &StepContext<'_>, agents: &AgentDirectory) -> Grounds {
+        Ok(of_heartbeats(context, agents.clients().collect()).await)
     }
 
     fn jobs(&self) -> Vec<&str> {
@@ -336,27 +340,27 @@ pub fn wait_until_whole<'a>(
     within: Duration,
 ) -> futures::future::BoxFuture<'a, Result<(), poll::PollError>> {
     Box::pin(async move {
-        let scene = StepContext::without_run(target).in_namespace(&job.namespace);
+        let context = StepContext::without_run(target).in_namespace(&job.namespace);
         // Any agent may have been restarted, so each is entered once.
         for agent in target.agents() {
             let fault = crate::step::ActiveFault {
                 fault: crate::fault::Fault::Kill.into(),
                 agent: agent.name.clone(),
             };
-            scene.ledger.add(fault.fault, &fault.agent);
+            context.ledger.add(fault.fault, &fault.agent);
             if !faulty.contains(&fault.agent) {
-                scene.ledger.remove(&fault);
+                context.ledger.remove(&fault);
             }
         }
         let (agents, probe) = (
-            scene.untouched(),
+            context.untouched(),
             SettledProbe {
                 job: Some(job.id.clone()),
                 keep_going: false,
                 must_be_whole: true,
             },
         );
-        let look = || probe.look(&scene, &agents);
+        let look = || probe.look(&context, &agents);
         poll::eventually(within, Duration::ZERO, &probe.to_string(), look)
             .await
             .map(drop)

@@ -108,18 +108,18 @@ impl Violations {
 impl Violation {
     /// Returns the first rule that a job breaks.
     pub(super) fn find(
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         view: &View,
         job: &SettledProbeJob,
         wanted: &Wanted<'_>,
     ) -> Option<Self> {
         let (rule, text) = rules::first_broken(view, job, wanted)?;
-        let mut violation = Self::new(scene, view, job, rule, text);
+        let mut violation = Self::new(context, view, job, rule, text);
 
         // The same state can be what a user's job asks for.
-        let mut registered = scene.registered_jobs().into_iter();
+        let mut registered = context.registered_jobs().into_iter();
         let is_sample = registered.any(|known| known.is_sample && known.name == job.root());
-        if is_sample && let Ok(version) = scene.target.engine().version.parse() {
+        if is_sample && let Ok(version) = context.target.engine().version.parse() {
             let bug = known::identify(&version, rule, view, job);
             violation.known_bug = bug.map(ToString::to_string);
             violation.not_compared = false;
@@ -128,14 +128,14 @@ impl Violation {
     }
 
     pub(super) fn new(
-        scene: &StepContext<'_>,
+        context: &StepContext<'_>,
         view: &View,
         job: &SettledProbeJob,
         rule: SchedulerRule,
         mut text: String,
     ) -> Self {
         if rule.can_have_reasons() {
-            text += &scene.reasons_in_words(&view.reasons(job));
+            text += &context.reasons_in_words(&view.reasons(job));
         }
         Self {
             rule,
@@ -147,7 +147,7 @@ impl Violation {
             steps: Vec::new(),
             scheduled: view
                 .evaluations_of(job)
-                .map(|eval| (created_ms(scene, eval), describe(&eval.info)))
+                .map(|eval| (created_ms(context, eval), describe(&eval.info)))
                 .collect(),
             step: 0,
             allocations: history(view, job),
@@ -191,9 +191,9 @@ fn describe(eval: &Evaluation) -> String {
     text
 }
 
-fn created_ms(scene: &StepContext<'_>, eval: &TimedEvaluation) -> f64 {
+fn created_ms(context: &StepContext<'_>, eval: &TimedEvaluation) -> f64 {
     let created = instant_of(eval.created());
-    created.map_or(0.0, |created| scene.recorder.at_ms(created))
+    created.map_or(0.0, |created| context.recorder.at_ms(created))
 }
 
 impl fmt::Display for Violation {

@@ -43,7 +43,7 @@ fn running(job: &str) -> Step {
 /// Runs steps of which the last one fails, and returns whether a slow machine could be the reason.
 async fn load_explains(steps: &[Step]) -> bool {
     let target = fake(Defects::default()).await;
-    let scene = StepContext::new(
+    let context = StepContext::new(
         &target,
         TimelineRecorder::new(None),
         ActiveFaults::default(),
@@ -51,11 +51,11 @@ async fn load_explains(steps: &[Step]) -> bool {
     );
     let (last, before) = steps.split_last().expect("there is a step");
     for step in before {
-        step.play(&scene, StepPosition::new(1, 2))
+        step.play(&context, StepPosition::new(1, 2))
             .await
             .expect("it passes");
     }
-    match last.play(&scene, StepPosition::new(2, 2)).await {
+    match last.play(&context, StepPosition::new(2, 2)).await {
         Err(crate::step::StepError::Failed { timed, .. }) => timed,
         other => panic!("`{last}` did not fail: {other:?}"),
     }

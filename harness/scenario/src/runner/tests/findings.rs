@@ -89,20 +89,20 @@ async fn a_diagnosis_sees_the_allocations_that_a_follower_lacks() {
         ..Defects::default()
     };
     let target = fake(defects).await;
-    let mut scene = StepContext::without_run(&target);
+    let mut context = StepContext::without_run(&target);
     let job = json!({ "ID": "web", "TaskGroups": [{ "Name": "web", "Count": 3 }] });
-    let server = scene.agents.servers().next().unwrap();
+    let server = context.agents.servers().next().unwrap();
     server.api.register(&job).await.unwrap();
-    let application = ScenarioJobs {
+    let scenario_jobs = ScenarioJobs {
         jobs: vec![ScenarioJob::new(job, None, &[], 3)],
         ..ScenarioJobs::default()
     };
     let request = RunRequest {
-        application: Some(application),
+        scenario_jobs: Some(scenario_jobs),
         ..RunRequest::default()
     };
-    scene.inputs = request.step_inputs();
-    let lookout = FailureWatcher::start(&scene, Duration::ZERO).await;
-    let seen = crate::job_test::diagnosis::observe(&scene, lookout, None).await;
+    context.inputs = request.step_inputs();
+    let failure_watcher = FailureWatcher::start(&context, Duration::ZERO).await;
+    let seen = crate::job_test::diagnosis::observe(&context, failure_watcher, None).await;
     assert_eq!(seen.allocations.len(), 3);
 }

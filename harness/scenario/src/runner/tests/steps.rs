@@ -485,12 +485,12 @@ async fn a_patient_test_keeps_the_written_limits_but_not_the_waits() {
     for (is_patient, limit) in [(false, 18_000), (true, 90_000)] {
         let mut request = RunRequest::default();
         request.test.is_patient = is_patient;
-        let mut scene = StepContext::without_run(&target);
-        scene.inputs = request.step_inputs();
+        let mut context = StepContext::without_run(&target);
+        context.inputs = request.step_inputs();
         assert_eq!(
-            scene.with_own_times(&expect(Condition::Leader, 90_000)),
+            context.with_own_times(&expect(Condition::Leader, 90_000)),
             expect(Condition::Leader, limit)
         );
-        assert_eq!(scene.with_own_times(&hold(10_000)), hold(2_000));
+        assert_eq!(context.with_own_times(&hold(10_000)), hold(2_000));
     }
 }

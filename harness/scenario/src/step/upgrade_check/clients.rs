@@ -135,9 +135,9 @@ fn probe_job(jobs: &[StoredJob]) -> Value {
 }
 
 /// Returns the answers of a client, or why there are none.
-async fn ask(scene: &StepContext<'_>, is_next: bool, job: &Value) -> Result<Client, String> {
+async fn ask(context: &StepContext<'_>, is_next: bool, job: &Value) -> Result<Client, String> {
     let files = [("/probe.json".to_owned(), job.to_string().into_bytes())];
-    let output = scene
+    let output = context
         .target
         .run_alone(is_next, include_str!("probe.sh"), &files)
         .await
@@ -177,13 +177,17 @@ async fn ask(scene: &StepContext<'_>, is_next: bool, job: &Value) -> Result<Clie
     Ok(client)
 }
 
-pub(super) async fn compare(scene: &StepContext<'_>, upgrade: &Upgrade<'_>, found: &mut Forecast) {
+pub(super) async fn compare(
+    context: &StepContext<'_>,
+    upgrade: &Upgrade<'_>,
+    found: &mut Forecast,
+) {
     if upgrade.jobs.is_empty() {
         return;
     }
     let job = probe_job(upgrade.jobs);
     // Both must end, so that their containers are removed.
-    let (mut old, new) = match futures::join!(ask(scene, false, &job), ask(scene, true, &job)) {
+    let (mut old, new) = match futures::join!(ask(context, false, &job), ask(context, true, &job)) {
         (Ok(old), Ok(new)) => (old, new),
         (Err(why), _) | (_, Err(why)) => {
             return found.add(RunFindingKind::Assumed, format!("clients of {} can run these jobs. That was not tested, because a client could not be asked: {why}", upgrade.new));

@@ -69,22 +69,26 @@ fn expression(value: &Value) -> Option<String> {
 }
 
 /// Returns whether a version loads a snapshot; `None` if that cannot be tried here.
-pub(super) async fn loads(scene: &StepContext<'_>, is_next: bool, snapshot: &[u8]) -> Option<bool> {
+pub(super) async fn loads(
+    context: &StepContext<'_>,
+    is_next: bool,
+    snapshot: &[u8],
+) -> Option<bool> {
     // It prints the whole state.
     let script = "nomad operator snapshot state /snapshot >/dev/null 2>&1";
     let files = [("/snapshot".to_owned(), snapshot.to_vec())];
-    let output = scene.target.run_alone(is_next, script, &files).await;
+    let output = context.target.run_alone(is_next, script, &files).await;
     let code = output.ok()?.code;
     // Higher codes come from the shell, e.g. after a lack of memory.
     (code <= 2).then_some(code == 0)
 }
 
 pub(super) async fn compare(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     new: &Version,
     found: &mut Forecast,
 ) -> Result<(), StepError> {
-    let all = &scene.inputs.agent_files;
+    let all = &context.inputs.agent_files;
     if all.is_empty() {
         found.add(
             RunFindingKind::NotTested,
@@ -92,8 +96,8 @@ pub(super) async fn compare(
         );
     }
     for agent @ UserAgentConfig { name, .. } in all {
-        let old = refusal(scene, false, agent).await?;
-        let (kind, text) = match refusal(scene, true, agent).await? {
+        let old = refusal(context, false, agent).await?;
+        let (kind, text) = match refusal(context, true, agent).await? {
             None => (
                 RunFindingKind::Note,
                 format!("`nomad config validate` of {new} accepts `{name}`"),
@@ -115,7 +119,7 @@ pub(super) async fn compare(
 }
 
 async fn refusal(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     is_next: bool,
     agent: &UserAgentConfig,
 ) -> Result<Option<String>, StepError> {
@@ -124,7 +128,7 @@ async fn refusal(
             (format!("/files/{number:05}.hcl"), text.clone().into_bytes())
         });
     let files: Vec<_> = files.collect();
-    let output = scene
+    let output = context
         .target
         .run_alone(is_next, "nomad config validate /files/*", &files)
         .await?;

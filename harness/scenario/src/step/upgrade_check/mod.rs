@@ -88,10 +88,10 @@ fn one_line(text: &str) -> String {
 }
 
 /// Returns a server, and both versions.
-fn parties(scene: &StepContext<'_>) -> Result<(Api, Version, Version), StepError> {
-    let agents = scene.untouched();
-    let old = scene.target.engine().version.parse();
-    match (agents.servers().next(), old, scene.target.next_version()) {
+fn parties(context: &StepContext<'_>) -> Result<(Api, Version, Version), StepError> {
+    let agents = context.untouched();
+    let old = context.target.engine().version.parse();
+    match (agents.servers().next(), old, context.target.next_version()) {
         (Some(server), Ok(old), Some(new)) => Ok((server.api.timeout(ANSWERS_WITHIN), old, new)),
         _ => Err(StepError::inconclusive(
             "there is no server with a next version",
@@ -99,15 +99,15 @@ fn parties(scene: &StepContext<'_>) -> Result<(Api, Version, Version), StepError
     }
 }
 
-pub(super) async fn before(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let (api, _, new) = parties(scene)?;
+pub(super) async fn before(context: &StepContext<'_>) -> Result<String, StepError> {
+    let (api, _, new) = parties(context)?;
     let read = async {
         let state = state::read(&api).await?;
         Ok::<_, ApiError>(StateBeforeUpgrade {
-            jobs: jobs::read(&scene.recorder, &api, &state.live_jobs).await?,
+            jobs: jobs::read(&context.recorder, &api, &state.live_jobs).await?,
             nodes: state::read_nodes(&api, &state).await?,
             // Only a copy may be written to.
-            objects: if scene.target.has_snapshot() {
+            objects: if context.target.has_snapshot() {
                 objects::read(&api).await?
             } else {
                 Vec::new()
@@ -117,30 +117,30 @@ pub(super) async fn before(scene: &StepContext<'_>) -> Result<String, StepError>
         })
     };
     let before = read.await.map_err(StepError::inconclusive)?;
-    if files::loads(scene, true, &before.snapshot).await == Some(false)
-        && files::loads(scene, false, &before.snapshot).await == Some(true)
+    if files::loads(context, true, &before.snapshot).await == Some(false)
+        && files::loads(context, false, &before.snapshot).await == Some(true)
     {
         return Err(StepFailureKind::Refused.error(format!(
             "Nomad {new} cannot load this state: `nomad operator snapshot state` shows why"
         )));
     }
     let seen = before.state.to_string();
-    scene.lock().before = Some(before);
+    context.lock().before = Some(before);
     Ok(seen)
 }
 
-pub(super) async fn after(scene: &StepContext<'_>) -> Result<String, StepError> {
-    let (api, old, new) = parties(scene)?;
-    let before = scene.lock().before.take();
+pub(super) async fn after(context: &StepContext<'_>) -> Result<String, StepError> {
+    let (api, old, new) = parties(context)?;
+    let before = context.lock().before.take();
     let before = before
-        .filter(|_| scene.upgraded().is_some())
+        .filter(|_| context.upgraded().is_some())
         .ok_or_else(|| {
             StepError::inconclusive("this needs `before_upgrade` and `upgrade` first")
         })?;
     let mut found = Forecast::default();
     let now = state::read(&api).await.map_err(StepError::inconclusive)?;
     state::compare(&before.state, &now, &mut found);
-    let agents = scene
+    let agents = context
         .inputs
         .agent_files
         .iter()
@@ -153,19 +153,19 @@ pub(super) async fn after(scene: &StepContext<'_>) -> Result<String, StepError> 
         nodes: &before.nodes,
         agents,
     };
-    jobs::compare(&scene.recorder, &api, &upgrade, &mut found)
+    jobs::compare(&context.recorder, &api, &upgrade, &mut found)
         .await
         .map_err(StepError::inconclusive)?;
     objects::compare(&api, &before.objects, &upgrade, &mut found)
         .await
         .map_err(StepError::inconclusive)?;
-    Box::pin(clients::compare(scene, &upgrade, &mut found)).await;
-    files::compare(scene, &new, &mut found).await?;
+    Box::pin(clients::compare(context, &upgrade, &mut found)).await;
+    files::compare(context, &new, &mut found).await?;
     guide::apply(&upgrade, &mut found);
-    for why in &scene.inputs.unsupported {
+    for why in &context.inputs.unsupported {
         found.add(RunFindingKind::Problem, why);
     }
-    if scene.inputs.unsupported.is_empty() {
+    if context.inputs.unsupported.is_empty() {
         found.add(
             RunFindingKind::Note,
             format!("Nomad supports an upgrade of servers from {old} to {new}"),
@@ -179,29 +179,29 @@ pub(super) async fn after(scene: &StepContext<'_>) -> Result<String, StepError> 
             found.add(kind, caution);
         }
     }
-    try_way_back(scene, &before, &mut found).await?;
-    if scene.target.has_snapshot() {
+    try_way_back(context, &before, &mut found).await?;
+    if context.target.has_snapshot() {
         let text = "what happens when a server replays its Raft log, which a snapshot does not contain. `server-upgrade` tries that with a sample job";
         found.add(RunFindingKind::NotTested, text);
     }
-    if !scene.target.has_snapshot() && before.jobs.is_empty() {
+    if !context.target.has_snapshot() && before.jobs.is_empty() {
         let assumed = RunFindingKind::Assumed.with("the upgrade is safe for your jobs");
         let remedy = "To test it, add `--snapshot FILE`";
         found.findings.push(assumed.with_remedy(". ", remedy));
     }
-    found.verdict(before.jobs.len(), &mut scene.lock().findings)
+    found.verdict(before.jobs.len(), &mut context.lock().findings)
 }
 
 async fn try_way_back(
-    scene: &StepContext<'_>,
+    context: &StepContext<'_>,
     before: &StateBeforeUpgrade,
     found: &mut Forecast,
 ) -> Result<(), StepError> {
-    let (api, old, _) = parties(scene)?;
+    let (api, old, _) = parties(context)?;
     let later = api.snapshot().await.map_err(StepError::inconclusive)?;
     match (
-        files::loads(scene, false, &before.snapshot).await,
-        files::loads(scene, false, &later).await,
+        files::loads(context, false, &before.snapshot).await,
+        files::loads(context, false, &later).await,
     ) {
         (Some(true), Some(true)) => found.add(RunFindingKind::Note, format!(
             "the way back: {old} loads a snapshot from before the upgrade, and one from after it"
@@ -210,7 +210,7 @@ async fn try_way_back(
             "the way back: {old} loads only a snapshot from before the upgrade, so keep one"
         )),
         // That command is broken in 1.6.
-        _ if scene.target.has_snapshot() => found.add(RunFindingKind::Note, format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
+        _ if context.target.has_snapshot() => found.add(RunFindingKind::Note, format!("the way back: new servers of {old} have loaded your snapshot; a later one was not tested")),
         _ => found.add(RunFindingKind::NotTested, "the way back"),
     }
     Ok(())

@@ -60,8 +60,8 @@ async fn dry_run(args: &HealArgs, context: &Context) -> Result<Listing, Failure>
         let would = live_runs::to_undo_on_aws(&attached).await?;
         return Ok(Listing::of_machines(&attached).would(would));
     }
-    let survey = DiscoveredCluster::of_address(&args.attach.operator(context)).await?;
-    Ok(Listing::of_address(&survey).would(live_runs::to_undo_by_address(&survey).await?))
+    let discovered = DiscoveredCluster::of_address(&args.attach.operator(context)).await?;
+    Ok(Listing::of_address(&discovered).would(live_runs::to_undo_by_address(&discovered).await?))
 }
 
 /// Heals a cluster on this machine.

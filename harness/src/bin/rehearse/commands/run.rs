@@ -129,16 +129,26 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     let mut scenarios = read_scenarios(&mut args, context)?;
     check_combination(&args, live)?;
     check_commands(&args, &scenarios)?;
-    let mut watched = read_jobs(&args, &mut scenarios, live, context)?;
+    let mut jobs_under_test = read_jobs(&args, &mut scenarios, live, context)?;
     check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
-    if let Some(watched) = watched.as_ref().filter(|watched| watched.mode.is_app()) {
-        app::show_changes(watched);
-        if watched.affected().is_some_and(|jobs| jobs.is_empty()) {
-            return Ok(app::finish_without_run(watched, &args.report, context));
+    if let Some(jobs_under_test) = jobs_under_test
+        .as_ref()
+        .filter(|jobs_under_test| jobs_under_test.mode.is_app())
+    {
+        app::show_changes(jobs_under_test);
+        if jobs_under_test
+            .affected()
+            .is_some_and(|jobs| jobs.is_empty())
+        {
+            return Ok(app::finish_without_run(
+                jobs_under_test,
+                &args.report,
+                context,
+            ));
         }
-        runs = nomad_harness::job_test::plan_app(runs, watched, live);
+        runs = nomad_harness::job_test::plan_app(runs, jobs_under_test, live);
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
@@ -149,7 +159,7 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
             target,
             attach: &args.attach,
             request: LiveRunRequest {
-                watched: watched.as_ref(),
+                watched: jobs_under_test.as_ref(),
                 replaceable: &args.replace_job,
                 has_names: !args.which.is_all(),
                 stop_machines: args.stop_machines,
@@ -164,12 +174,12 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
         };
         return live.run(runs, context).await;
     }
-    if let Some(watched) = &mut watched
+    if let Some(jobs_under_test) = &mut jobs_under_test
         && args.on.is_none()
     {
-        watched.check_for(&args.cluster.request()?).await?;
+        jobs_under_test.check_for(&args.cluster.request()?).await?;
     }
-    if args.which.is_all() && watched.is_some() {
+    if args.which.is_all() && jobs_under_test.is_some() {
         output::message(
             "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse job test DIR",
         );
@@ -180,7 +190,7 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
             scenarios.len()
         ));
     }
-    run_here(&args, runs, watched.as_ref(), context).await
+    run_here(&args, runs, jobs_under_test.as_ref(), context).await
 }
 
 fn read_jobs(
@@ -196,7 +206,7 @@ fn read_jobs(
             .iter()
             .any(|(argument, scenario)| argument == name && scenario.name == name)
     };
-    let Some(mut watched) = args.watched.read(exists, mode, context)? else {
+    let Some(mut jobs_under_test) = args.watched.read(exists, mode, context)? else {
         if mode.is_app() {
             return Err(Failure::input("`app` tests your jobs, and none was given")
                 .hint("rehearse run app --job jobs/"));
@@ -204,9 +214,9 @@ fn read_jobs(
         return Ok(None);
     };
     // This writes variables, which must not stay on a cluster of the user.
-    watched.changes_templates = !exists && has(JOB_TEMPLATE);
+    jobs_under_test.changes_templates = !exists && has(JOB_TEMPLATE);
     add_client_upgrade(scenarios);
-    Ok(Some(watched))
+    Ok(Some(jobs_under_test))
 }
 
 /// Reads the scenarios. Each `--var` goes to the scenarios and to the configuration that declare it.
@@ -359,10 +369,12 @@ async fn spread(
 async fn run_here(
     args: &RunArgs,
     runs: Vec<ScenarioRun>,
-    watched: Option<&JobsUnderTest>,
+    jobs_under_test: Option<&JobsUnderTest>,
     context: &Context,
 ) -> Result<ExitCode, Failure> {
-    let mode = watched.map(|watched| watched.mode).unwrap_or_default();
+    let mode = jobs_under_test
+        .map(|jobs_under_test| jobs_under_test.mode)
+        .unwrap_or_default();
     if mode.is_app() {
         output::progress(&format!("runs planned: at most {}", runs.len()));
     }
@@ -371,7 +383,7 @@ async fn run_here(
         mode,
         ..TerminalPrinter::new(context.format, args.steps)
     };
-    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), watched);
+    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), jobs_under_test);
     let reporter = Reporter::open(&args.report, &runs, secrets, terminal);
     let interrupt = signals::interrupt();
     let (mut clusters, agent_files) = match prepare(args, &runs, context).await {
@@ -383,8 +395,8 @@ async fn run_here(
         Err(failure) => return args.fleet.finish(reporter, Err(failure), context),
     };
     if let ClusterSource::New { new, .. } = &mut clusters {
-        if let Some(watched) = watched {
-            watched.files.add_companions(&new.request);
+        if let Some(jobs_under_test) = jobs_under_test {
+            jobs_under_test.files.add_companions(&new.request);
         }
         new.snapshot_settings.extend(
             agent_files
@@ -405,14 +417,14 @@ async fn run_here(
         interrupt,
         jobs: usize::from(args.jobs),
         restart_engine_with: args.restart_engine_with.as_deref(),
-        watched,
+        watched: jobs_under_test,
         allow_commands: args.allow_commands,
         accepts_open_network: args.network.job_network == Some(JobNetworkChoice::Open),
         ..RunOptions::new(&context.host(), &clusters, &reporter)
     };
     let outcome = app::run_and_compare(&options, runs, terminal).await;
     let code = args.fleet.finish(reporter, outcome, context)?;
-    if watched.is_some_and(JobsUnderTest::has_refused) {
+    if jobs_under_test.is_some_and(JobsUnderTest::has_refused) {
         return Ok(Exit::WrongInput.into());
     }
     Ok(code)
