@@ -228,9 +228,6 @@ pub(crate) mod in_report {
 }
 
 pub(crate) mod in_runner {
-    #[doc(hidden)]
-    pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
-
     use rehearse_nomad::journal::JournalError;
     use rehearse_nomad::target::Target;
 
@@ -239,6 +236,8 @@ pub(crate) mod in_runner {
     pub use crate::runner::{ReportFolder as Folder, ReportFolderError as FolderError};
     use crate::runner::{UndoScope, undo_leftovers};
     use crate::step::journal::JournalChange;
+    #[doc(hidden)]
+    pub use rehearse_nomad::interrupt::{Interrupt, Interrupter};
 
     /// The result.
     #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -287,12 +286,11 @@ pub(crate) mod in_soak {
 }
 
 pub(crate) mod in_step {
-    #[doc(hidden)]
-    pub use crate::step::StepPosition as Place;
-
     use rehearse_nomad::spec::AgentName;
 
     use crate::fault::Fault;
+    #[doc(hidden)]
+    pub use crate::step::StepPosition as Place;
     use crate::step::{ActiveFault, ActiveFaults};
     #[doc(hidden)]
     pub use crate::step::{

@@ -309,7 +309,6 @@ impl KeywordArguments {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
 
     #[test]
     fn nearest_finds_typos_but_not_different_words() {

@@ -16,6 +16,7 @@ mod user_job;
 use std::time::Duration;
 
 use rehearse_jobspec::jobspec::{JobspecError, Problem};
+use rehearse_nomad::target::{AgentInfo, Target};
 
 pub use self::files::UserJobFiles;
 pub use self::fitted_job::{FittedUserJob, flaws};
@@ -24,8 +25,6 @@ pub use self::named::{all_jobs, find_job};
 pub use self::progress::has_canaries;
 pub use self::start::{JobStartOutcome, JobsToStart, exit_code};
 pub use self::user_job::{UserJob, VariableRecipients, read_values};
-use rehearse_nomad::target::{AgentInfo, Target};
-
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 

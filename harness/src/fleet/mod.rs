@@ -11,12 +11,12 @@ mod share;
 
 use std::path::Path;
 
-use self::cluster::{FleetCluster, Variables, refuse_production};
-use self::job::{Driver, FleetJob};
-pub use self::share::WorkerShare;
 use rehearse_nomad::escape;
 use rehearse_nomad::interrupt::Interrupt;
 
+use self::cluster::{FleetCluster, Variables, refuse_production};
+use self::job::{Driver, FleetJob};
+pub use self::share::WorkerShare;
 use crate::failure::Failure;
 use crate::runs::{Reporter, ScenarioRun};
 

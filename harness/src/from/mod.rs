@@ -6,13 +6,12 @@ pub mod values;
 
 use std::path::PathBuf;
 
-use rehearse_nomad::secrets::RunSecrets;
-
-pub(crate) use self::source::{ExecutedConfiguration, as_written, brief};
 use rehearse_cluster::engine::gateway::AllowedHost;
 use rehearse_hcl::source::read_text;
+use rehearse_nomad::secrets::RunSecrets;
 use rehearse_terraform::VariableOption;
 
+pub(crate) use self::source::{ExecutedConfiguration, as_written, brief};
 use self::values::TerraformValues;
 use crate::secrets::add_from_file;
 

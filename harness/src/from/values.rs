@@ -20,7 +20,6 @@ use rehearse_terraform::{
 use crate::excerpt::Excerpts;
 use crate::failure::Failure;
 use crate::host::Printer;
-use crate::terraform;
 
 /// The option that sets a variable, as messages name it.
 const VAR: &str = "--var";

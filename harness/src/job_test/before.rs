@@ -7,7 +7,6 @@ use rehearse_scenario::report::FullReport;
 use super::RunPurpose;
 use crate::host::Printer;
 use crate::runs::{Reporter, RunOptions, ScenarioRun, run_all};
-use crate::secrets;
 
 /// The folder for the reports of the old jobs, among the others.
 const FOLDER: &str = "before";

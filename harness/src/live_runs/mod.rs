@@ -16,30 +16,31 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use rehearse_live::attach::{AttachError, AttachedCluster, LiveClusterFolder, ReadableCluster};
+use rehearse_live::attach::{
+    AttachError, AttachedCluster, AttachedMachines, DiscoveredCluster, LiveClusterFolder,
+    ReadableCluster,
+};
+use rehearse_live::cluster::{MachineChange, MachineJournalEntry};
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::target::{ControlError, Target};
 use rehearse_scenario::guard::{
     ChangesToUndo, ClusterHealth, ExistingJobs, JobName, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
 use rehearse_scenario::inventory::Inventory;
+use rehearse_scenario::job_test::ScenarioJobs;
+use rehearse_scenario::runner;
 
 pub use self::heal::{
     HealOutcome, heal_by_address, heal_on_aws, to_undo_by_address, to_undo_on_aws,
 };
 pub use self::lever::HealthBeforeAction;
 pub use self::plan::PlannedRun;
-use rehearse_live::attach::{AttachedMachines, DiscoveredCluster};
-use rehearse_live::cluster::{MachineChange, MachineJournalEntry};
-use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::interrupt::Interrupt;
-use rehearse_nomad::spec::AgentName;
-use rehearse_nomad::target::{ControlError, Target};
-use rehearse_scenario::job_test::ScenarioJobs;
-use rehearse_scenario::runner;
-
 use self::risk::OnStop;
 use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, RunQueue, WrittenJobs};

@@ -13,7 +13,17 @@ pub(crate) mod workers;
 
 use std::collections::BTreeMap;
 
+use rehearse_cluster::local::LocalCluster;
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::target::{AgentInfo, Target};
+use rehearse_scenario::fault::AnyFault;
+use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::report::{self, FullReport, Report, Verdict};
+use rehearse_scenario::runner::ReportFolder;
+use rehearse_scenario::scenario::{self, Scenario};
 
 pub use self::from::{BootedConfiguration, checks_agent_files, runs_on_configuration};
 pub use self::new_clusters::{NewClusters, Size};
@@ -21,19 +31,6 @@ use self::reporter::FILES;
 pub use self::reporter::{Reporter, RunsSummary};
 pub use self::selection::{ScenarioSelection, SelectedScenarios};
 pub use self::workers::{ClusterSource, RunOptions, run_all};
-use rehearse_cluster::local::LocalCluster;
-use rehearse_cluster::progress::ProgressReporter;
-use rehearse_nomad::companion::Product;
-use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::escape;
-use rehearse_nomad::target::{AgentInfo, Target};
-use rehearse_nomad::timeline::TimelineListener;
-use rehearse_scenario::fault::AnyFault;
-use rehearse_scenario::job_test::JobTestMode;
-use rehearse_scenario::report::{self, FullReport, Report, Verdict};
-use rehearse_scenario::runner::ReportFolder;
-use rehearse_scenario::scenario::{self, Scenario};
-
 use crate::failure::Failure;
 use crate::job_test::RunPurpose;
 

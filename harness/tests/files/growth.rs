@@ -9,7 +9,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
-use nomad_harness::terraform;
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::{job_check, lint};
 use rehearse_scenario::scenario;

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use nomad_harness::terraform;
 use rehearse_plan::aws::AwsCluster;
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_scenario::scenario;

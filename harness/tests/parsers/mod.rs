@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use nomad_harness::{matrix, settings, terraform};
+use nomad_harness::{matrix, settings};
 use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::job_check::{self, CheckOptions};
 use rehearse_plan::lint;

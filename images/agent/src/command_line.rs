@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use crate::{agent, config, logging};
 use rehearse_tools::usage;
+
+use crate::{agent, config, logging};
 
 const AGENT_HELP: &str = "\
 Usage: nomad agent [options]

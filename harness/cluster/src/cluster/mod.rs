@@ -16,19 +16,18 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use rehearse_nomad::causes::with_causes;
+use rehearse_nomad::client::{Api, ApiError};
+use rehearse_nomad::companion::Companion;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::spec::Role;
+use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
 
 pub use self::agent::Agent;
 pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
 pub use self::setup::{KEEP_CLUSTER, TestClusterSetup};
-use rehearse_nomad::causes::with_causes;
-use rehearse_nomad::client::{Api, ApiError};
-use rehearse_nomad::companion::Companion;
-use rehearse_nomad::spec::Role;
-use rehearse_nomad::target::{ControlError, EngineInfo, Target as _};
-
 use crate::local::reaper::block_on;
 use crate::local::{
     LifecycleError, LocalCluster, StateRoot, folder_for_test, store_secrets, tear_down,

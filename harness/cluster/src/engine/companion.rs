@@ -2,13 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use rehearse_nomad::companion::Product;
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 pub use super::companion_error::CompanionError;
-use rehearse_nomad::companion::Product;
-use rehearse_nomad::spec::Arch;
-
 use super::images::{self, ImageCache};
 use super::{
     EngineContext, EngineError, EngineRequest, ProgramProvider, ReleaseError, assembly, binary,

@@ -7,7 +7,7 @@ use std::{fmt, io};
 use rehearse_nomad::environment::Environment;
 use semver::Version;
 
-use super::{EngineError, EngineRequest, release};
+use super::{EngineError, EngineRequest};
 
 /// A licence's text.
 #[derive(Clone, PartialEq, Eq)]

@@ -24,6 +24,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use rehearse_nomad::client::{Api, ReadOnlyApi};
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::target::{EngineInfo, Target};
 use reqwest::Url;
 
 use self::agents::LiveAgents;
@@ -38,10 +41,6 @@ use self::route::Route;
 pub(crate) use self::ssh::{Ssh, SshHost};
 use crate::aws::{AwsClient, AwsError, AwsRetryPolicy, Ec2Instance};
 pub use crate::cluster::abilities::{AutoscalingGroup, MachineCapabilities};
-use rehearse_nomad::client::{Api, ReadOnlyApi};
-use rehearse_nomad::environment::Environment;
-use rehearse_nomad::target::{EngineInfo, Target};
-
 use crate::cluster::{ApiCredentialFiles, LiveCluster, LiveMachines, MachineJournal};
 
 /// What the user's machine has for reaching a cluster.

@@ -1,10 +1,9 @@
 //! Rules about the jobs for the cluster: whether its version of Nomad accepts them, and whether they
 //! can be reached.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use rehearse_hcl::source::Site;
-use rehearse_nomad::listing::{self, ListingDepth};
 use rehearse_terraform::TerraformConfiguration;
 
 use super::subject::{FoundVersion, Subject};

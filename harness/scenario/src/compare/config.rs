@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 
 use rehearse_hcl::duration;
+use rehearse_nomad::setting::SettingPath;
+use rehearse_nomad::spec::Role;
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -11,8 +13,6 @@ use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
 pub use crate::compat::in_compare_config::*;
-use rehearse_nomad::setting::SettingPath;
-use rehearse_nomad::spec::Role;
 
 /// An agent's configuration.
 #[derive(Clone, Debug, PartialEq)]

@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-pub(crate) use live::Live;
-pub(crate) use target::FakeTarget;
-
 use rehearse_nomad::client::types::Job;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::AgentState;
+
+pub(crate) use live::Live;
+pub(crate) use target::FakeTarget;
 
 /// How long a run waits for the effect of a fault. This cluster shows it at once.
 pub(crate) const EFFECT_WITHIN: std::time::Duration = std::time::Duration::from_secs(1);

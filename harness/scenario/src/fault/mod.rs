@@ -27,15 +27,13 @@ mod trace;
 use std::fmt;
 
 use futures::future::BoxFuture;
-use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
-pub(crate) use self::trace::Effect;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{AgentInfo, AgentState, ControlError, Target};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
+pub(crate) use self::trace::Effect;
 use crate::need::ClusterNeed::{self, Released};
-
 pub use node::drain;
 
 /// The faults that [`Fault`] has no variant for, because it is released. New ones go here.

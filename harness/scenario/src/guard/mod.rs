@@ -14,6 +14,10 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::finding::RunFinding;
+use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::spec::AgentName;
 use tokio::task::JoinSet;
 
 pub(crate) use self::changes::versions;
@@ -24,14 +28,8 @@ pub(crate) use self::jobs::JobOwnership;
 pub use self::lease::{LEASE, Lease, LeaseError, LeasePurpose};
 use self::limits::refusal;
 pub use self::limits::{DryRunLimits, DryRunPlan};
-use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::finding::RunFinding;
-
 use self::others::Others;
 pub use crate::job::JobName;
-use rehearse_nomad::poll::{self, PollOutcome};
-use rehearse_nomad::spec::AgentName;
-
 use crate::mutex::lock;
 use crate::probe::look::answer;
 use crate::step::{Step, StepContext, StepError};

@@ -10,13 +10,11 @@ mod target;
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::readable::ClusterOutline;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::summary::InventorySummary;
-use rehearse_nomad::finding::RunFindingKind;
-
 use crate::report::inventory::InventoryDetails;
 use crate::report::{AgentReport, Configuration, FullReport};
 

@@ -8,18 +8,17 @@ use std::time::Duration;
 
 use rand::rngs::StdRng;
 use rand::seq::{IndexedRandom, SliceRandom};
-use serde::{Deserialize, Serialize};
-
-#[doc(hidden)]
-pub use self::companion::CompanionPick;
-pub use crate::compat::in_pick::*;
 use rehearse_nomad::client::{Api, SERVER_HOLD};
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::poll::{self, PollError};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::Capability;
+use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use self::companion::CompanionPick;
+pub use crate::compat::in_pick::*;
 use crate::grammar::{ArgumentSyntax, ArgumentType, Keyword, KeywordArguments};
 use crate::lists::{joined, quoted};
 use crate::probe::leader;

@@ -1,7 +1,8 @@
 //! Decides whether an allocation works: its main tasks run and its checks pass, or its batch work is complete.
 
-pub use super::settled::read_health as read;
 use rehearse_nomad::client::types::{AllocStub, TaskState};
+
+pub use super::settled::read_health as read;
 
 /// What is known about the health checks of an allocation.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -10,7 +10,6 @@ use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{data_dir, named_workspace};
 use nomad_harness::live_runs::{LiveReportOptions, LiveRunRequest, LiveSession, PlannedRun};
 use nomad_harness::runs::{Reporter, ScenarioRun};
-use nomad_harness::secrets;
 use rehearse_live::attach::{
     ApiCredentials, AttachedMachines, DiscoveredCluster, MachineSearch, OperatorAccess,
     TerraformDescription,

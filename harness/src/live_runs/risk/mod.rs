@@ -6,14 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures::future::join_all;
 use rehearse_live::attach::{AutoscalingGroup, MachineCapabilities};
-use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
-
-pub(super) use self::losses::read_disks;
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_scenario::fault::Fault;
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
 use rehearse_scenario::report::ranges;
 
+pub(super) use self::losses::read_disks;
 use super::protected;
 use super::reach::{Agents, Hit, Reach};
 

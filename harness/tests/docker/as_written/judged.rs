@@ -1,7 +1,6 @@
 //! Judges each boot of `mistakes.rs` from its recording, and records it again on real Nomad.
 
 use nomad_harness::failure::Failure;
-use nomad_harness::terraform;
 use rehearse_first_boot::from_terraform::{ClusterDraft, FromError, FromOptions};
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_plan::aws::AwsCluster;

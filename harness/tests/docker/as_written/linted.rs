@@ -1,7 +1,6 @@
 //! `lint` and `up --from` agree. The boots are recordings, so no test here needs a container.
 
 use nomad_harness::failure::Failure;
-use nomad_harness::terraform;
 use rehearse_first_boot::from_terraform::{ClusterDraft, FromError, FromOptions};
 use rehearse_nomad::spec::{Arch, ClusterSpec};
 use rehearse_plan::aws::AwsCluster;

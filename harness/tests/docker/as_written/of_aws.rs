@@ -1,6 +1,5 @@
 //! Verdicts that follow from what the configuration says about AWS. They use the healthy recording with other files.
 
-use nomad_harness::terraform;
 use rehearse_plan::aws::pem_body;
 use rehearse_terraform::VariableInputs;
 use serde_json::Value;

@@ -9,13 +9,12 @@ mod policy;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-pub use policy::{Level, Policy, PolicyError};
-
 use rehearse_hcl::duration::Nanos;
 use rehearse_jobspec::types::{AclToken, TokenType};
 use rehearse_tools::plant::{self, Plant};
 
 use crate::state::State;
+pub use policy::{Level, Policy, PolicyError};
 
 /// The name of the policy for requests without a token.
 const ANONYMOUS: &str = "anonymous";

@@ -33,20 +33,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_jobspec::types::{Allocation, Node, NodeStatus};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 pub use crate::compat::in_client::*;
-pub use allocs::AllocRequestError;
-pub use checks::CheckResult;
-pub use runner::View;
-
-use rehearse_jobspec::types::{Allocation, Node, NodeStatus};
-
 use crate::drivers::docker::Docker;
+pub use allocs::AllocRequestError;
 use allocs::Allocs;
+pub use checks::CheckResult;
 use identity::Identity;
 use registration::Registration;
+pub use runner::View;
 use store::Store;
 
 /// The client's configuration. The agent fills it from its configuration files.

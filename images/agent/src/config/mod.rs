@@ -15,14 +15,13 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use rehearse_jobspec::config::hcl::{Block, Value};
+use rehearse_jobspec::config::values;
+use rehearse_tools::connection::TlsSettings;
+
 pub use crate::compat::in_config::*;
 pub(crate) use address::resolve;
-
 use reader::ConfigRemarks;
-use rehearse_jobspec::config::values;
-
-use rehearse_jobspec::config::hcl::{Block, Value};
-use rehearse_tools::connection::TlsSettings;
 
 /// The addresses of an agent's services.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -13,15 +13,15 @@ use std::time::Duration;
 use nix::sys::signal::{Signal, killpg};
 use nix::sys::stat::Mode;
 use nix::unistd::{Pid, mkfifo};
+use rehearse_jobspec::clock;
 use rehearse_tools::proc::ProcessStat;
+use rehearse_tools::task;
 use tokio::net::unix::pipe;
 use tokio::process::{Child, Command};
 
 use super::logs::RotatedFile;
 pub use super::logs::Rotation;
 pub use crate::compat::in_drivers_raw_exec::*;
-use rehearse_jobspec::clock;
-use rehearse_tools::task;
 
 /// How long the output of an ended task is still read, if a child process keeps the pipe open.
 const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);

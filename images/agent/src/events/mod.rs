@@ -10,14 +10,13 @@ mod from_commands;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tokio::sync::mpsc;
-
-pub use from_commands::{Removed, created, removed};
-
 use rehearse_jobspec::types::{
     AclPolicy, AclRole, AclToken, Allocation, Deployment, Evaluation, Job, Node,
 };
 use rehearse_tools::plant::{self, Plant};
+use tokio::sync::mpsc;
+
+pub use from_commands::{Removed, created, removed};
 
 /// The number of batches that are kept (`event_buffer_size`).
 const BATCHES_MAX: usize = 100;

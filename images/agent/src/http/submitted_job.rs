@@ -6,7 +6,7 @@ use rehearse_jobspec::{jobspec, multierror, template};
 use serde_json::{Value, json};
 
 use super::reply::ApiError;
-use crate::drivers::{docker, raw_exec};
+use crate::drivers::docker;
 
 /// The types of jobs. If it is missing, the job is a service.
 const TYPES: &[&str] = &["", "service", "batch", "system", "sysbatch"];

@@ -11,16 +11,14 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rehearse_jobspec::types::Job;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-pub use fields::{FieldDiff, Kind};
-pub use objects::ObjectDiff;
-
-use rehearse_jobspec::types::Job;
-
 use crate::scheduler::DesiredUpdates;
+pub use fields::{FieldDiff, Kind};
 use fields::{differences, simple_fields};
+pub use objects::ObjectDiff;
 use objects::{
     diff_all_values, diff_fields, diff_networks, diff_object, diff_services, diff_templates,
     diff_texts, diff_unnamed, elements, non_empty, with_defaults,

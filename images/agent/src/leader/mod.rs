@@ -25,12 +25,19 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::RootKey;
+use rehearse_jobspec::{clock, version};
+use rehearse_tools::task;
 use semver::Version;
 use serde_json::{Value, json};
 use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::Instant;
 
+use crate::consensus::Leadership;
+use crate::http::Context;
+use crate::state::Command;
 pub use autopilot::{AutopilotConfig, Health, ServerHealth, autopilot_config, autopilot_health};
 pub use calendar::launch;
 pub use evals::{new_eval, node_evals};
@@ -39,15 +46,6 @@ pub use rpc::{
     AllocsReply, AllocsRequest, HeartbeatRequest, MayRequest, RegisterRequest, UpdateRequest,
     rpc_routes,
 };
-
-use rehearse_hcl::duration::Nanos;
-use rehearse_jobspec::types::RootKey;
-use rehearse_jobspec::{clock, version};
-use rehearse_tools::task;
-
-use crate::consensus::Leadership;
-use crate::http::Context;
-use crate::state::Command;
 
 /// The state that only a leader has.
 #[derive(Debug, Default)]

@@ -35,7 +35,6 @@ use crate::state::{Plan, State};
 pub use crate::compat::in_scheduler::*;
 pub(crate) use diff::combined_meta;
 pub(crate) use ids::EvalRng;
-use rehearse_jobspec::constraint::operand;
 pub(crate) use reschedule::has_attempts_left;
 
 /// The scheduler's decisions.

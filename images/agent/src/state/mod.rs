@@ -12,6 +12,11 @@ mod evals;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::types::{
+    AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
+    JobSubmission, Namespace, Node, RootKey, ScalingEvent, ServiceInstance, Variable,
+};
 use serde::{Deserialize, Serialize};
 
 pub use crate::compat::in_state::*;
@@ -19,12 +24,6 @@ pub(crate) use archive::is_of_nomad;
 pub use archive::{ArchiveError, ArchiveMeta, pack, unpack, unwrap, wrap};
 pub use command::{Applied, Command, DrainChange, Plan};
 pub use evals::Evals;
-
-use rehearse_hcl::duration::Nanos;
-use rehearse_jobspec::types::{
-    AclPolicy, AclRole, AclToken, Allocation, Deployment, EvalStatus, Evaluation, Job,
-    JobSubmission, Namespace, Node, RootKey, ScalingEvent, ServiceInstance, Variable,
-};
 
 /// Nomad's tables. List replies and blocking queries contain the index of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -36,7 +36,10 @@ pub mod warnings;
 
 use std::collections::BTreeMap;
 
+use rehearse_hcl::text;
+
 pub use crate::compat::in_jobspec::*;
+use crate::types::Job;
 pub use complete::complete;
 pub use defaults::canonicalize;
 pub use encoding::decode;
@@ -44,6 +47,7 @@ pub use hcl1::from_hcl1;
 pub use left_out::{add_missing, fill as add_missing_values};
 #[doc(hidden)]
 pub use line_index::LineIndex;
+use reader::{BlockReader, Reader};
 pub use types::Type;
 pub use unsaid::OmittedFields;
 pub use unset::placeholder_values;
@@ -53,11 +57,6 @@ pub use validate::{
     JobFileBlock, Refusal, escapes, ports, refusals, releases, stored_weight, validate,
 };
 pub use variables::{Values, ValuesFile};
-
-use rehearse_hcl::text;
-
-use crate::types::Job;
-use reader::{BlockReader, Reader};
 
 /// An error in a job file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -27,23 +27,20 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::Arch;
 use semver::Version;
 
+pub use crate::compat::in_engine_release::*;
+use crate::engine::DEFAULT_VERSION;
 pub use catalog::{Unavailable, available, is_known, last_patches, nearest, newest};
 pub use download::DownloadError;
 pub(crate) use download::ReleaseClient;
+pub use download::shown as printable;
 #[cfg(not(feature = "openpgp"))]
 use no_signature as signature;
 pub use signature::SignatureError;
 pub use unpack::UnpackError;
-
-use rehearse_nomad::environment::Environment;
-use rehearse_nomad::spec::Arch;
-
-use crate::engine::DEFAULT_VERSION;
-
-pub use crate::compat::in_engine_release::*;
-pub use download::shown as printable;
 
 /// Where HashiCorp publishes releases.
 pub const RELEASES: &str = "https://releases.hashicorp.com";

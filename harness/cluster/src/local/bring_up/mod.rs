@@ -19,6 +19,9 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{FutureExt as _, StreamExt as _};
+use rehearse_nomad::client::Token;
+use rehearse_nomad::environment::Environment;
+use rehearse_nomad::spec::{ClusterSpec, Subnet};
 use tokio::sync::{Notify, OnceCell};
 
 use super::as_written::{self, AdoptedMachines};
@@ -27,17 +30,12 @@ use super::folder::{ClusterFolder, ClusterRecord, StateRoot};
 use super::plan::{Common, FilesError};
 #[cfg(feature = "simulator")]
 use super::reaper;
-use rehearse_nomad::client::Token;
-use rehearse_nomad::environment::Environment;
-use rehearse_nomad::spec::{ClusterSpec, Subnet};
-
 use super::snapshot::{Snapshot, SnapshotError};
 use super::{CloseError, ClusterRequest, ClusterRoute, LocalCluster, RelayContainer};
 use crate::docker::{AgentRuntime, labels};
 use crate::engine::{EngineError, EngineRequest};
 use crate::process;
 use crate::progress::ProgressReporter;
-
 pub use error::UpError;
 pub(super) use error::{end_text, signal};
 

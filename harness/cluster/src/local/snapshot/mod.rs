@@ -5,15 +5,14 @@ mod file;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use semver::Version;
-
-pub use self::file::Snapshot;
 use rehearse_nomad::agent_config::DATA_DIR;
 use rehearse_nomad::client::{ApiError, Exchange, Query, segment};
 use rehearse_nomad::poll::{PollError, PollOutcome, eventually};
 use rehearse_nomad::spec::ClusterSpec;
 use rehearse_nomad::target::Target as _;
+use semver::Version;
 
+pub use self::file::Snapshot;
 use super::{LocalCluster, UpError};
 use crate::engine::AgentProgram;
 

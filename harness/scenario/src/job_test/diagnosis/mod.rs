@@ -22,6 +22,7 @@ mod untested;
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
 
 pub(crate) use self::failure_watcher::FailureWatcher;
@@ -29,8 +30,6 @@ pub use self::failure_watcher::SUSPECTED;
 use self::history::History;
 pub(crate) use self::observe::{RunObservations, observe};
 pub(crate) use self::untested::{states, suspects, take_untested};
-use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
-
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{list, text};
 use crate::job::adapt::{JobSettingPath, NETWORK_TASK};

@@ -7,13 +7,12 @@ mod row;
 mod tests;
 mod trial;
 
+use rehearse_nomad::escape::{self, html as escaped};
+use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
 pub use self::outcome::{ChangeSinceCommit, JobOutcomes};
-use rehearse_nomad::escape::{self, html as escaped};
-use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
-
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;

@@ -1,6 +1,5 @@
 use std::sync::Arc;
 
-use Verdict::{Failed, Inconclusive, Passed};
 use rehearse_nomad::finding::RunFindingSubject;
 
 use super::*;
@@ -8,6 +7,7 @@ use crate::job::adapt::{Assumption, JobDiff, JobSettings, JobSourceMap, ParsedJo
 use crate::job::observed::{JobSymptom, ObservedJob, RequestFailureCause};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
+use Verdict::{Failed, Inconclusive, Passed};
 
 fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -> FullReport {
     let mut report = FullReport::from(Report::not_started(

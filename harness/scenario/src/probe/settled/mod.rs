@@ -17,6 +17,10 @@ use std::fmt;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use rehearse_nomad::client::ApiError;
+use rehearse_nomad::directory::AgentDirectory;
+use rehearse_nomad::poll::{self, PollOutcome};
+use rehearse_nomad::target::{Capability, Target};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::known::KnownBug;
@@ -27,11 +31,6 @@ pub use self::read::read_health;
 pub(crate) use self::rules::SchedulerRule;
 use self::view::View;
 pub(crate) use self::violation::{Violation, Violations};
-use rehearse_nomad::client::ApiError;
-use rehearse_nomad::directory::AgentDirectory;
-use rehearse_nomad::poll::{self, PollOutcome};
-use rehearse_nomad::target::{Capability, Target};
-
 use self::wanted::{State, Wait, Wanted};
 use super::evidence::{Grounds, of_heartbeats};
 use super::health::AllocationCheckStatus;

@@ -10,13 +10,12 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Component, Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
+use rehearse_hcl::duration::Nanos;
+use rehearse_jobspec::clock;
 use serde::Serialize;
 
 pub use follow::{Logs, Origin, Piece, PieceStream, Source, follow};
 pub use frames::{framed_body, plain_body};
-
-use rehearse_hcl::duration::Nanos;
-use rehearse_jobspec::clock;
 
 /// Why a file cannot be read. The messages are the same as in Nomad.
 #[derive(Debug, thiserror::Error)]

@@ -7,7 +7,7 @@ use rehearse_jobspec::types::Task;
 use super::{DOCKER, TaskRunner};
 use crate::client::events;
 use crate::client::taskenv::{EnvSource, TaskDirs, TaskEnv};
-use crate::drivers::raw_exec::{self, Process, Rotation, StartError, TaskConfig};
+use crate::drivers::raw_exec::{Process, Rotation, StartError, TaskConfig};
 use crate::drivers::{RunningTask, TaskHandle, docker};
 
 impl TaskRunner {

@@ -29,9 +29,10 @@ pub fn text(path: &Path) -> Result<String, SettingsError> {
 
 #[cfg(test)]
 mod tests {
-    use crate::Cli;
     use clap::CommandFactory as _;
     use nomad_harness::settings::{CLUSTER, SettingsError, read, top_level_text};
+
+    use crate::Cli;
 
     fn problems(text: &str) -> Vec<String> {
         match read("rehearse.hcl", text, &Cli::command(), &|_| None) {

@@ -7,7 +7,6 @@ use nomad_harness::deploy::{UserJob, VariableRecipients, flaws};
 use nomad_harness::excerpt::Excerpts;
 use nomad_harness::failure::Failure;
 use nomad_harness::from::values::{terraform_environment, unreadable};
-use nomad_harness::terraform;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFinding;

@@ -14,9 +14,9 @@ use nomad_harness::runs::{self, Reporter, RunOptions, ScenarioRun, repeat_comman
 use rehearse_cluster::engine::EngineKind;
 use rehearse_nomad::escape;
 use rehearse_plan::lists::quoted;
+use rehearse_scenario::runner;
 use rehearse_scenario::scenario::{self, ENDING, ScenarioSource};
 use rehearse_scenario::soak::{self, SoakPlan};
-use rehearse_scenario::{grammar, runner};
 
 use crate::context::Context;
 use crate::fleet::{self, FleetArgs};
