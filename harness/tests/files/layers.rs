@@ -1,47 +1,245 @@
-//! Cargo keeps the crates in their layers. This does the same for the modules of `harness/scenario`.
+//! Cargo keeps the crates in their layers. These tests do the same for the modules of the large crates, and keep all
+//! code away from the released names in `compat.rs`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::LazyLock;
+
+use regex::{Captures, Regex};
 
 crate::tests! {
-    no_module_of_the_scenario_crate_imports_a_higher_layer: [],
+    no_module_imports_a_higher_layer: [],
+    no_code_uses_what_only_compat_offers: [],
 }
 
-/// From the bottom up, as in docs/architecture.md.
-const LAYERS: [&str; 7] = [
-    "failure_kind files grammar lists mutex need plural",
-    "adapt",
-    "job",
-    "fault guard pick probe scenario step workload",
-    "inventory own_job parity report",
-    "diagnosis",
-    "runner shrink soak",
+/// The top-level modules of each crate from the bottom up, as in docs/architecture.md.
+const LAYERS: [(&str, &[&str]); 4] = [
+    (
+        "nomad_harness",
+        &[
+            "excerpt newer_nomad secrets",
+            "failure",
+            "host",
+            "from",
+            "deploy",
+            "job_test runs",
+            "fleet live_runs matrix proxy settings up",
+            "api",
+        ],
+    ),
+    (
+        "rehearse_scenario",
+        &[
+            "failure_kind files grammar lists mutex need plural",
+            "job",
+            "fault guard pick probe scenario step workload",
+            "report",
+            "inventory job_test",
+            "compare runner shrink soak",
+        ],
+    ),
+    (
+        "rehearse_cluster",
+        &[
+            "docker log_excerpt pki progress",
+            "emulation engine",
+            "process",
+            "local",
+            "cluster doctor",
+            "dev_agent",
+        ],
+    ),
+    ("rehearse_plan", &["lists", "aws", "job_check", "lint"]),
 ];
 
-fn layer_of(module: &str) -> Option<usize> {
-    LAYERS
+/// A file of source code, without its tests and comments.
+struct SourceFile {
+    path: String,
+    /// The crate and the modules, e.g. `rehearse_scenario`, `job`, `adapt`.
+    module: Vec<String>,
+    code: String,
+}
+
+impl SourceFile {
+    fn is_compat(&self) -> bool {
+        self.module[1..] == ["compat"]
+    }
+
+    /// Returns the paths in the code that begin with a crate or with `super`, each with the name of its crate first.
+    fn paths(&self) -> Vec<Vec<String>> {
+        static PATH: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"\b(crate|super|agent|nomad_harness|rehearse_\w+)(::\w+)+").unwrap()
+        });
+        let code = without_braces(&self.code);
+
+        let mut paths = Vec::new();
+        for found in PATH.find_iter(&code) {
+            let mut path = Vec::new();
+            for segment in found.as_str().split("::") {
+                match segment {
+                    "crate" => path.push(self.module[0].clone()),
+                    "super" => {
+                        if path.is_empty() {
+                            path.clone_from(&self.module);
+                        }
+                        path.pop();
+                    }
+                    name => path.push(name.to_owned()),
+                }
+            }
+            paths.push(path);
+        }
+        paths
+    }
+}
+
+/// Writes `a::{b, c}` as `a::b, a::c`.
+fn without_braces(code: &str) -> String {
+    static GROUP: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"([\w:]+)::\{([^{}]*)\}").unwrap());
+
+    let mut code = code.to_owned();
+    while GROUP.is_match(&code) {
+        let expanded = GROUP.replace_all(&code, |group: &Captures<'_>| {
+            let paths: Vec<String> = group[2]
+                .split(',')
+                .map(str::trim)
+                .filter(|item| !item.is_empty())
+                .map(|item| format!("{}::{item}", &group[1]))
+                .collect();
+            paths.join(", ")
+        });
+        code = expanded.into_owned();
+    }
+    code
+}
+
+fn source_files() -> Vec<SourceFile> {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+    let escaped_root = glob::Pattern::escape(root.to_str().unwrap());
+
+    let mut files = Vec::new();
+    for pattern in ["harness/src", "harness/*/src", "images/*/src"] {
+        for file in glob::glob(&format!("{escaped_root}/{pattern}/**/*.rs")).unwrap() {
+            let file = file.unwrap();
+            let path = file.strip_prefix(root).unwrap().to_str().unwrap();
+            if path.contains("tests") || path.contains("/fake") {
+                continue;
+            }
+            let text = std::fs::read_to_string(&file).unwrap();
+            let lines: Vec<&str> = text
+                .lines()
+                .take_while(|line| !line.ends_with("mod tests {"))
+                .filter(|line| !line.trim_start().starts_with("//"))
+                .collect();
+            files.push(SourceFile {
+                path: path.to_owned(),
+                module: module_of(path),
+                code: lines.join("\n"),
+            });
+        }
+    }
+    files
+}
+
+fn module_of(path: &str) -> Vec<String> {
+    let (package, file) = path.split_once("/src/").unwrap();
+    let (crate_name, file) = match (package, file.strip_prefix("bin/rehearse/")) {
+        ("harness", Some(file)) => ("rehearse".to_owned(), file),
+        ("harness", None) => ("nomad_harness".to_owned(), file),
+        ("images/agent", _) => ("agent".to_owned(), file),
+        _ => {
+            let (_, directory) = package.split_once('/').unwrap();
+            (format!("rehearse_{}", directory.replace('-', "_")), file)
+        }
+    };
+
+    let mut module = vec![crate_name];
+    for name in file.trim_end_matches(".rs").split('/') {
+        if !["lib", "main", "mod"].contains(&name) {
+            module.push(name.to_owned());
+        }
+    }
+    module
+}
+
+fn layer_of(layers: &[&str], module: &str) -> Option<usize> {
+    layers
         .iter()
         .position(|layer| layer.split(' ').any(|name| name == module))
 }
 
-fn no_module_of_the_scenario_crate_imports_a_higher_layer() {
-    let root = concat!(env!("CARGO_MANIFEST_DIR"), "/scenario/src/");
-    let import = regex::Regex::new(r"crate::(\w+)").unwrap();
-    let (mut upward, mut imports) = (Vec::new(), 0);
-    for path in glob::glob(&format!("{}**/*.rs", glob::Pattern::escape(root))).unwrap() {
-        let path = path.unwrap();
-        let file = path.strip_prefix(root).unwrap().to_str().unwrap();
-        let module = file.split(['/', '.']).next().unwrap();
-        if file.contains("tests")
-            || ["lib", "fake", "former_names", "former_types"].contains(&module)
-        {
-            continue;
+fn no_module_imports_a_higher_layer() {
+    let files = source_files();
+    let mut upward_imports = Vec::new();
+    for (crate_name, layers) in LAYERS {
+        let mut import_count = 0;
+        for file in &files {
+            if file.module[0] != crate_name || file.module.len() == 1 || file.is_compat() {
+                continue;
+            }
+            let own_layer = layer_of(layers, &file.module[1]);
+            assert!(own_layer.is_some(), "{} is in no layer", file.path);
+
+            for path in file.paths() {
+                if let [first, module, ..] = &path[..]
+                    && first == crate_name
+                {
+                    import_count += 1;
+                    if layer_of(layers, module) > own_layer {
+                        upward_imports.push(format!("{}: {}", file.path, path.join("::")));
+                    }
+                }
+            }
         }
-        let own = layer_of(module).unwrap_or_else(|| panic!("`{module}` is in no layer"));
-        let text = std::fs::read_to_string(&path).unwrap();
-        for found in import.captures_iter(text.split("mod tests {").next().unwrap()) {
-            imports += 1;
-            if layer_of(&found[1]) > Some(own) {
-                upward.push(format!("{file}: {}", &found[0]));
+        assert!(import_count > 0, "no import was found in {crate_name}");
+    }
+    assert!(upward_imports.is_empty(), "{upward_imports:#?}");
+}
+
+/// Returns the paths that a `compat.rs` offers, with `_` between their segments.
+fn offered_paths(compat: &SourceFile) -> BTreeSet<String> {
+    let item = Regex::new(
+        r"(?m)^pub\(crate\) mod in_(?<module>\w+)|^(?<indent>    )?pub (?:use (?<uses>[^;]+);|(?:async fn|fn|struct|const|type|mod) (?<name>\w+))",
+    )
+    .unwrap();
+    let code = without_braces(&compat.code);
+
+    let mut module = compat.module[0].clone();
+    let mut is_in_module = false;
+    let mut paths = BTreeSet::new();
+    for found in item.captures_iter(&code) {
+        if let Some(name) = found.name("module") {
+            module = format!("{}_{}", compat.module[0], name.as_str());
+            is_in_module = true;
+        } else if found.name("indent").is_some() == is_in_module {
+            let names = found.name("uses").or(found.name("name")).unwrap();
+            for path in names.as_str().split(',') {
+                let name = path.rsplit([':', ' ']).next().unwrap();
+                paths.insert(format!("{module}_{name}"));
             }
         }
     }
-    assert!(imports > 0 && upward.is_empty(), "{upward:#?}");
+    paths
+}
+
+fn no_code_uses_what_only_compat_offers() {
+    let (compat_files, files): (Vec<_>, Vec<_>) =
+        source_files().into_iter().partition(SourceFile::is_compat);
+    let offered: BTreeSet<String> = compat_files.iter().flat_map(offered_paths).collect();
+    assert!(offered.contains("rehearse_cluster_backend"));
+    assert!(offered.contains("rehearse_scenario_step_Scene"));
+    let re_export = Regex::new(r"(?m)^\s*pub use crate::compat::in_\w+::\*;$").unwrap();
+
+    let mut uses = Vec::new();
+    for mut file in files {
+        file.code = re_export.replace_all(&file.code, "").into_owned();
+        for path in file.paths() {
+            let is_offered = (2..=path.len()).any(|end| offered.contains(&path[..end].join("_")));
+            if is_offered || path.iter().any(|segment| segment == "compat") {
+                uses.push(format!("{}: {}", file.path, path.join("::")));
+            }
+        }
+    }
+    assert!(uses.is_empty(), "{uses:#?}");
 }
