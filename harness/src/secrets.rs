@@ -1,4 +1,6 @@
 //! Finds the secrets in what the user has given to a run.
+//!
+//! `rehearse_nomad::secrets` has the rule for names, and the runner's `hide.rs` removes the secrets from reports.
 
 use std::collections::BTreeMap;
 

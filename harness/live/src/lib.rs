@@ -1,5 +1,5 @@
 //! Runs scenarios on a live cluster on AWS: a small client for AWS, and the cluster as a
-//! [`target::Target`].
+//! `Target`.
 
 #[doc(hidden)]
 pub mod attach;

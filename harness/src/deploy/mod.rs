@@ -1,4 +1,7 @@
 //! Puts the user's own job files on a local cluster, and follows them: for `up --job`, `run --job` and `job run`.
+//!
+//! `progress.rs` reads the events, `allocations.rs` asks `health::judge`, and `follow.rs` waits for both. `named.rs`
+//! lists a cluster's jobs for `JobName::find`, which reads `ID@NAMESPACE`.
 
 pub(crate) mod allocations;
 pub(crate) mod files;

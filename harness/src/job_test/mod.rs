@@ -1,5 +1,11 @@
 //! `rehearse job test`, `run app` and `run --job`: chooses the jobs, plans their runs, and compares them with their
 //! versions before a change. The module `job_test` of `rehearse_scenario` judges each run.
+//!
+//! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files.
+//! - `outcomes.rs` creates each job's result before any cluster exists.
+//! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
+//! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
+//! - `before.rs` runs the old versions.
 
 pub(crate) mod before;
 mod jobs_under_test;

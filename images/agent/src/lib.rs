@@ -1,8 +1,23 @@
 //! The program in the containers of a cluster: a simulated Nomad agent with real Raft, gossip, TLS and
-//! processes, and the tools of `rehearse-tools`. It re-exports those, and the jobs of `rehearse-jobspec`.
+//! processes, and the tools of `rehearse-tools`. Its first argument chooses what it does; `PARTS` lists all values.
 //!
 //! The modules correspond to the parts of Nomad. Only `state` changes the state, by applying log
 //! entries. `scheduler` and `deployments` are pure functions of a snapshot.
+//!
+//! ```text
+//!  http (API) ---> leader (broker, heartbeats, rollouts, drains, calendar) ---> scheduler, deployments
+//!     |                 |                                                 |
+//!     +---------> consensus (trait: snapshot, propose, who leads)      state (tables; apply)
+//!                       |                                              events (made where entries are applied)
+//!               raft (openraft, redb)   gossip (foca, AES-GCM)   rpc (HTTP over mutual TLS)
+//!  client (register, heartbeat, allocations) ---> drivers (raw_exec, docker);  talks to servers by the trait `Servers`
+//! ```
+//!
+//! - Tasks use `task::spawn`, and connections `stream::Stream`, both of `rehearse-tools`. That keeps the build fast.
+//! - Wall-clock time is read only in `rehearse_jobspec::clock`. `REHEARSE_TIME_SCALE=N` makes all timers run N times
+//!   faster. It must be the same on all servers.
+//! - Code that differs between versions of Nomad calls `version::followed()`. `REHEARSE_FOLLOWED_VERSION` sets the
+//!   version. It must be the same on all agents.
 
 #![doc(hidden)]
 

@@ -1,5 +1,14 @@
 //! Where the agents' program comes from. There are four engines. Each of them provides an image in the
 //! Docker engine, a command and a version, and all other code works the same with any of them.
+//!
+//! Containers also need the program of the crate `agent`, as `/usr/local/bin/rehearse-agent`. `rehearse` contains the
+//! same library and accepts the same arguments. So on Linux, the image contains a copy of the running program, and
+//! nothing must be downloaded or built. In a user's test, that is the test binary (`embedded.rs`). For another
+//! architecture, `agent` is compiled.
+//!
+//! Images are written as archives in Rust and loaded into Docker, because that works the same way with Docker and
+//! Podman. Each architecture has its own tag. In a container, the configuration is in `/etc/nomad.d`, and the data in a
+//! volume at `/opt/nomad/data`.
 
 mod assembly;
 mod binary;

@@ -1,5 +1,15 @@
 //! A cluster on the local Docker engine: one bridge network, and one container and one volume for each
 //! agent. Its state is only in Docker's labels and the cluster's folder.
+//!
+//! - `ClusterRoute` in `route.rs` decides once how this process reaches agents, companions and tasks. `relay.rs` has
+//!   the relay's container, and `tunnel.rs` the way there through Docker's API.
+//! - Every start of an agent goes through `start_container` in `tool.rs`. `machine_faults.rs` restores its faults,
+//!   while `hold.rs` holds it back.
+//! - `job_network.rs` closes the network of clients. The proxy in `rehearse_tools` closes that of containers, by the
+//!   same rules.
+//! - `companions/` starts Consul and Vault.
+//! - `reaper.rs` removes the cluster of a test that was killed, and `deputy.rs` replaces a reaper that is killed with
+//!   its container.
 
 mod addresses;
 mod artifacts;

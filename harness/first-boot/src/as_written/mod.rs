@@ -1,5 +1,8 @@
 //! Boots a configuration as it is written: each agent starts only if its machine's user data started it, with the files,
 //! options and user that this left. The result is the verdict of `rehearse up --from`.
+//!
+//! Failures are judged only by what `crate::recording` can store. `tested.rs` has the rule for "ready", and `image.rs`
+//! that for "would not come up". A new rule needs a case in `harness/tests/docker/as_written/mistakes.rs`.
 
 mod absent;
 mod after_start;

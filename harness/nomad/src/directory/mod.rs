@@ -1,5 +1,10 @@
 //! Lists the agents of a cluster with their API clients. Background tasks can own a clone of it, which
 //! is cheap, while the target itself is only borrowed.
+//!
+//! `ask.rs` chooses the server for a request. `ask` needs a leader; `read_or_stale` does without if no server reaches
+//! one, and its result says so. Use `Api::stale` only to ask one server about itself. Commands, the proxy and tests do
+//! not know where the faults are, so they use `ask_leader` in `choice.rs`, which waits for an election and follows a
+//! failover.
 
 mod ask;
 mod choice;

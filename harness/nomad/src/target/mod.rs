@@ -1,5 +1,7 @@
 //! The interface to a running cluster, and to the functions for faults. Faults and probes only use
 //! [`Target`], never Docker or AWS directly, so each of them works on every kind of cluster.
+//!
+//! It is a single trait because users may implement it: moving a method to another trait would break their code.
 
 mod capability;
 mod client_task;

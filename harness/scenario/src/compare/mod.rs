@@ -8,6 +8,10 @@
 //!
 //! A side can be simulated or run Nomad, and have any architecture and version. Everything that cannot be
 //! compared is listed.
+//!
+//! `configured/cluster.rs` reads a side into one map, and `judge.rs` beside it judges each setting. `outcome.rs` has
+//! the rows, `verdict.rs` decides, and `released.rs` writes the JSON. `rehearse_nomad::setting` has a setting's name,
+//! what is stored of it, and what is expected to differ.
 
 mod answer;
 mod chance;

@@ -1,5 +1,7 @@
 //! Guards the state in which a run has found a live cluster. It checks the cluster's health before each fault, ends the
 //! run if other people's jobs suffer, lets it undo only what is still its own, and compares the end with the beginning.
+//!
+//! On the machines, `permit.sh` of `rehearse_live` lets faults expire.
 
 mod changes;
 mod existing_jobs;

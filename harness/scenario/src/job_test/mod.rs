@@ -1,5 +1,11 @@
 //! Puts the user's jobs into a scenario: they replace the sample service, and are checked according to their own files.
 //! `diagnosis` explains their failures, and [`report`] has the result of each job for `rehearse job test`.
+//!
+//! `JobTestMode` tells `job test` from `run app`. `diagnosis/untested.rs` decides which failures a substitute could
+//! explain. `report/trial.rs` compares two versions by what `diagnosis/comparable.rs` extracts, and `report/outcome.rs`
+//! holds the one result that all outputs read. `step/dropped.rs` lets one job fail alone.
+//!
+//! A new cause needs a case in `harness/tests/docker/applications/mistakes.rs`, and its rule in `rules.rs` beside it.
 
 mod additions;
 pub(crate) mod diagnosis;

@@ -1,5 +1,8 @@
 //! Probes. Each checks the state of a running cluster once; `poll.rs` decides how often and for how long to
 //! repeat that. The result contains a description for reports.
+//!
+//! `health.rs` decides whether an allocation works, for all probes and for tests. `settled/` has the scheduler's rules,
+//! its known bugs, and the reasons for which an allocation may wait. `evidence.rs` dates what a probe has seen.
 
 mod added;
 pub mod allocations;

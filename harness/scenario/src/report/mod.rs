@@ -1,5 +1,8 @@
 //! Reports: the result of a run as plain data, and functions that convert it to several formats without any
 //! input or output.
+//!
+//! `FullReport` holds a run's findings beside the released [`Report`], whose `notes` are written from them. Only
+//! `notes.rs` reads notes, for reports that have no findings.
 
 pub(crate) mod allocations;
 pub(crate) mod assumptions;

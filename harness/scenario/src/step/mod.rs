@@ -1,5 +1,11 @@
 //! The steps of a scenario. A step is plain data: it can be printed, stored in a report and parsed from a
 //! script. Running it changes the [`StepContext`].
+//!
+//! - `fresh.rs` decides which evidence counts for a pass, and `last_check.rs` checks the agents after the last step.
+//! - `wait.rs` adds time on a busy machine, and `crate::failure_kind` says what load can explain.
+//! - `reasons.rs` adds Nomad's explanation to the failure of any probe.
+//! - `jobs.rs` gives a step the agents of its job's namespace. A new step that names a job needs a line in its
+//!   `job_mut`.
 
 mod active_faults;
 mod agreement;

@@ -3,6 +3,10 @@
 //! The files are not changed. Missing parts are replaced: a driver by the built-in workload, Consul services
 //! by Nomad's own, a bridge network by the clients' network. Each replacement has a [`ChangeKind`], so that it is
 //! clear what a result proves.
+//!
+//! `substitute.rs` lists what a task gets in place of the real thing. For `--since`, `diff.rs` alone decides what has
+//! changed in a job, and `coverage.rs` what of that has run. So record each line that you drop, with `Changes::replace`
+//! or `Changes::leave_out`.
 
 mod addresses;
 mod assumption;
