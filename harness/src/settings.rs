@@ -78,7 +78,7 @@ pub fn key(long: &str) -> String {
     long.replace('-', "_")
 }
 
-/// An option that the file sets.
+/// An option that `rehearse.hcl` sets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProjectSetting {
     /// The command whose block contains it, e.g. `["job", "run"]`. Empty if it applies to all commands.

@@ -7,6 +7,7 @@ use rehearse_nomad::spec::AgentName;
 
 pub use crate::compat::in_progress::*;
 
+/// An event that reports the progress of a cluster's start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProgressEvent {
     /// The agents' program was chosen.
@@ -53,7 +54,7 @@ pub enum ProgressEvent {
     TearingDown { cluster: String },
 }
 
-/// Passes events to a listener.
+/// Passes progress events to a listener.
 #[derive(Clone)]
 pub struct ProgressReporter(Arc<dyn Fn(ProgressEvent) + Send + Sync>);
 

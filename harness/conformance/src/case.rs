@@ -10,7 +10,7 @@ use semver::Version;
 
 use super::fixture::Fixture;
 
-/// A law is broken, or could not be checked.
+/// Why a conformance check has failed, or could not be carried out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ConformanceFailure {
     /// What was expected, and what was seen.
@@ -44,13 +44,13 @@ impl From<PollError> for ConformanceFailure {
     }
 }
 
-/// The result of a check.
+/// The result of one conformance check.
 pub type ConformanceResult = Result<(), ConformanceFailure>;
 
 /// The function that checks a law.
 type Check = for<'a> fn(&'a Fixture) -> BoxFuture<'a, ConformanceResult>;
 
-/// One law, and how it is checked.
+/// One conformance check: a statement that must hold on a Nomad cluster, and how it is tested.
 #[derive(Clone, Copy)]
 pub struct ConformanceCase {
     /// The law, e.g. `a_stopped_job_is_dead`.

@@ -23,7 +23,7 @@ const CASE_MAX: Duration = Duration::from_secs(90);
 /// Time limit for cleaning up after an agent has ended. Without a leader, each request takes 5 s.
 const LAST_CLEAN_UP_MAX: Duration = Duration::from_secs(10);
 
-/// How to run the suite.
+/// How to run the conformance suite.
 #[derive(Clone, Debug)]
 pub struct ConformanceOptions {
     /// Only run cases whose name or section contains one of these texts. Empty for all cases.
@@ -56,7 +56,7 @@ impl Default for ConformanceOptions {
     }
 }
 
-/// The suite ended early, so it says nothing about the cluster as a whole.
+/// A run of the conformance suite that ended early, and so says nothing about the cluster as a whole.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ConformanceAborted {

@@ -4,7 +4,7 @@ use rehearse_nomad::escape::EscapedLines;
 use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
 
-/// The result for one law.
+/// Whether a conformance check has passed, has failed, is not simulated, or does not apply.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "verdict")]
 pub enum CaseVerdict {
@@ -27,7 +27,7 @@ pub enum CaseVerdict {
     },
 }
 
-/// The outcome of one case.
+/// The verdict of one conformance check, with its duration and what it left behind.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CaseOutcome {
     /// The law.
@@ -43,7 +43,7 @@ pub struct CaseOutcome {
     pub left: Vec<String>,
 }
 
-/// All outcomes of one cluster.
+/// The outcomes of all conformance checks on one cluster.
 #[derive(Clone, Debug, Serialize)]
 pub struct ConformanceScore {
     /// The program that was tested.

@@ -10,12 +10,14 @@ use crate::scripts::from_container;
 /// How many links a path may pass, as in Linux.
 const LINKS_MAX: usize = 40;
 
+/// The files, folders and links of a machine after its user data has run. They may contain secrets.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct MachineDisk {
     /// By absolute path.
     pub entries: BTreeMap<String, DiskEntry>,
 }
 
+/// A file, folder or link on a machine's disk, with its mode and owner.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct DiskEntry {
     pub mode: u32,

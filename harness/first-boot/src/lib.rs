@@ -177,7 +177,7 @@ pub struct BootedMachine {
     pub notes: Vec<String>,
 }
 
-/// The result of a run.
+/// The result of one run of a machine's user data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ScriptRun {
     /// How it ended.
@@ -207,7 +207,7 @@ pub struct WentOn {
     pub code: i64,
 }
 
-/// How a run ended.
+/// How one run of a machine's user data ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ScriptEnd {

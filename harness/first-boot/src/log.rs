@@ -9,7 +9,7 @@ const FIELD: char = '\u{1f}';
 /// Ends a record.
 const RECORD: char = '\u{1e}';
 
-/// The purpose of a call.
+/// The purpose of a call that a shim has recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ShimCallKind {

@@ -58,6 +58,7 @@ impl FailedStart {
     }
 }
 
+/// How a boot has failed: a Nomad or Consul agent ended, or the cluster did not become ready.
 #[derive(Serialize, Deserialize)]
 pub(crate) enum BootSymptom {
     NomadEnded { agent: AgentName, log: String },
@@ -65,7 +66,7 @@ pub(crate) enum BootSymptom {
     NotReady(UnformedCluster),
 }
 
-/// What was seen of agents that ran until the time was over.
+/// What was seen of agents that ran until the timeout without becoming a ready cluster.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct UnformedCluster {
     pub unready: NotReadyError,

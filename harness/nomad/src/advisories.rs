@@ -16,7 +16,7 @@ type Triple = (u64, u64, u64);
 /// The build metadata of Enterprise versions.
 const ENTERPRISE: &str = "ent";
 
-/// How serious it is.
+/// How serious a known problem of a Nomad release is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AdvisoryKind {
     /// HashiCorp has withdrawn the release.

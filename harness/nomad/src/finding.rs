@@ -174,6 +174,7 @@ impl fmt::Display for FileLocation {
     }
 }
 
+/// Something that a run or a boot has found. Verdicts and reports decide by its fields, never by its text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunFinding {
     pub kind: RunFindingKind,

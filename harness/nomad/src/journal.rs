@@ -23,6 +23,7 @@ pub trait NumberedJournalEntry: Clone + Serialize + DeserializeOwned {
     fn number(&self) -> u64;
 }
 
+/// A line of a journal file: a change, or the number of a change that was undone.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 enum JournalLine<E> {
@@ -61,7 +62,8 @@ pub enum JournalError {
     },
 }
 
-/// The journal of one cluster. No other process can write it at the same time.
+/// The file that records the changes to one cluster that are not undone yet. No other process can write it at the same
+/// time.
 #[derive(Debug)]
 pub struct JournalFile<E> {
     path: PathBuf,

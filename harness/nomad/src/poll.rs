@@ -9,7 +9,7 @@ use crate::spent;
 
 pub use crate::compat::in_poll::*;
 
-/// The result of one check.
+/// The result of checking a condition once while polling it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum PollOutcome<T> {
     /// The condition is met.

@@ -12,6 +12,7 @@ use crate::target::EngineInfo;
 /// How many agents are called at a time. Most may never respond, and macOS allows 256 open files by default.
 pub const AGENTS_AT_ONCE: usize = 128;
 
+/// A cluster as `rehearse inventory` reads it, with no way to change anything.
 #[async_trait]
 pub trait ReadOnlyCluster: Sync {
     fn outline(&self) -> &ClusterOutline;

@@ -14,7 +14,7 @@ pub use crate::compat::in_slowness::*;
 /// The maximum. A cluster that is even slower cannot be used for tests.
 const FACTOR_MAX: u32 = 20;
 
-/// The factor in comparison with a machine of the agents' own architecture; 1 without emulation.
+/// How many times slower emulated agents are than on a machine of their own architecture; 1 without emulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct EmulationSlowdown(u32);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 /// The file name of a run's page.
 pub const PAGE: &str = "report.html";
 
-/// A run's files cannot be written.
+/// The error when a run's report files cannot be written.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write `{}`", path.display())]
 pub struct ReportFolderError {

@@ -50,7 +50,7 @@ impl<T> Keyword<T> {
     }
 }
 
-/// A measurement of a workload.
+/// The name and description of a measurement that a workload takes.
 pub struct MeasurementDefinition {
     /// Its name, e.g. `leaderless_ms`. The last part is the unit.
     pub name: &'static str,
@@ -58,7 +58,7 @@ pub struct MeasurementDefinition {
     pub about: &'static str,
 }
 
-/// An argument.
+/// The definition of an argument in the scenario language.
 pub struct ArgumentSyntax {
     pub name: &'static str,
     /// The type of its value.

@@ -12,6 +12,7 @@ static HAS_BASH: LazyLock<bool> = LazyLock::new(|| {
     asked.is_ok_and(|output| output.status.success())
 });
 
+/// Whether `bash` accepts the syntax of a script.
 #[derive(Debug, PartialEq, Eq)]
 pub enum BashSyntaxCheck {
     Accepted,

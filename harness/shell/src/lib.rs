@@ -24,6 +24,7 @@ pub use self::words::{ScriptWords, without_comment};
 
 pub const SHELLS: &[&str] = &["sh", "bash", "ash", "dash", "ksh", "zsh"];
 
+/// What a shell script contains, as far as that can be read without running it.
 #[derive(Default)]
 pub struct ShellScript {
     /// In the order of the text, also those in functions, `$(...)` and `sh -c`. Without those that never run.
@@ -84,7 +85,7 @@ pub enum OnFailure {
     Ignored,
 }
 
-/// Its words have no quotes, and variables with one value are replaced.
+/// A command of a shell script. Its words have no quotes, and variables with one value are replaced.
 #[derive(Clone, Default)]
 pub struct ShellCommand {
     /// Assignments, `sudo` and the like.

@@ -31,6 +31,7 @@ pub(super) struct Stage {
     pub redirects: Vec<Redirect>,
 }
 
+/// A simple or compound command in the syntax tree of a shell script.
 pub(super) enum SyntaxNode {
     Simple(Vec<Word>),
     Group(List),

@@ -5,8 +5,8 @@ use super::{ShellScript, is_in_name, is_shell_script};
 /// How many scripts that write scripts are followed.
 const DEPTH_MAX: usize = 3;
 
-/// One line for each command, without quotes, and one for each line of a file. There are no comments and no messages,
-/// and one space is between two words.
+/// The words of scripts and files that have an effect: one line for each command, without quotes, and one for each line
+/// of a file. There are no comments and no messages, and one space is between two words.
 #[derive(Clone, Default)]
 pub struct ScriptWords {
     all: String,

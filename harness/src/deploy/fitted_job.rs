@@ -15,6 +15,7 @@ use super::launch::{JobCluster, JobInputs};
 use crate::excerpt::may_be_secret;
 use crate::failure::Failure;
 
+/// One of the user's jobs after it was fitted to a cluster, with the warnings about it.
 #[derive(Clone)]
 pub struct FittedUserJob {
     pub fitted: FittedJob,

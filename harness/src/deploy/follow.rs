@@ -16,7 +16,7 @@ use super::progress::{JobProgress, Stage};
 /// The pause before a stream is opened again, and between two reads of the checks, which cause no events.
 const INTERVAL: Duration = Duration::from_millis(250);
 
-/// The result for a job.
+/// How a job has fared that was followed after its registration.
 #[derive(Debug)]
 pub enum FollowedJobResult {
     /// All allocations work, or have finished their work.

@@ -30,7 +30,7 @@ pub enum State {
     NotSettled,
 }
 
-/// The result for a job file.
+/// The result of starting the job of one file.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct JobStartOutcome {
     pub file: String,

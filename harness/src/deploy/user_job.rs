@@ -30,7 +30,7 @@ pub struct UserJob {
     pub(crate) former_id: Option<String>,
 }
 
-/// Whom the values of variables are for.
+/// Whether the given values of variables are meant for one job or for several.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum VariableRecipients {
     /// A value whose variable the job does not declare is an error.

@@ -30,7 +30,7 @@ pub struct FleetOptions<'o> {
     pub workers: Option<u32>,
 }
 
-/// The runs to distribute.
+/// The runs that `--fleet` distributes over workers on the user's Nomad cluster.
 pub struct FleetRuns<'s> {
     /// The command that workers run, with its arguments. It must result in the same runs in the same order.
     pub command: Vec<String>,

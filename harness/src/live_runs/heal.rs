@@ -27,7 +27,7 @@ use crate::failure::Failure;
 /// How long Nomad may take to answer after its machines were started.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(180);
 
-/// The entries of the journals that were healed, and those that are left.
+/// The result of healing a live cluster: the entries of the journals that were healed, and those that are left.
 #[derive(Default)]
 pub struct HealOutcome {
     pub healed: Vec<String>,

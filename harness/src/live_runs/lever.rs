@@ -10,7 +10,7 @@ use super::protected;
 use super::risk::{OnStop, read_settings};
 use crate::failure::Failure;
 
-/// What the user should know before an action.
+/// What the user should know about a live cluster's health before an action on one of its machines.
 #[derive(Default)]
 pub struct HealthBeforeAction {
     /// What is wrong with the cluster, or why that is not known.

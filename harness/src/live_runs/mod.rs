@@ -49,7 +49,7 @@ use crate::failure::Failure;
 use crate::job_test::{JobsUnderTest, RunQueue, WrittenJobs};
 use crate::runs::{Reporter, ScenarioRun};
 
-/// What the user asks for, and allows.
+/// What the user asks for, and allows, in runs on a live cluster.
 pub struct LiveRunRequest<'a> {
     pub watched: Option<&'a JobsUnderTest>,
     /// The IDs of existing jobs that a run may replace.
@@ -66,7 +66,7 @@ pub struct LiveRunRequest<'a> {
     pub local_program: Option<String>,
 }
 
-/// Where the results go.
+/// Where the results of runs on a live cluster go.
 pub struct LiveReportOptions<'a> {
     pub reporter: &'a Reporter,
     pub repeat_options: &'a str,

@@ -21,7 +21,7 @@ pub use crate::compat::in_matrix::*;
 pub use read::read_plans;
 pub use read::{MatrixError, Problem, read};
 
-/// When a cell runs.
+/// When CI runs a cell of the test matrix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum CellTrigger {
@@ -37,7 +37,7 @@ impl CellTrigger {
         [("change", Self::Change), ("nightly", Self::Nightly)];
 }
 
-/// One job of CI.
+/// One combination of Nomad program and architecture in the test matrix, which CI runs as one job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct MatrixCell {
     /// Unique name, e.g. `releases-1.8.4-arm64`.

@@ -35,7 +35,7 @@ const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(50);
 const GIVEN_UP: &str = "the server reaches no leader any more; send the request again";
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
-/// May change a request, or return the response to it.
+/// A callback of the proxy that may change a request, or return the response to it.
 pub type ProxyFilter = Box<dyn Fn(&mut Request<Incoming>) -> Option<Response<Body>> + Send + Sync>;
 
 /// A proxy that adds no token. It ends when this is dropped.

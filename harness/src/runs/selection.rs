@@ -21,7 +21,7 @@ pub struct ScenarioSelection {
     pub has_jobs: bool,
 }
 
-/// Scripts, each with what reading it has found.
+/// The scripts of the selected scenarios, each with the result of parsing it.
 pub struct SelectedScenarios {
     pub all: Vec<(ScenarioSource, ParsedScript)>,
 }

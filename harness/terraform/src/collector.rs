@@ -12,6 +12,7 @@ use crate::resource::{self, Resource};
 use crate::variables::VariableError;
 use crate::{Provider, TerraformDiagnostic, UnevaluatedPart, provider};
 
+/// Collects the resources and providers of all modules, and the parts that could not be evaluated.
 #[derive(Default)]
 pub(crate) struct ResourceCollector {
     pub resources: Vec<Resource>,

@@ -80,7 +80,7 @@ impl ResourceId {
     }
 }
 
-/// The content of all files of a folder.
+/// The content of all Terraform files in a module's folder.
 #[derive(Debug, Default)]
 pub struct ModuleDefinition {
     /// The folder.

@@ -63,6 +63,8 @@ pub enum ConfigurationInput {
     Test,
 }
 
+/// The resources, variables, outputs and providers of a Terraform configuration, read from its files or from a plan,
+/// state or test.
 #[derive(Debug)]
 pub struct TerraformConfiguration {
     /// The input from which it was read.
@@ -164,7 +166,7 @@ pub struct VersionRequirements {
     pub site: Option<Site>,
 }
 
-/// A part that was not evaluated.
+/// A part of a Terraform configuration that was not evaluated.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct UnevaluatedPart {
     /// Its address, e.g. `aws_instance.server[0].ami`.

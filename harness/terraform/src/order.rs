@@ -30,7 +30,7 @@ pub(super) enum ModulePart {
     Module(String),
 }
 
-/// The results for one kind of part, including those that are being computed.
+/// The evaluated results for one kind of part of a module, including those that are still being computed.
 pub(super) struct EvaluationCache<K, T>(RefCell<HashMap<K, Slot<T>>>);
 
 #[derive(Clone)]

@@ -40,7 +40,7 @@ pub struct Resource {
     pub site: Site,
 }
 
-/// The key of one of several instances.
+/// The key of one of several instances of a resource or module.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum InstanceKey {
     /// With `count`.

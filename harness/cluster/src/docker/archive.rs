@@ -440,7 +440,7 @@ fn pack<'a>(
     bytes.into()
 }
 
-/// A file or a link for a container that was not started yet. It belongs to root.
+/// A file or a link, owned by root, to copy into a container that was not started yet.
 #[derive(Clone, Debug)]
 pub struct ArchiveMember {
     path: String,

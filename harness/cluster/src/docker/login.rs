@@ -14,7 +14,7 @@ const DOCKER_HUB: &str = "https://index.docker.io/v1/";
 /// The user name that credential helpers return for a token.
 const TOKEN: &str = "<token>";
 
-/// A login for pulling images. It is never shown.
+/// A registry login for pulling images. The login is never shown.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RegistryLogin {
     /// The user; empty for a token.

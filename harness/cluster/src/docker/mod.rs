@@ -261,7 +261,7 @@ pub struct ContainerLimits {
     pub memory: Option<u64>,
 }
 
-/// A container's process ended.
+/// The event that a container's process has ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ContainerExit {
     /// The container's name.
@@ -313,7 +313,8 @@ pub type ExecStream = Join<Pin<Box<dyn AsyncRead + Send>>, Pin<Box<dyn AsyncWrit
 /// Selects the objects that have all of these labels. `None` accepts any value.
 pub type LabelFilter<'a> = &'a [(&'a str, Option<&'a str>)];
 
-/// The functions of an engine that the harness uses. Objects are identified by ID or name.
+/// The operations that the harness needs from whatever runs its agents: a Docker engine, or plain processes. Objects
+/// are identified by ID or name.
 #[async_trait]
 pub trait AgentRuntime: Send + Sync {
     /// Returns the engine that runs agents as plain processes, if it is that one.

@@ -46,7 +46,7 @@ pub enum TestContainerPrivilege {
     All,
 }
 
-/// Result of a test.
+/// How a test container ended: its program ran, the Docker engine refused to start it, or it hung.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TestContainerResult {
     /// The program ran and ended.

@@ -11,7 +11,7 @@ use tokio::sync::broadcast;
 
 use super::ContainerExit;
 
-/// The engine that runs agents as processes of this machine.
+/// The runtime that runs agents as plain processes of this machine, without Docker.
 pub struct ProcessRuntime {
     /// The folder with its state.
     pub(crate) root: PathBuf,

@@ -28,7 +28,7 @@ const OFFERS_MAX: usize = 64;
 /// reached.
 const STRIDE: u32 = 379;
 
-/// The addresses that are in use.
+/// The subnets that networks and routes already use.
 #[derive(Clone, Debug, Default)]
 pub struct UsedAddresses {
     networks: Vec<Subnet>,

@@ -50,7 +50,7 @@ impl DoctorSeverity {
     }
 }
 
-/// The result of one check.
+/// The result of one check of `rehearse doctor`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct DoctorFinding {
     /// What was checked: a short name that does not change, e.g. `netem`.

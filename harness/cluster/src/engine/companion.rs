@@ -43,7 +43,7 @@ impl Source {
     }
 }
 
-/// A program in an image.
+/// A Consul or Vault program in a Docker image.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct InstalledCompanion {
     pub image: String,

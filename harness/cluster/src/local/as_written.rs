@@ -37,7 +37,7 @@ pub const TRUST_FILE: &str = super::responder::TRUST_FILE;
 const LOG_LINES: usize = 5000;
 const READ_LOGS_AGAIN: Duration = Duration::from_secs(1);
 
-/// The machines of a configuration, after their user data has run.
+/// The machines of a Terraform configuration, after their user data has run.
 pub trait AdoptedMachines: Send + Sync {
     /// Returns their files, once addresses and program are known. The secrets are for those that only AWS knows.
     fn prepare(
@@ -54,6 +54,7 @@ pub trait AdoptedMachines: Send + Sync {
     fn failed(&self, logs: BTreeMap<AgentName, String>);
 }
 
+/// The agents' files as their user data left them, with the certificates and settings needed to reach their API.
 #[derive(Default)]
 pub struct PreparedAgents {
     pub agents: BTreeMap<AgentName, OwnAgent>,
@@ -80,7 +81,8 @@ pub struct OwnConsul {
     pub arguments: Vec<String>,
 }
 
-/// How to get into the cluster. It is stored in the cluster's folder.
+/// How to reach the API of a cluster whose agents run with the files that their user data left. This is stored in the
+/// cluster's folder.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct AdoptedClusterAccess {
     pub has_acls: bool,

@@ -50,6 +50,7 @@ struct Alloc {
     job: JobInClientState,
 }
 
+/// The fields of a job that are read from a client's stored state.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct JobInClientState {
@@ -81,6 +82,7 @@ struct StoredTask {
     driver_state: Option<DriverState>,
 }
 
+/// A task's events, as read from a client's stored state.
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct TaskStateOnClient {

@@ -93,7 +93,7 @@ pub use sweep::{
 };
 pub use upgrade::UpgradeError;
 
-/// A running cluster on the local Docker.
+/// A running cluster on this machine, on the local Docker engine or as plain processes.
 pub struct LocalCluster {
     docker: Arc<dyn AgentRuntime>,
     record: ClusterRecord,

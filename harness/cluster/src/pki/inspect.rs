@@ -23,7 +23,7 @@ use super::{GOSSIP_FILE, folder_of};
 /// Warn if a certificate expires in fewer days than this.
 const SOON_DAYS: i64 = 30;
 
-/// What was found in a folder.
+/// The certificates and the problems that were found in a folder.
 #[derive(Debug, Default, Serialize)]
 pub struct PkiReport {
     /// The certificates that could be read.
@@ -50,7 +50,7 @@ pub struct Certificate {
     pub algorithm: String,
 }
 
-/// A problem with a file.
+/// A problem with a file in a folder of certificates and keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PkiFinding {
     /// Whether agents would refuse the file; otherwise it is a warning.

@@ -21,6 +21,7 @@ use crate::from_terraform::our_server;
 use crate::verdict::{self, BootFinding as _, problem};
 use crate::{ScriptEnd, ScriptRun, ShimCallKind, missing};
 
+/// A machine whose user data has run, and how that starts its agent.
 pub(super) struct BootedAgent {
     pub machine: PlannedMachine,
     pub boot: Arc<BootWithInputs>,

@@ -15,6 +15,7 @@ use crate::agent::is_of_package;
 use crate::disk::MachineDisk;
 use crate::scripts::written_scripts;
 
+/// The text of a line of user data, and its place in the user's files if that is known.
 type UserDataLine = (String, Option<Site>);
 
 /// The lines of a machine's user data, and then those of its other scripts and its image, each with its place.

@@ -101,7 +101,7 @@ impl BootWithInputs {
     }
 }
 
-/// The machines of a configuration, which have all started their agents.
+/// The boot of a Terraform configuration as it is written, once all its machines have started their agents.
 pub struct ConfigurationBoot {
     /// Whether the cluster stays, and jobs run on it.
     pub is_kept: bool,

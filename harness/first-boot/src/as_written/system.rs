@@ -74,7 +74,7 @@ pub(crate) fn sh_and_awk(machine: &PlannedMachine, image: Option<&PackerImage>) 
     }
 }
 
-/// The system of a machine with a public image.
+/// What is known about the operating system of a machine with a public image.
 #[derive(Clone, Copy)]
 pub(crate) struct MachineSystem {
     family: Family,

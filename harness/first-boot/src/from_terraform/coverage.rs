@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer};
 
 use crate::verdict::BootFinding as _;
 
-/// What a cluster that has come up shows about its configuration.
+/// What a cluster that has come up shows about its Terraform configuration, and what stays untested.
 #[derive(Clone, Default, Serialize)]
 #[non_exhaustive]
 pub struct ConfigurationCoverage {

@@ -88,7 +88,7 @@ impl FromError {
     }
 }
 
-/// A configuration on its way to a local cluster.
+/// A Terraform configuration that is being turned into a local cluster.
 pub struct ClusterDraft<'a> {
     options: FromOptions<'a>,
     configuration: TerraformConfiguration,

@@ -33,6 +33,7 @@ pub(crate) struct LiveAgents {
 /// The name of each machine, by its ID.
 pub(super) type Names = BTreeMap<String, AgentName>;
 
+/// A server or client of a live cluster, as Nomad lists it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct LiveAgentInfo {
     /// Its name in scenarios, e.g. `client-1`.

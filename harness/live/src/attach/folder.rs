@@ -13,7 +13,7 @@ use super::agents::{LiveAgents, Names};
 const RECORD: &str = "agents.json";
 const FORMAT: u32 = 1;
 
-/// The folder of one cluster.
+/// The local folder of one live cluster.
 #[derive(Clone, Debug)]
 pub struct LiveClusterFolder(pub(super) PathBuf);
 

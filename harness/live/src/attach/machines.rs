@@ -64,7 +64,7 @@ pub struct TerraformDescription {
     pub name: String,
 }
 
-/// The machines of a cluster.
+/// The EC2 machines of a live cluster, and the means to reach them.
 pub struct AttachedMachines {
     pub attachment: AwsClusterDescription,
     pub aws: Arc<AwsClient>,

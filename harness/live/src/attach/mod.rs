@@ -91,7 +91,7 @@ impl OperatorAccess {
     }
 }
 
-/// The agents of a cluster, and one address of its API.
+/// The agents that were found in a live cluster, and one address of its API.
 pub struct DiscoveredCluster {
     pub name: String,
     pub api: Api,

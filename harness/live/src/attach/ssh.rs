@@ -30,7 +30,7 @@ const OPTIONS: [&str; 7] = [
 /// Runs the script `$1` as root.
 const AS_ROOT: &str = r#"[ "$(id -u)" = 0 ] || exec sudo -n sh -c "$1"; exec sh -c "$1""#;
 
-/// A machine.
+/// A machine that is reached with `ssh`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct SshHost {
     /// An ID that stays when its addresses change.

@@ -48,7 +48,7 @@ impl fmt::Display for InstanceState {
     }
 }
 
-/// A machine.
+/// A machine, as EC2 describes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ec2Instance {
     /// `i-...`.

@@ -9,7 +9,7 @@ use super::{AwsClient, AwsError};
 /// The only action that has another effect if it is sent twice.
 pub(super) const SEND_COMMAND: &str = "SendCommand";
 
-/// The state of a command on a machine.
+/// The state of a Systems Manager command on one machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SsmInvocation {
     /// `Pending`, `InProgress`, `Success`, `Failed`, `TimedOut`, ...

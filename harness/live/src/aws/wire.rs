@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of a reply in bytes. This is enough for thousands of instances.
 const REPLY_SIZE_MAX: usize = 32 << 20;
 
-/// A reply.
+/// The status and body of an HTTP response from AWS.
 pub(super) struct AwsResponse {
     pub(super) status: u16,
     pub(super) text: String,

@@ -10,7 +10,7 @@ use crate::aws::{Ec2Instance, GROUP_TAG};
 
 const NEED_SERVICE: [Capability; 3] = [Capability::Kill, Capability::Pause, Capability::KeepTasks];
 
-/// What can be done to the machines.
+/// Which faults work on the machines of a live cluster, and why others do not.
 #[derive(Default)]
 pub struct MachineCapabilities {
     /// What works on at least one machine.

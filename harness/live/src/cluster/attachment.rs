@@ -97,6 +97,7 @@ impl AttachmentError {
     }
 }
 
+/// The cluster in Terraform's outputs.
 #[derive(Deserialize)]
 struct TerraformClusterOutput {
     name: String,
@@ -112,6 +113,7 @@ struct Tag {
     value: String,
 }
 
+/// One agent in Terraform's outputs.
 #[derive(Deserialize)]
 struct TerraformAgentOutput {
     role: Role,

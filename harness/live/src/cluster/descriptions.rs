@@ -16,6 +16,8 @@ use crate::aws::{AwsError, Ec2Instance};
 const CACHE_TIME: Duration = Duration::from_secs(2);
 
 type ById = BTreeMap<String, Ec2Instance>;
+/// EC2's description of the machines by their IDs, or its error. Callers that ask at about the same time share one
+/// result.
 type DescribeInstancesResult = Result<Arc<ById>, Arc<AwsError>>;
 
 #[derive(Default)]

@@ -34,7 +34,8 @@ pub struct Seen {
     pub refusal: Option<String>,
 }
 
-/// The result.
+/// What AWS reports about a cluster's machines: the account in use, which machines exist, and which of them Systems
+/// Manager can reach.
 #[derive(Clone, Debug)]
 pub struct MachineDiscovery {
     /// The account ID.

@@ -64,7 +64,7 @@ impl MachineChange {
     }
 }
 
-/// A recorded change.
+/// A change to a machine, as recorded in the journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MachineJournalEntry {
     /// Its number, from 1.
@@ -86,7 +86,7 @@ impl NumberedJournalEntry for MachineJournalEntry {
     }
 }
 
-/// The journal of one cluster. No other process can write it at the same time.
+/// The journal of the changes to one live cluster's machines. No other process can write it at the same time.
 #[derive(Debug)]
 pub struct MachineJournal(journal::JournalFile<MachineJournalEntry>);
 

@@ -39,7 +39,7 @@ pub struct AgentWithApi {
     pub api: Api,
 }
 
-/// Some or all agents of a cluster.
+/// Some or all agents of a cluster, each with its API client.
 #[derive(Clone, Debug)]
 pub struct AgentDirectory {
     entries: Arc<Vec<AgentWithApi>>,

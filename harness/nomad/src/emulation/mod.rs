@@ -19,7 +19,7 @@ pub enum EmulationProbeEnd {
     StillRunning(Duration),
 }
 
-/// Programs for this architecture work.
+/// An architecture whose programs work here, and their speed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct WorkingEmulation {
     /// The architecture.
@@ -66,7 +66,7 @@ impl EmulationSpeed {
     }
 }
 
-/// Programs for this architecture do not work, or it is not certain that they do.
+/// An architecture whose programs do not work here, and the reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[error(
     "{arch} programs do not work in containers here: {fault}{}",
@@ -87,8 +87,8 @@ fn last_seen_text(line: &Option<String>) -> String {
         .unwrap_or_default()
 }
 
-/// The kinds of failure. If it is known which emulators have them, that is noted (tested on kernel
-/// 6.18).
+/// The ways in which the emulation of another architecture fails. If it is known which emulators fail in a way, that is
+/// noted (tested on kernel 6.18).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum EmulationFailure {

@@ -27,6 +27,7 @@ pub enum ExpectedDifferenceScope {
     Device,
 }
 
+/// A setting that is expected to differ between clusters that are set up alike, with when and why.
 #[derive(Debug)]
 pub struct ExpectedDifference {
     /// See [`super::SettingPath::is_in`].

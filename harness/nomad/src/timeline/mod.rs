@@ -61,7 +61,7 @@ pub enum TimelineEventKind {
     Note,
 }
 
-/// An event.
+/// An event on the timeline of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TimelineEvent {
     /// Milliseconds since the start of the run.
@@ -97,7 +97,7 @@ impl Timeline {
     }
 }
 
-/// Receives events as they happen.
+/// A callback that receives the events of a timeline as they happen.
 pub type TimelineListener = Box<dyn Fn(&TimelineEvent) + Send + Sync>;
 
 /// Records events. All clones write to the same timeline, from any task.

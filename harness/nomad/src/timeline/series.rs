@@ -33,7 +33,7 @@ pub struct RequestSeries {
     pub slices: Vec<RequestBucket>,
 }
 
-/// The requests that ended in one slice.
+/// The requests of a workload that ended in one slice of time.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RequestBucket {
     /// When the slice begins, in milliseconds since the start of the run.

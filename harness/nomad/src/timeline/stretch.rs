@@ -37,7 +37,7 @@ pub struct AgentStatePeriod {
     pub to_ms: f64,
 }
 
-/// Collects the periods from single observations.
+/// Builds the periods in which each agent had the same state from single observations.
 #[derive(Clone, Debug, Default)]
 pub struct AgentStatePeriods {
     all: Vec<AgentStatePeriod>,

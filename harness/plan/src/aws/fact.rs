@@ -5,7 +5,7 @@ use rehearse_hcl::value::Value;
 use rehearse_terraform::Resource;
 use serde::Serialize;
 
-/// A value of the configuration, with its place.
+/// A value of a Terraform configuration: known, known only to AWS, or not set. A value that is set has its place.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state")]
 pub enum TerraformFact<T> {

@@ -6,6 +6,7 @@ use rehearse_nomad::listing::{self, ListingDepth};
 
 use super::{JobFileReadError, is_job_file, read_in_any_encoding};
 
+/// The path and text of a job file that was read for checking.
 #[derive(Clone, Debug)]
 pub struct JobFileToCheck {
     pub path: PathBuf,

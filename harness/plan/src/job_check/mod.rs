@@ -169,7 +169,7 @@ pub struct CheckOptions<'a> {
     pub aws: Option<&'a AwsCluster>,
 }
 
-/// The result for a file.
+/// The result of checking one job file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CheckedJobFile {
     /// The file's name, as given by the caller.

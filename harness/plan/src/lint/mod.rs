@@ -120,7 +120,7 @@ impl Hit {
     }
 }
 
-/// A finding with its place.
+/// A finding of `rehearse lint`, with its place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct LintFinding {
     /// The rule's name.

@@ -12,7 +12,7 @@ use crate::aws::{
     AwsCluster, JoinProblem, PlannedMachine, adopted, is_join, isolated_agents, wrong_server_count,
 };
 
-/// Why agents with these settings cannot form a cluster.
+/// Why agents with the configured settings cannot form a cluster.
 #[derive(Clone, Debug)]
 pub struct JoinObstacle {
     pub kind: JoinObstacleKind,

@@ -37,7 +37,7 @@ impl ComparedAgentConfig {
     }
 }
 
-/// A key with its value.
+/// A key of an agent's configuration, with its value.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ComparedSetting {
     /// Its path, separated by dots.
@@ -71,7 +71,7 @@ pub struct SourcedValue {
     pub place: Option<String>,
 }
 
-/// The result of a comparison.
+/// The result of comparing the agents' configuration files of two sides.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ConfigFileComparison {
     /// The number of keys with the same value, for all agents together.

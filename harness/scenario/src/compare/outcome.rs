@@ -5,7 +5,7 @@ use super::runs::{ScenarioRow, SideReport};
 use super::soaks::BrokenRule;
 use super::verdict::Gate;
 
-/// The result of a comparison.
+/// The result of comparing the runs and settings of several sides.
 #[derive(Clone, Debug, Default)]
 pub struct ComparisonOutcome {
     pub(crate) sides: Vec<SideReport>,

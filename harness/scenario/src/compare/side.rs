@@ -13,7 +13,7 @@ use crate::report::inventory::InventoryDetails;
 use crate::report::scheduler::SchedulerReport;
 use crate::report::{FullReport, Report, SCHEMA, Verdict};
 
-/// The runs of one side.
+/// The runs on one side of a comparison.
 #[derive(Clone, Debug)]
 pub struct ComparisonSide {
     /// Its name, which is its path.

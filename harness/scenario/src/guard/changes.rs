@@ -31,7 +31,7 @@ const HISTORY: [&str; 10] = [
     "NomadTokenID",
 ];
 
-/// What a run has yet to undo. It has names and numbers, but not the content of any job.
+/// What a run has yet to undo on a live cluster. The list has names and numbers, but not the content of any job.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct ChangesToUndo {
     /// A random word that is part of the names of the run's own jobs. Empty for a journal of an earlier release.

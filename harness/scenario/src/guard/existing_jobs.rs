@@ -88,6 +88,8 @@ impl CountedJob {
     }
 }
 
+/// The jobs of a cluster at one moment, in all namespaces, with the state of its nodes and the number of its Raft
+/// voters.
 #[derive(Clone, Default)]
 pub struct ExistingJobs {
     pub jobs: BTreeMap<JobName, CountedJob>,

@@ -10,7 +10,7 @@ use super::LiveRunGuard;
 use super::changes::{RegisteredJob, Stamp};
 use crate::step::{Step, StepError};
 
-/// Whose a job is.
+/// Whether a job belongs to this run or to somebody else.
 pub(crate) enum JobOwnership {
     /// With its `JobModifyIndex`, if the run has recorded the job; 0 if it does not exist.
     Ours(Option<u64>),

@@ -15,7 +15,7 @@ use crate::probe::look::answer;
 use crate::step::{Step, StepContext, StepError};
 use crate::workload::WRITER_JOB_PREFIX;
 
-/// What a plan allows.
+/// What the plan of a dry run allows a run to do on a live cluster.
 #[derive(Clone, Default)]
 pub struct DryRunLimits {
     /// The agents whose allocations no fault may stop.

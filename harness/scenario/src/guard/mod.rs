@@ -60,7 +60,7 @@ struct State {
     watch: JoinSet<()>,
 }
 
-/// Guards one run.
+/// Guards one run on a live cluster: holds its lease, its limits, and the jobs that existed before it.
 pub struct LiveRunGuard {
     pub(crate) lease: Arc<Lease>,
     pub(crate) limits: DryRunLimits,

@@ -87,7 +87,7 @@ impl JobKind {
     }
 }
 
-/// What must run of a job.
+/// The allocations that a job must have, and the checks that they must pass.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ExpectedAllocations {
     pub(crate) kind: JobKind,
@@ -104,7 +104,7 @@ pub struct ExpectedAllocations {
     pub(crate) grace: Duration,
 }
 
-/// A version of a job.
+/// One version of a user's job, with the places of its settings.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct UserJobVersion {
     /// In the API's format.

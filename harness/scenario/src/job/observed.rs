@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::JobCoverage;
 
-/// It is neither stored nor printed.
+/// What a run has observed of one job, for comparison with another version of that job. The observations are neither
+/// stored nor printed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ObservedJob {
     /// See [`OwnJob::is_baseline`](super::ScenarioJob::is_baseline).

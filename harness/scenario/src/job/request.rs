@@ -80,7 +80,8 @@ impl fmt::Display for HttpCheck {
     }
 }
 
-/// What is asked of a port.
+/// The check that is made on a port: a request for the built-in web server's page, a TCP connection, or an HTTP
+/// request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum PortCheck {

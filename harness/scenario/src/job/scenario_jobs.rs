@@ -7,7 +7,8 @@ use rehearse_nomad::spelling::suggest;
 use super::request::HttpCheck;
 use super::{GroupSetting, ScenarioJob, ServiceEndpoint, UserJobVersion, endpoint};
 
-/// What scenarios run in place of their sample service.
+/// The user's jobs that scenarios run in place of their sample service, with the requests and the test that decide
+/// whether they work.
 #[derive(Clone, Debug, Default)]
 pub struct ScenarioJobs {
     pub jobs: Vec<ScenarioJob>,

@@ -16,7 +16,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// What Nomad names as the cause of an evaluation after a job was changed.
 const CHANGES_OF_JOBS: [&str; 3] = ["job-register", "job-scaling", "job-deregister"];
 
-/// Something that a step can change.
+/// What a probe's evidence is about: something that a step can change.
 #[derive(Clone, Debug)]
 pub(crate) enum EvidenceSubject {
     Agent(AgentName),
@@ -40,7 +40,7 @@ pub(crate) enum OnStaleEvidence {
     Warn,
 }
 
-/// Something that the servers have heard or worked out earlier.
+/// Something that the servers have heard or worked out earlier, and on which a probe's answer rests.
 #[derive(Clone, Debug)]
 pub(crate) struct ProbeEvidence {
     pub(crate) about: EvidenceSubject,

@@ -29,6 +29,7 @@ impl AllocationCheckStatus {
     }
 }
 
+/// Whether an allocation works: its main tasks run and its checks pass, or its batch work is complete.
 #[derive(Clone, Debug, PartialEq)]
 pub enum AllocationHealth {
     Works,

@@ -71,7 +71,7 @@ pub async fn check_health(
     })
 }
 
-/// Why a question did not get the right answer.
+/// Why a request to a task did not get the expected response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error, Serialize, Deserialize)]
 pub(crate) enum HttpProbeFailure {
     #[error(transparent)]
@@ -91,7 +91,7 @@ impl HttpProbeFailure {
     }
 }
 
-/// A port of a task, and the way to it.
+/// The address and port of a task, and the relay that reaches it, if any.
 #[derive(Clone)]
 pub(crate) struct TaskPort {
     at: (Ipv4Addr, u16),

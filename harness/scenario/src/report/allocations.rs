@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use rehearse_nomad::secrets::RunSecrets;
 use serde::{Deserialize, Serialize};
 
-/// An allocation. Times are milliseconds since the start of the run.
+/// An allocation in a run's report. Times are milliseconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReportedAllocation {
     pub(crate) id: String,
@@ -31,6 +31,7 @@ pub(crate) struct ReportedAllocation {
     pub(crate) files: Vec<String>,
 }
 
+/// A task in a run's report, with its events and its last output.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ReportedTask {
     /// The oldest first.

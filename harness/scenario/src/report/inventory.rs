@@ -22,7 +22,8 @@ pub(crate) struct InventoryDetails {
     pub down: Vec<String>,
 }
 
-/// Says which keys an inventory has, so that one that it never stored does not count as not set.
+/// The format version of an inventory. It says which keys the inventory has, so that a key that it never stored does
+/// not count as not set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct InventoryFormat(u32);
 

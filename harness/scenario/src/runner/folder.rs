@@ -20,7 +20,7 @@ const LOG_LINES: usize = 500;
 /// Written to test a folder. It is about as large as the files of a run without logs.
 static TRIAL_CONTENT: [u8; 256 * 1024] = [0; 256 * 1024];
 
-/// A folder that exists and can be written to.
+/// A folder for reports that exists and can be written to.
 #[derive(Debug)]
 pub struct ReportFolder {
     path: PathBuf,

@@ -38,7 +38,7 @@ fn meaning(text: &str) -> Option<hcl::Body> {
     Some(text::parse_body(text).ok()?.into())
 }
 
-/// A line of the script.
+/// A line of a scenario script that is being formatted.
 struct FormattedLine {
     text: String,
     /// `None` if it is inside a multi-line text, and must not be changed.

@@ -6,7 +6,7 @@ use std::ops::Range;
 use rehearse_hcl::text::SyntaxError;
 use rehearse_nomad::escape;
 
-/// A problem in a file.
+/// A problem in a scenario's file, with its position.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ScenarioProblem {
     /// The file, as it was specified.

@@ -10,6 +10,7 @@ use crate::report::scheduler::ActionCoverage;
 use crate::step::Step;
 use crate::step::sample_job::SampleJob;
 
+/// Counts which operator actions Nomad has accepted before, during and after each fault of a soak test.
 #[derive(Default)]
 pub(crate) struct SoakCoverage {
     pub(crate) reached: ActionCoverage,

@@ -21,7 +21,7 @@ use crate::probe::{Condition, Probe};
 
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// An answer that the condition is true, with those parts of its evidence that are too old.
+/// A probe's answer that its condition is true, with those parts of its evidence that are too old.
 pub(super) struct ResultWithStaleEvidence {
     seen: String,
     outdated: Vec<ProbeEvidence>,

@@ -15,6 +15,7 @@ use crate::probe::look::answer;
 
 const INTERVAL: Duration = Duration::from_millis(250);
 
+/// The step that stops one allocation of each of a job's groups, and judges the `poststop` tasks that then run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct PoststopCheck {
     pub(crate) job: String,

@@ -106,6 +106,8 @@ pub(crate) enum JobType {
     Periodic,
 }
 
+/// Whether Nomad replaces a sample job's allocation on a disconnected client, and which one it keeps when the client
+/// returns.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum DisconnectStrategy {
@@ -115,6 +117,7 @@ pub(crate) enum DisconnectStrategy {
     NoReplacement,
 }
 
+/// The `lifecycle` hook of a task in a sample job.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum SampleTaskLifecycle {

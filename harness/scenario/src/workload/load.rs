@@ -133,7 +133,7 @@ impl AllowedRequestLoss {
     }
 }
 
-/// Requests at a fixed rate.
+/// A workload that sends requests to a job at a fixed rate.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct HttpLoad {
     pub(crate) job: String,

@@ -17,7 +17,7 @@ use crate::probe::http::TaskPort;
 /// Requests per second, as in the built-in scenarios.
 const RATE: u32 = 50;
 
-/// Where the requests for a service come from.
+/// Where the requests for a service come from: this program makes them, or passes them on.
 pub enum RequestOrigin {
     /// They are made here, for this path.
     Get(String),

@@ -51,7 +51,7 @@ pub(super) async fn read_settings(target: &dyn Target) -> Vec<(AgentName, OnStop
     settings
 }
 
-/// One scenario on one cluster.
+/// What one scenario would do to the machines and to the other jobs of one live cluster.
 pub(super) struct ScenarioRisk<'a> {
     pub(super) reach: Reach,
     pub(super) abilities: &'a MachineCapabilities,

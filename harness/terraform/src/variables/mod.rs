@@ -22,7 +22,7 @@ pub use crate::compat::in_variables::*;
 /// With [`VariableInputs::random_placeholders`], an assumption with this text is accepted as a value of any type.
 pub const PLACEHOLDER: &str = "stand-in";
 
-/// Values from the command line and the environment.
+/// The values of Terraform variables from the command line and the environment.
 #[derive(Clone, Debug, Default)]
 pub struct VariableInputs {
     /// `-var-file`, in order. They are read before all `vars`.

@@ -88,7 +88,7 @@ impl std::fmt::Debug for CompanionRequest {
     }
 }
 
-/// What the cluster's folder keeps about them. Most of it is secret.
+/// What the cluster's folder stores about its Consul and Vault. Most of that is secret.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct CompanionState {
     pub consul: Option<InstalledCompanion>,
@@ -227,7 +227,7 @@ pub(super) fn container_of(record: &ClusterRecord, companion: &AgentName) -> Str
     format!("rehearse-{}.{companion}", record.spec.name)
 }
 
-/// A companion with its container.
+/// A Consul or Vault agent with its container.
 pub(super) struct CompanionContainer {
     pub companion: Companion,
     pub container: String,

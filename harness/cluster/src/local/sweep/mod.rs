@@ -73,7 +73,7 @@ impl SweepError {
     }
 }
 
-/// The result of a sweep.
+/// What a sweep has removed of the objects that killed runs left behind, and what it could not remove.
 #[derive(Debug, Default)]
 pub struct SweepResult {
     /// What was removed.

@@ -152,7 +152,7 @@ fn first_error(outcomes: Vec<Result<(), DockerError>>) -> Result<(), DockerError
     Ok(())
 }
 
-/// What was removed from one run.
+/// The containers, networks, volumes and folder of one run that were removed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RemovedObjects {
     pub cluster: String,

@@ -17,7 +17,7 @@ use crate::local::missing;
 /// How long the owner of an ephemeral cluster may still use it, if this machine cannot see that process.
 const IN_USE_MAX: Duration = Duration::from_secs(24 * 3600);
 
-/// All objects of one `rehearse up`.
+/// All containers, networks and volumes of one `rehearse up`, and its folder.
 #[derive(Debug, Default)]
 pub(in crate::local) struct ClusterObjects {
     pub(in crate::local) run: String,

@@ -46,6 +46,7 @@ const UNDERSTOOD: &str = "CacheDirectory ConfigurationDirectory Delegate Environ
     StateDirectoryMode SuccessExitStatus SyslogIdentifier TasksMax TimeoutSec TimeoutStartSec TimeoutStopSec Type User \
     WorkingDirectory";
 
+/// A systemd service as read from a machine's disk, to decide whether it starts and with which command.
 pub(super) struct ServiceOnDisk<'a> {
     name: String,
     pub unit: SystemdUnit,

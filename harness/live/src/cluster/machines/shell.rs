@@ -181,7 +181,7 @@ fn successful(ended: SsmInvocation, machine: &Ec2Instance) -> Result<SsmInvocati
     })
 }
 
-/// Takes scripts to the machines. A task can own a copy.
+/// Runs scripts on the machines of a live cluster. An async task can own a copy.
 #[derive(Clone)]
 pub(in crate::cluster) struct ScriptRunner {
     pub(super) aws: Arc<AwsClient>,

@@ -256,7 +256,7 @@ pub(super) fn replace_addresses(text: &str, site: AgentInCluster<'_>) -> String 
     out + rest
 }
 
-/// The differences for an agent, as far as they were found.
+/// The keys that must change in an adopted agent's configuration, as far as they have been found.
 pub(super) struct AdoptionChanges<'a> {
     pub(super) adopted: &'a Adopted,
     pub(super) version: &'a Version,

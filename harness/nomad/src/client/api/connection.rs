@@ -42,7 +42,8 @@ impl reqwest::dns::Resolve for SharedAddress {
     }
 }
 
-/// The connections and the trusted authorities (PEM). Clones share them, also after a change.
+/// An HTTP client with its connections, and the certificate authorities (PEM) that it trusts. Clones share both, also
+/// after a change.
 #[derive(Clone)]
 pub(super) struct SharedHttpClient(pub(super) Arc<Mutex<(reqwest::Client, Arc<str>)>>);
 

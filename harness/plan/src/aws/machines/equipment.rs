@@ -28,7 +28,8 @@ const XEN: &[&str] = &[
     "p2", "p3", "r3", "r4", "t1", "t2", "x1", "x1e",
 ];
 
-/// The default is for a machine of which nothing is known.
+/// What a machine has on AWS because of its IAM role, subnet, instance type and image. The default is for a machine of
+/// which nothing is known.
 #[derive(Clone, Debug, Default)]
 pub struct MachineProfile {
     /// Its permissions in the format of the shims, or why it gets no keys.

@@ -134,6 +134,7 @@ pub struct InstanceMetadataOptions {
     pub site: Site,
 }
 
+/// A machine's root volume, or another EBS volume of it.
 #[derive(Clone, Debug, Serialize)]
 pub struct MachineVolume {
     /// `root` or its device name.

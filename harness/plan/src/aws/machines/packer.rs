@@ -34,7 +34,7 @@ const HOME_DEPTH: usize = 3;
 /// The maximum size of a template, in bytes.
 const TEMPLATE_MAX: u64 = 256 * 1024;
 
-/// An image, as defined by its template.
+/// A machine image, as its Packer template defines it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PackerImage {
     /// The template, or the folder with its files.
@@ -98,6 +98,7 @@ impl UnreadableTemplate {
     }
 }
 
+/// The images that Packer templates define, and the templates that could not be read.
 #[derive(Default)]
 pub(crate) struct PackerTemplates {
     pub images: Vec<PackerImage>,

@@ -20,7 +20,7 @@ const FILES_MAX: usize = 500;
 /// The maximum depth of folders.
 const DEPTH_MAX: usize = 8;
 
-/// A change to a machine.
+/// A step that provisions a machine: it copies files or runs a script.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProvisioningStep {
     /// Copies a file.

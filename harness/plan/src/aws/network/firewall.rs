@@ -14,7 +14,7 @@ use serde::Serialize;
 
 use crate::aws::{AwsCluster, PlannedMachine, PublicAddress, addresses, flattened, reference};
 
-/// The direction of the traffic.
+/// The direction of the traffic that a security group rule allows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum RuleDirection {
@@ -24,7 +24,7 @@ pub enum RuleDirection {
     Egress,
 }
 
-/// The other side of a rule.
+/// The source or destination in a security group rule.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum RulePeer {

@@ -29,7 +29,7 @@ impl std::fmt::Display for PossibleSubnet {
     }
 }
 
-/// The location of a machine.
+/// Where a machine is in the network: its possible subnets and their address ranges.
 pub(crate) struct MachineLocation {
     pub place: TerraformFact<String>,
     /// Its possible subnets; empty if any of them is not in the configuration.

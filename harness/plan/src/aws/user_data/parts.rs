@@ -14,7 +14,7 @@ use super::{jinja, yaml};
 
 pub use crate::compat::in_aws_user_data_parts::*;
 
-/// One part of user data.
+/// One part of a machine's user data, by what cloud-init does with it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::script::WrittenFile;
 use super::unit::SystemdUnit;
 
-/// A unit with its drop-in files.
+/// A systemd service that user data writes: a unit with its drop-in files.
 pub(crate) struct SystemdService {
     pub unit: SystemdUnit,
     /// Whether a later command changes one of its files.

@@ -14,7 +14,7 @@ const DEPENDENCIES: [&str; 6] = [
     "Wants",
 ];
 
-/// A unit with its drop-in files.
+/// The settings of a systemd unit, with its drop-in files applied.
 #[derive(Clone, Debug, Default)]
 pub struct SystemdUnit {
     values: BTreeMap<String, Vec<String>>,

@@ -20,7 +20,7 @@ pub(crate) struct SyntaxError {
     pub(crate) problem: String,
 }
 
-/// A value with its line.
+/// A YAML value with its line.
 #[derive(Clone, Debug)]
 pub(crate) struct YamlNode {
     pub(crate) value: Value,

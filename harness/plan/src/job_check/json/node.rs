@@ -7,7 +7,7 @@ use rehearse_jobspec::jobspec::Type;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-/// A value: the part of the file that contains it.
+/// A JSON value, as the part of the file that contains it.
 #[derive(Clone, Copy)]
 pub(super) struct JsonNode<'a>(&'a str);
 

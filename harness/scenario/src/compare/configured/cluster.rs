@@ -87,7 +87,7 @@ impl Reading {
     }
 }
 
-/// The response that a setting comes from.
+/// The response of Nomad's API that a setting comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SettingSource {
     /// The part of an agent's configuration that simulated agents and all older reports have, too.
@@ -116,6 +116,7 @@ pub(super) struct MachineNames<'a> {
     pub instance: Option<&'a str>,
 }
 
+/// An agent of a compared cluster, or the entry that holds the settings stored in Raft.
 #[derive(Default)]
 pub(super) struct ComparedAgent<'a> {
     pub index: usize,
@@ -132,6 +133,7 @@ pub(super) struct ComparedAgent<'a> {
     pub is_client: bool,
 }
 
+/// All settings of a cluster that a report has stored, read into one map for comparison.
 pub(super) struct ComparedCluster<'a> {
     pub report: &'a Report,
     pub configuration: &'a Configuration,

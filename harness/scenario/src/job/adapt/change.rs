@@ -35,7 +35,7 @@ impl JobChange {
     }
 }
 
-/// Settings that do not run as they are written, so that no run tests a change to them.
+/// Settings of a job that do not run as they are written, so that no run tests a change to them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplacedSettings {
     /// A setting, with all that is inside of it. With a text, only the elements or lines that have it.

@@ -9,7 +9,7 @@ use super::json::{field_texts, list, list_mut, network_ports, text};
 use super::tasks::kept_tasks;
 use super::{Assumption, Changes, ClusterFeatures, JobSettingPath, upstreams};
 
-/// A port of the group or of one of its tasks.
+/// A port that a group, or one of its tasks, declares.
 struct DeclaredPort {
     label: String,
     /// The port number; 0 for any free port.

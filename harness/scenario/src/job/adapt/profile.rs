@@ -7,6 +7,7 @@ use super::json::{count, list, services, text};
 use super::services::uses_of_consul;
 use super::{queries, upstreams};
 
+/// What a job's file promises and needs. This decides which runs the job gets, and what its cluster has.
 #[derive(Clone, Debug, Default)]
 pub struct JobProfile {
     pub id: String,

@@ -12,7 +12,7 @@ use super::json::{all_tasks, blocks, field_texts, list, services, tasks, text, t
 use super::template_data::{known_env, service_name};
 use super::{Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath, has_word};
 
-/// A call in a template.
+/// A function call in one of a task's `template` blocks.
 pub(crate) struct TemplateQuery<'j> {
     pub(crate) call: Call,
     pub(crate) template: Arc<Template>,

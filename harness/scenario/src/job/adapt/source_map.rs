@@ -9,7 +9,7 @@ use rehearse_nomad::finding::FileLocation;
 use rehearse_shell::without_comment;
 use serde::{Deserialize, Serialize};
 
-/// A setting of a job, a group or a task.
+/// The path to a setting of a job, a group or a task.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JobSettingPath {
     /// The group, or group and task, e.g. `web.server`; empty for the whole job.

@@ -13,7 +13,7 @@ use super::json::{list_mut, push, remove_fields, text};
 use super::queries::may_need_no_token;
 use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
 
-/// The items of each variable, by its path.
+/// The items of each Nomad variable, by the variable's path.
 pub type NomadVariables = BTreeMap<String, BTreeMap<String, String>>;
 
 /// Fields of a service's instance that Nomad services also have.

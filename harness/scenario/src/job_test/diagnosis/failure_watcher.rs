@@ -31,6 +31,7 @@ const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
 /// The beginning of a note about a likely cause. The kinds of events are released, so there is none for it.
 pub const SUSPECTED: &str = "suspected: ";
 
+/// Watches the user's jobs while a step waits for them, and ends the wait when the result is certain.
 pub(crate) struct FailureWatcher {
     /// Why instances seem not to become healthy, by the title of their group. A suspicion ends no run: a program that
     /// starts slowly may have only another port open, or answer 404, until its deadline.

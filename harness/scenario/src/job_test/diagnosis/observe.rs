@@ -24,7 +24,7 @@ use crate::workload::ServiceLoadResult;
 /// Stops that begin within this time of each other count as one event.
 const TOGETHER: Duration = Duration::from_millis(500);
 
-/// What a run has seen.
+/// What a run has seen of the user's jobs.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct RunObservations {
     pub(super) jobs: Vec<ScenarioJob>,

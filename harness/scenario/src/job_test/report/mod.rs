@@ -24,6 +24,7 @@ use crate::report::{FullReport, RenderedJobTable, Verdict, assumptions, distinct
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
+/// The result of `rehearse job test` or `rehearse run app`: one row for each job, with assumptions and remarks.
 pub struct JobTestTable<'r> {
     reports: Vec<&'r FullReport>,
     outcomes: &'r JobOutcomes,

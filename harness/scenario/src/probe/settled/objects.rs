@@ -20,6 +20,7 @@ pub(super) enum Presence {
     Missing,
 }
 
+/// A job from Nomad's API, as the rules of `expect "settled"` read it.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub(super) struct SettledProbeJob {
@@ -113,6 +114,7 @@ pub(super) struct Check {
     pub on_update: String,
 }
 
+/// A node from Nomad's API, as the rules of `expect "settled"` read it.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(rename_all = "PascalCase", default)]
 pub(super) struct SettledProbeNode {

@@ -9,6 +9,7 @@ use super::wanted::Wanted;
 use crate::lists::tally;
 use crate::probe::deployment::in_words;
 
+/// A rule that must hold on a cluster whose scheduler has nothing left to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum SchedulerRule {

@@ -20,6 +20,7 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 /// Some versions add an empty `consul` block to every group.
 const HARMLESS: &str = ".Consul";
 
+/// A job that the servers had before an upgrade, with the old version's plan for it.
 pub(super) struct StoredJob {
     pub(super) label: String,
     pub(super) stored: Value,
@@ -31,9 +32,10 @@ pub(super) struct StoredJob {
     answer: PlanResponse,
 }
 
-/// A plan, or why the job is refused.
+/// Nomad's plan for a job, or why it refuses the job.
 type PlanResponse = Result<PlannedJobUpdate, String>;
 
+/// What Nomad's plan says would happen if a job were submitted again, unchanged.
 struct PlannedJobUpdate {
     /// How many allocations it replaces.
     restarts: u64,

@@ -48,6 +48,7 @@ pub(super) const AFTER: StepSyntax = StepSyntax {
     ..BEFORE
 };
 
+/// What the old version reports of a cluster before an upgrade, with a snapshot of its state.
 pub(super) struct StateBeforeUpgrade {
     state: state::State,
     jobs: Vec<jobs::StoredJob>,

@@ -36,7 +36,7 @@ pub struct TourArgs {
     target: TargetArgs,
 }
 
-/// A step: an explanation, and the command.
+/// A step of `rehearse tour`: an explanation, and the command.
 struct TourStep {
     about: &'static str,
     command: &'static [&'static str],

@@ -34,7 +34,7 @@ pub struct StepArgs {
     verbose: bool,
 }
 
-/// Prints runs.
+/// Prints the progress and the results of runs on the terminal.
 #[derive(Clone, Copy)]
 pub struct TerminalPrinter {
     pub format: OutputFormat,

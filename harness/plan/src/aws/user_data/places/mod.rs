@@ -9,7 +9,7 @@ use rehearse_hcl::provenance::Provenance;
 use rehearse_hcl::source::Site;
 use rehearse_terraform::TerraformConfiguration;
 
-/// The places of the lines of all texts that a configuration computes.
+/// The places in the source files of the lines of all texts that a Terraform configuration computes.
 #[derive(Default)]
 pub struct TextOrigins {
     provenance: Arc<Provenance>,

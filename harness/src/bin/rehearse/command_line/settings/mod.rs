@@ -28,7 +28,7 @@ pub const FILE: &str = "rehearse.hcl";
 const NAMED: &str = "REHEARSE_CONFIG";
 const CLUSTER_VARIABLE: &str = "REHEARSE_CLUSTER";
 
-/// The content of the project's file.
+/// The content of the project's `rehearse.hcl`.
 #[derive(Clone, Debug, Default)]
 pub struct ProjectSettings {
     /// The path of the file, if there is one.
@@ -36,7 +36,7 @@ pub struct ProjectSettings {
     entries: Vec<ProjectSetting>,
 }
 
-/// Where a value comes from.
+/// Where the value of an option comes from.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OptionOrigin {
     /// An environment variable.

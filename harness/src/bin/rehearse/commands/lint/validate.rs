@@ -8,6 +8,7 @@ use rehearse_nomad::environment::Environment;
 use rehearse_plan::lint::{self, LintFinding};
 use serde::Deserialize;
 
+/// The JSON output of `terraform validate` or `tofu validate`.
 #[derive(Deserialize)]
 struct TerraformValidateOutput {
     diagnostics: Vec<Diagnostic>,

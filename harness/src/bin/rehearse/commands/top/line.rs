@@ -5,7 +5,8 @@ use std::fmt;
 use crossterm::style::{ContentStyle, StyledContent};
 use unicode_width::UnicodeWidthChar as _;
 
-/// Pieces of text with their styles. It contains no control characters, because the text comes from users' jobs.
+/// A line of text in pieces, each with its style. The line contains no control characters, because the text comes from
+/// users' jobs.
 #[derive(Clone, Debug, Default)]
 pub struct StyledLine(Vec<StyledContent<String>>);
 

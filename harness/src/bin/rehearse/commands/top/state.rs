@@ -23,7 +23,7 @@ pub struct ClusterState {
     pub events: Vec<String>,
 }
 
-/// An agent: its process, and its state in Nomad.
+/// An agent as `rehearse top` shows it: its process, and its state in Nomad.
 #[derive(Clone, Debug, Default)]
 pub struct TopAgent {
     /// E.g. `server-1`.
@@ -42,7 +42,7 @@ pub struct TopAgent {
     pub has_problem: bool,
 }
 
-/// An allocation.
+/// An allocation as `rehearse top` shows it.
 #[derive(Clone, Debug, Default)]
 pub struct TopAllocation {
     /// E.g. `whoami.web[0]`.
@@ -63,7 +63,7 @@ pub struct TopAllocation {
     pub has_problem: bool,
 }
 
-/// A deployment.
+/// A deployment as `rehearse top` shows it.
 #[derive(Clone, Debug, Default)]
 pub struct TopDeployment {
     /// The job.
