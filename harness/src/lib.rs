@@ -79,7 +79,7 @@ pub use rehearse_nomad::{companion, measure, spec};
 pub use rehearse_scenario::{fault, report};
 #[doc(inline)]
 pub use {
-    self::failure::Failure,
+    self::failure::{Failure, FailureKind},
     self::from::Terraform,
     rehearse_cluster::StartError,
     rehearse_cluster::engine::{EngineKind, EngineRequest},
