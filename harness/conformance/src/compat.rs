@@ -1,8 +1,11 @@
-//! The paths and names of earlier releases, and the functions that only their users call. No other code uses them.
-//!
-//! The crate's root offers the items of this file. A module `a::b` offers those of `in_a_b`.
-//!
-//! `rehearse conformance --filter` still accepts the names that checks had before.
+//! The names of earlier releases: those of types, and those of checks, which `rehearse conformance --filter` accepts.
+
+#[doc(hidden)]
+pub use crate::{
+    CaseOutcome as Outcome, CaseVerdict as Kept, ConformanceAborted as Unfinished,
+    ConformanceCase as Case, ConformanceFailure as Broken, ConformanceOptions as Options,
+    ConformanceResult as Law, ConformanceScore as Score,
+};
 
 /// Returns each former name with the current one.
 fn names() -> impl Iterator<Item = (&'static str, &'static str)> {
@@ -36,10 +39,3 @@ mod tests {
         }
     }
 }
-
-#[doc(hidden)]
-pub use crate::{
-    CaseOutcome as Outcome, CaseVerdict as Kept, ConformanceAborted as Unfinished,
-    ConformanceCase as Case, ConformanceFailure as Broken, ConformanceOptions as Options,
-    ConformanceResult as Law, ConformanceScore as Score,
-};

@@ -16,6 +16,7 @@ use rehearse_scenario::job_test::JobTestMode;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::runner::{self, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;
+use rehearse_scenario::step::Step;
 
 use super::cluster_slot::ClusterSlot;
 use super::history::History;
@@ -264,14 +265,10 @@ async fn run_one(
     // A scenario of the user's may need its first steps, which would be left out for jobs that run already.
     let shares_jobs =
         run.part != RunPurpose::Alone && run.is_built_in() && options.clusters.is_new();
-    if slot.jobs.is_some()
-        && (!shares_jobs || run.part == RunPurpose::Start || slot.size() != Some(&size))
-        || run
-            .scenario
-            .steps
-            .iter()
-            .any(rehearse_scenario::step::Step::reads_logs)
-    {
+    let needs_new_jobs =
+        !shares_jobs || run.part == RunPurpose::Start || slot.size() != Some(&size);
+    let reads_logs = run.scenario.steps.iter().any(Step::reads_logs);
+    if slot.jobs.is_some() && needs_new_jobs || reads_logs {
         slot.remove().await?;
     }
     let mut jobs = slot.jobs.take();

@@ -10,7 +10,7 @@ fn each_promise_about_live_clusters_has_a_test() {
     let harness = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut sources = String::new();
     for folder in [
-        "src/live",
+        "src/live_runs",
         "live/src",
         "scenario/src",
         "tests/aws",

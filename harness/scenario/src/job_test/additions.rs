@@ -28,6 +28,10 @@ const WATCHED: Duration = Duration::from_secs(5);
 /// Requests per second, in scenarios that send none themselves, unless the variable `requests` is set.
 const RATE: u32 = 20;
 
+fn starts_workload(step: &Step) -> bool {
+    matches!(step, Step::Start { .. })
+}
+
 /// Returns the steps of a scenario for an application. The step at `submitted` submits the sample service.
 pub(super) fn steps(
     scenario_jobs: &ScenarioJobs,
@@ -71,12 +75,7 @@ pub(super) fn steps(
         steps.extend(replacement.all_answer(STARTS_WITHIN));
     }
     if is_running {
-        steps.extend(
-            setup
-                .iter()
-                .filter(|step| matches!(step, Step::Start { .. }))
-                .cloned(),
-        );
+        steps.extend(setup.iter().filter(|step| starts_workload(step)).cloned());
     } else {
         steps.extend(run_batch_jobs(scenario_jobs, false, Duration::ZERO));
     }

@@ -244,20 +244,14 @@ async fn play(scenario: &Scenario, target: &dyn Target, mut request: RunRequest)
     let everywhere = context.everywhere();
     let observed = context.in_all_namespaces(&everywhere);
     let observer = Observer::start(&observed, &recorder, !target.has_snapshot());
-    let mut failure_watcher = FailureWatcher::start(&context, Duration::ZERO).await;
-    let (result, before) = run_and_heal(
-        scenario,
-        &request,
-        &context,
-        &mut failure_watcher,
-        &mut report,
-    )
-    .await;
+    let mut watcher = FailureWatcher::start(&context, Duration::ZERO).await;
+    let (result, before) =
+        run_and_heal(scenario, &request, &context, &mut watcher, &mut report).await;
     let allocations = judge(
         scenario,
         &request,
         &context,
-        failure_watcher,
+        watcher,
         meter,
         result,
         &mut report,

@@ -211,12 +211,8 @@ impl RequestLog {
         }
         self.keep_failures(context, load, instances, gap, !breaches.is_empty());
         let stops_count = are_real || load.endpoint.is_some() && !breaches.is_empty();
-        let lost = unsent
-            + if stops_count {
-                failed.len()
-            } else {
-                lost.len()
-            };
+        let counted = if stops_count { &failed } else { &lost };
+        let lost = unsent + counted.len();
         measures.splice(0..0, counts(load, [answered.len(), lost, to_stops.len()]));
         for measure in &mut measures {
             measure.name.insert_str(0, &load.prefix);

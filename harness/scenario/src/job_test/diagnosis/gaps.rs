@@ -149,6 +149,25 @@ pub(super) fn healthy_too_early(
     incidents
 }
 
+fn all_on_one_node(instance: &Instance<'_>, count: usize, when: &str) -> RunFinding {
+    let Instance { group, alloc, .. } = instance;
+    let title = group.title();
+    let lines = &group.version(alloc).lines;
+
+    let mut place = group.place(alloc, &GroupSetting::Affinity);
+    let remedy = if lines.has(group.name, &GroupSetting::Affinity) {
+        format!("replace the `affinity` ({place}) by a `spread`")
+    } else if lines.has(group.name, &GroupSetting::Constraint) {
+        place = group.place(alloc, &GroupSetting::Constraint);
+        format!("replace the `constraint` ({place}) by a `spread`")
+    } else {
+        format!("add a `spread` to the group ({place})")
+    };
+    let text =
+        format!("all {count} instances of {title} were on one node, so none responded when {when}");
+    problem(text).at(place).with_remedy(": ", remedy)
+}
+
 /// Describes a time without any instance, which began when `alloc` was lost or stopped.
 fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
     let Instance { seen, group, alloc } = instance;
@@ -184,20 +203,7 @@ fn outage(instance: &Instance<'_>, at_ms: f64, when: &str) -> Incident {
         let text = format!("{title} runs on only one client here, so none responded when {when}");
         problem(text).with_remedy(": ", "to test it on several, raise `--clients`")
     } else if is_hit && before.iter().all(|other| other.node == alloc.node) {
-        let mut place = group.place(alloc, &GroupSetting::Affinity);
-        let remedy = if version.lines.has(group.name, &GroupSetting::Affinity) {
-            format!("replace the `affinity` ({place}) by a `spread`")
-        } else if version.lines.has(group.name, &GroupSetting::Constraint) {
-            place = group.place(alloc, &GroupSetting::Constraint);
-            format!("replace the `constraint` ({place}) by a `spread`")
-        } else {
-            format!("add a `spread` to the group ({place})")
-        };
-        let text = format!(
-            "all {} instances of {title} were on one node, so none responded when {when}",
-            before.len()
-        );
-        problem(text).at(place).with_remedy(": ", remedy)
+        all_on_one_node(instance, before.len(), when)
     } else {
         let migrate =
             [group.name, ""].map(|owner| JobSettingPath::new(owner, "migrate.max_parallel"));

@@ -26,6 +26,24 @@ fn run(job: &str, scenario: &str, verdict: Verdict, findings: Vec<RunFinding>) -
     report
 }
 
+fn record_tasks(observed: &mut ObservedJob, ending: &str) {
+    for task in ["changed", "other"] {
+        let has_run = match ending {
+            "stand-in" | "registered" => false,
+            "other task is a stand-in" => task == "changed",
+            "changed task is idle" => task == "other",
+            _ => true,
+        };
+        let run = if has_run {
+            TaskRun::Ran
+        } else {
+            TaskRun::Never("idle")
+        };
+        let tasks = &mut observed.coverage.tasks;
+        tasks.insert(("g".to_owned(), task.to_owned()), run);
+    }
+}
+
 /// Returns the runs of the job `web`, if it ends in this way.
 fn runs(ending: &str) -> Vec<FullReport> {
     let cause = RunFindingKind::Cause.with("why").at("web.hcl:3");
@@ -42,21 +60,7 @@ fn runs(ending: &str) -> Vec<FullReport> {
     };
     let (ending, error) = ending.split_once(": ").unwrap_or((ending, "no key"));
     observed.errors.insert(error.to_owned());
-    for task in ["changed", "other"] {
-        let has_run = match ending {
-            "stand-in" | "registered" => false,
-            "other task is a stand-in" => task == "changed",
-            "changed task is idle" => task == "other",
-            _ => true,
-        };
-        let run = if has_run {
-            TaskRun::Ran
-        } else {
-            TaskRun::Never("idle")
-        };
-        let tasks = &mut observed.coverage.tasks;
-        tasks.insert(("g".to_owned(), task.to_owned()), run);
-    }
+    record_tasks(&mut observed, ending);
     let mut runs = match ending {
         "rejected" | "no cluster" => Vec::new(),
         "works" | "changed task is idle" => start(Passed, Vec::new()),

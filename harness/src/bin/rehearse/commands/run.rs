@@ -133,22 +133,14 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     check_effects(&args, &scenarios, context)?;
     let first_seed = args.seed.unwrap_or_else(runs::random_seed);
     let mut runs = repeated(&scenarios, args.repeat, first_seed);
-    if let Some(jobs_under_test) = jobs_under_test
-        .as_ref()
-        .filter(|jobs_under_test| jobs_under_test.mode.is_app())
+    if let Some(jobs) = &jobs_under_test
+        && jobs.mode.is_app()
     {
-        app::show_changes(jobs_under_test);
-        if jobs_under_test
-            .affected()
-            .is_some_and(|jobs| jobs.is_empty())
-        {
-            return Ok(app::finish_without_run(
-                jobs_under_test,
-                &args.report,
-                context,
-            ));
+        app::show_changes(jobs);
+        if jobs.affected().is_some_and(|affected| affected.is_empty()) {
+            return Ok(app::finish_without_run(jobs, &args.report, context));
         }
-        runs = nomad_harness::job_test::plan_app(runs, jobs_under_test, live);
+        runs = nomad_harness::job_test::plan_app(runs, jobs, live);
     }
     if args.fleet.fleet {
         return spread(&args, runs, first_seed, context).await;
