@@ -7,7 +7,7 @@ use rehearse_cluster::cluster::StartError;
 use rehearse_cluster::docker::{ConnectError, DockerError};
 use rehearse_cluster::engine::EngineError;
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::snapshot::SnapshotError;
 use rehearse_cluster::local::{
     ClusterFolderError, ClusterUnreachable, LifecycleError, OpenError, SweepError, UpError,
@@ -17,7 +17,7 @@ use rehearse_first_boot::from_terraform::FromError;
 use rehearse_first_boot::verdict::BootFinding as _;
 use rehearse_live::attach::AttachError;
 use rehearse_live::aws::AwsError;
-use rehearse_live::cluster::{AccessError, AttachmentError, MachineError};
+use rehearse_live::cluster::{ApiConnectError, AttachmentError, MachineError};
 use rehearse_nomad::client::ApiError;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::journal::JournalError;
@@ -299,7 +299,7 @@ impl From<UpError> for Failure {
             | UpError::NameTaken { .. } => Exit::WrongInput,
             UpError::Folder(error) => folder_code(error),
             UpError::Engine(error) => engine_code(error),
-            UpError::Files(FilesError::Companion(error)) => match error {
+            UpError::Files(AgentSetupError::Companion(error)) => match error {
                 CompanionError::Program { source, .. } => engine_code(source),
                 CompanionError::Release { .. } => Exit::MachineProblem,
                 CompanionError::Ended { .. }
@@ -307,11 +307,13 @@ impl From<UpError> for Failure {
                 | CompanionError::NotReady(_) => Exit::NotUp,
                 _ => Exit::WrongInput,
             },
-            UpError::Files(FilesError::Snapshot(SnapshotError::NoAccess(_))) => Exit::NotUp,
-            UpError::Files(FilesError::Snapshot(_) | FilesError::Close(_)) => Exit::WrongInput,
+            UpError::Files(AgentSetupError::Snapshot(SnapshotError::NoAccess(_))) => Exit::NotUp,
+            UpError::Files(AgentSetupError::Snapshot(_) | AgentSetupError::Close(_)) => {
+                Exit::WrongInput
+            }
             UpError::Died { .. }
             | UpError::NotReady { .. }
-            | UpError::Files(FilesError::Refused(_)) => Exit::NotUp,
+            | UpError::Files(AgentSetupError::Refused(_)) => Exit::NotUp,
             UpError::Interrupted { .. } => Exit::Interrupted,
             _ => Exit::MachineProblem,
         };
@@ -438,8 +440,8 @@ impl From<JournalError> for Failure {
     }
 }
 
-impl From<AccessError> for Failure {
-    fn from(error: AccessError) -> Self {
+impl From<ApiConnectError> for Failure {
+    fn from(error: ApiConnectError) -> Self {
         Self::new(Exit::WrongInput, error.hint(), error)
     }
 }

@@ -10,7 +10,7 @@ use rehearse_cluster::progress::ProgressReporter;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::TimelineListener;
-use rehearse_scenario::runner::{MachineLoad, TestInputs};
+use rehearse_scenario::runner::{HostProblems, TestInputs};
 
 use crate::failure::Failure;
 
@@ -65,8 +65,8 @@ impl CallingProgram<'_> {
 pub fn test_inputs() -> TestInputs {
     let word = std::env::var("REHEARSE_TEST_LOAD");
     let load = match word.as_deref() {
-        Ok("calm" | "patient") => Some(MachineLoad::calm()),
-        Ok("busy") => Some(MachineLoad::busy()),
+        Ok("calm" | "patient") => Some(HostProblems::calm()),
+        Ok("busy") => Some(HostProblems::busy()),
         _ => None,
     };
     let recording = std::env::var_os("REHEARSE_TEST_RECORDING").map(Into::into);

@@ -45,8 +45,8 @@ pub(crate) mod in_emulation {
     use rehearse_nomad::spec::Arch;
 
     #[doc(hidden)]
-    pub use crate::emulation::EngineHost as Place;
-    use crate::emulation::{EngineHost, repair_command};
+    pub use crate::emulation::DockerHostKind as Place;
+    use crate::emulation::{DockerHostKind, repair_command};
     #[doc(hidden)]
     pub use rehearse_nomad::emulation::{
         BrokenEmulation as NotWorking, EmulationFailure as Fault, EmulationProbeEnd as End,
@@ -59,7 +59,7 @@ pub(crate) mod in_emulation {
     pub fn mend(
         fault: &rehearse_nomad::emulation::EmulationFailure,
         arch: Arch,
-        place: EngineHost,
+        place: DockerHostKind,
     ) -> String {
         repair_command(fault, arch, place)
     }

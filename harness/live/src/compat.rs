@@ -26,6 +26,8 @@ pub(crate) mod in_aws {
 
 pub(crate) mod in_cluster {
     #[doc(hidden)]
+    pub use crate::cluster::ApiConnectError as AccessError;
+    #[doc(hidden)]
     pub use crate::cluster::{
         ApiCredentialFiles as Access, AwsClusterDescription as Attachment, AwsTimeouts as Waits,
         LiveMachines as Machines, MachineChange as Done, MachineDiscovery as Discovery,

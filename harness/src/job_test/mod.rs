@@ -22,7 +22,7 @@ mod written;
 
 pub use self::before::compare_with_before;
 pub use self::jobs_under_test::{JobsUnderTest, PreparedRun, add_job_secrets};
-pub use self::old_jobs::{ChangedOption, OldOptions};
+pub use self::old_jobs::{ChangedOption, OptionsBeforeChange};
 pub use self::old_tree::OldTree;
 pub use self::plan::{RunPurpose, plan_app};
 pub(crate) use self::run_queue::RunQueue;

@@ -15,7 +15,7 @@ use crate::failure::Failure;
 
 /// The options as they would be with the old `rehearse.hcl`.
 #[derive(Default)]
-pub struct OldOptions {
+pub struct OptionsBeforeChange {
     /// The values of the jobs' variables.
     pub arguments: BTreeMap<String, String>,
     pub var_files: Vec<PathBuf>,
@@ -47,7 +47,7 @@ pub(crate) struct OldJob {
 }
 
 impl OldTree {
-    pub(crate) fn values(&self, options: &OldOptions) -> Result<Values, Failure> {
+    pub(crate) fn values(&self, options: &OptionsBeforeChange) -> Result<Values, Failure> {
         let mut values = read_values(options.arguments.clone(), &[])?;
         let paths = options.var_files.iter();
         for path in paths.filter_map(|path| self.old_input(path)) {

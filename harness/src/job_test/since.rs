@@ -10,7 +10,7 @@ use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSett
 use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 
 use super::JobsUnderTest;
-use super::old_jobs::{OldJob, OldOptions};
+use super::old_jobs::{OldJob, OptionsBeforeChange};
 use super::old_tree::{OldTree, resolved};
 use super::unfollowed::UnreadFiles;
 use crate::deploy::{UserJob, UserJobFiles, VariableRecipients};
@@ -88,7 +88,7 @@ impl JobsUnderTest {
     pub fn compare_with(
         &mut self,
         tree: OldTree,
-        options: &OldOptions,
+        options: &OptionsBeforeChange,
         patterns: &[String],
     ) -> Result<Vec<String>, Failure> {
         let values = tree.values(options)?;
@@ -454,7 +454,8 @@ mod tests {
             ..JobsUnderTest::default()
         };
         let tree = OldTree::of(commit, &patterns)?;
-        let warnings = jobs_under_test.compare_with(tree, &OldOptions::default(), &patterns)?;
+        let warnings =
+            jobs_under_test.compare_with(tree, &OptionsBeforeChange::default(), &patterns)?;
         assert_eq!(warnings, [""; 0]);
         Ok(jobs_under_test)
     }

@@ -14,13 +14,13 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::RunPurpose;
 use crate::failure::Failure;
-use crate::runs::workers::{Queue, work};
+use crate::runs::workers::{SharedRunQueue, work};
 use crate::runs::{RunOptions, ScenarioRun};
 
 /// Runs a scenario, and beside it the later runs that it would hold up.
 pub(crate) async fn run(
     options: &RunOptions<'_>,
-    queue: &Queue,
+    queue: &SharedRunQueue,
     run: &ScenarioRun,
     scenario: &Scenario,
     cluster: &LocalCluster,
@@ -50,7 +50,7 @@ pub(crate) async fn run(
 /// It is boxed, because a worker calls it and it starts a worker.
 fn run_others<'r>(
     options: &'r RunOptions<'_>,
-    queue: &'r Queue,
+    queue: &'r SharedRunQueue,
     run: &'r ScenarioRun,
     stragglers: Vec<String>,
 ) -> BoxFuture<'r, Result<(), Failure>> {

@@ -1,11 +1,11 @@
 //! Runs scenarios on the user's own cluster, for `--target aws` and `--target nomad`.
 //!
 //! `needs.rs` judges the steps, `jobs.rs` the jobs, and `risk/` the harm. `protected.rs` chooses the nodes to spare,
-//! and `dry_run.rs` binds `--yes` to what was shown. `harness/tests/machines/` has the test machines.
+//! and `last_dry_run.rs` binds `--yes` to what was shown. `harness/tests/machines/` has the test machines.
 
-mod dry_run;
 mod heal;
 mod jobs;
+mod last_dry_run;
 mod lever;
 mod needs;
 mod own_names;

@@ -3,7 +3,7 @@
 
 use futures::FutureExt as _;
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::{ClusterLock, ClusterRequest, LocalCluster, UpError, tear_down};
 use rehearse_nomad::target::Target as _;
 
@@ -101,7 +101,7 @@ impl<'o> ClusterSlot<'o> {
         let mut created = self.start(&request).await;
         if let Err(
             UpError::NoFederation { .. }
-            | UpError::Files(FilesError::Companion(CompanionError::Regions)),
+            | UpError::Files(AgentSetupError::Companion(CompanionError::Regions)),
         ) = created
             && !size.regions.is_empty()
         {

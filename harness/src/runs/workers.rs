@@ -126,7 +126,7 @@ impl<'o> RunOptions<'o> {
 }
 
 /// The runs that no worker has taken yet.
-pub(crate) type Queue = Mutex<RunQueue>;
+pub(crate) type SharedRunQueue = Mutex<RunQueue>;
 
 /// Runs all scenarios. Returns the names of those that were not started.
 pub async fn run_all(
@@ -171,7 +171,7 @@ pub async fn run_all(
 /// Returns the next run with its number and the cluster that it needs. It prefers one that needs the current cluster.
 fn take(
     options: &RunOptions<'_>,
-    queue: &Queue,
+    queue: &SharedRunQueue,
     current: Option<&Size>,
 ) -> Option<(usize, Size, ScenarioRun)> {
     let size = |run: &ScenarioRun| options.clusters.size_for(run);
@@ -181,7 +181,7 @@ fn take(
 }
 
 /// One worker: runs scenarios until the queue is empty or closed, then removes its cluster.
-pub(crate) async fn work(options: &RunOptions<'_>, queue: &Queue) -> Result<(), Failure> {
+pub(crate) async fn work(options: &RunOptions<'_>, queue: &SharedRunQueue) -> Result<(), Failure> {
     let mut slot = ClusterSlot::new(options);
     let mut is_kept = Ok(false);
     while !options.interrupt.is_raised()
@@ -258,7 +258,7 @@ async fn skip(
 /// Runs one scenario. Returns whether the cluster must be kept as it is.
 async fn run_one(
     options: &RunOptions<'_>,
-    queue: &Queue,
+    queue: &SharedRunQueue,
     slot: &mut ClusterSlot<'_>,
     (number, size, mut run): (usize, Size, ScenarioRun),
 ) -> Result<bool, Failure> {
@@ -336,7 +336,7 @@ async fn run_one(
 /// Makes sure that no further scenario runs on a cluster, which could spoil its results.
 async fn give_up_cluster(
     options: &RunOptions<'_>,
-    queue: &Queue,
+    queue: &SharedRunQueue,
     slot: &mut ClusterSlot<'_>,
 ) -> Result<(), Failure> {
     // An existing cluster cannot be replaced.
@@ -371,7 +371,7 @@ async fn fit_jobs(
 
 /// Aims a run of `app` at its jobs. Returns whether there is anything to disturb.
 async fn aim(
-    queue: &Queue,
+    queue: &SharedRunQueue,
     run: &mut ScenarioRun,
     jobs: &mut RunningJobs,
     cluster: &LocalCluster,

@@ -366,7 +366,7 @@ async fn verdict(
     let cluster = builder.start().await.unwrap();
     let options = runner::Options::with_seed(1);
     let mut request = runner::RunRequest::from(options);
-    request.test.load = Some(runner::MachineLoad::calm());
+    request.test.load = Some(runner::HostProblems::calm());
     let report = runner::run_with(scenario, cluster.target(), request)
         .await
         .report;

@@ -15,7 +15,7 @@ use rehearse_nomad::target::{AgentInfo, Target};
 use super::{Cluster, StartError};
 use crate::docker::{AgentRuntime, ConnectError};
 use crate::engine::{DEFAULT_VERSION, EngineKind, parse_binary, parse_version};
-use crate::local::as_written::FilesError;
+use crate::local::as_written::AgentSetupError;
 use crate::local::{ClusterRequest, UpError};
 use crate::process::{self, RuntimeChoice};
 use crate::progress::{ProgressEvent, ProgressReporter};
@@ -165,7 +165,7 @@ fn read<T, E: Display>(
 }
 
 fn invalid(name: &'static str, why: impl Display) -> StartError {
-    UpError::Files(FilesError::Variable {
+    UpError::Files(AgentSetupError::Variable {
         name,
         why: escape::line(&why.to_string()),
     })

@@ -9,7 +9,7 @@ use semver::Version;
 
 use crate::docker::EngineFacts;
 use crate::docker::probe::EngineReport;
-use crate::emulation::EngineHost;
+use crate::emulation::DockerHostKind;
 
 /// Everything that was seen.
 #[derive(Clone, Debug)]
@@ -45,7 +45,7 @@ pub struct EngineEvidence {
     /// For each other architecture: the result of running a program, or why it was not tried.
     pub emulation: Vec<(Arch, Result<Emulation, NoEngine>)>,
     /// Who provides its emulators.
-    pub place: EngineHost,
+    pub place: DockerHostKind,
     /// Free bytes where the engine keeps its data; `None` if that is not on this machine.
     pub disk_free: Option<u64>,
 }

@@ -19,7 +19,7 @@ use crate::docker::probe::{self, TestContainerPrivilege, TestProgram};
 use crate::docker::{
     self, AgentRuntime as _, Docker, DockerError, Labels, UsedAddresses, labels, remove_labelled,
 };
-use crate::emulation::{self, EngineHost, ProbeError};
+use crate::emulation::{self, DockerHostKind, ProbeError};
 use crate::engine::release::{self, ReleaseSource};
 use crate::engine::{EngineRequest, provide};
 use crate::progress::ProgressReporter;
@@ -69,7 +69,7 @@ async fn look_at_engine(environment: &Environment, run: &str) -> Result<EngineEv
     );
     let swept = remove_labelled(&docker, LABEL, run).await;
     swept.map_err(no_engine)?;
-    let place = EngineHost::find(&report.system, facts.local, environment.github_actions);
+    let place = DockerHostKind::find(&report.system, facts.local, environment.github_actions);
     let disk_free = facts
         .local
         .then(|| free_bytes(Path::new(&report.root)))

@@ -12,6 +12,6 @@ mod repair;
 
 pub use probe::{ProbeError, probe};
 pub(crate) use repair::qemu_name;
-pub use repair::{EngineHost, repair_command};
+pub use repair::{DockerHostKind, repair_command};
 
 pub use crate::compat::in_emulation::*;

@@ -8,7 +8,7 @@ use futures::TryStreamExt as _;
 use rehearse_nomad::emulation::{BrokenEmulation, EmulationProbeEnd, WorkingEmulation, judge};
 use rehearse_nomad::spec::Arch;
 
-use super::{EngineHost, repair_command};
+use super::{DockerHostKind, repair_command};
 use crate::docker::archive::{ArchiveContent, ImageRecipe};
 use crate::docker::{AgentRuntime, ContainerPlan, DockerError, Labels, labels};
 
@@ -38,7 +38,7 @@ pub enum ProbeError {
 impl ProbeError {
     /// Returns the command that repairs it.
     #[must_use]
-    pub fn hint(&self, place: EngineHost) -> Option<String> {
+    pub fn hint(&self, place: DockerHostKind) -> Option<String> {
         match self {
             Self::NotWorking(why) => Some(repair_command(&why.fault, why.arch, place)),
             Self::Docker(error) => error.hint(),

@@ -13,7 +13,7 @@ const BINFMT_IMAGE: &str = "tonistiigi/binfmt:qemu-v10.2.3-68";
 
 /// Where containers run, as far as it decides how to repair emulation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum EngineHost {
+pub enum DockerHostKind {
     /// Docker Desktop: emulators are its own.
     DockerDesktop,
     /// A job of GitHub Actions.
@@ -24,7 +24,7 @@ pub enum EngineHost {
     Elsewhere,
 }
 
-impl EngineHost {
+impl DockerHostKind {
     /// Finds out where containers run: `system` is the engine's name for its machine (empty if it was
     /// not asked), `local` whether the engine runs on this machine, `github_actions` whether this is a
     /// job of GitHub Actions.
@@ -48,21 +48,21 @@ impl EngineHost {
 /// Returns the command to type (or, for GitHub Actions, the line to write in the workflow) that repairs
 /// the fault. A comment after `#` explains it.
 #[must_use]
-pub fn repair_command(fault: &EmulationFailure, arch: Arch, place: EngineHost) -> String {
+pub fn repair_command(fault: &EmulationFailure, arch: Arch, place: DockerHostKind) -> String {
     if let EmulationFailure::OtherArch { .. } = fault {
         return format!(
             "docker image rm -f $(docker image ls -q {REPOSITORY})    # a foreign one has {arch}'s name"
         );
     }
     match place {
-        EngineHost::DebianSources => format!("sudo ci/qemu.sh {arch}"),
-        EngineHost::GithubActions => format!(
+        DockerHostKind::DebianSources => format!("sudo ci/qemu.sh {arch}"),
+        DockerHostKind::GithubActions => format!(
             "uses: docker/setup-qemu-action    # with: {{ image: {BINFMT_IMAGE}, platforms: {arch} }}"
         ),
-        EngineHost::DockerDesktop if *fault != EmulationFailure::NotRegistered => {
+        DockerHostKind::DockerDesktop if *fault != EmulationFailure::NotRegistered => {
             "docker desktop update    # its emulators come with it".to_owned()
         }
-        EngineHost::DockerDesktop | EngineHost::Elsewhere => {
+        DockerHostKind::DockerDesktop | DockerHostKind::Elsewhere => {
             let binfmt = format!("docker run --privileged --rm {BINFMT_IMAGE}");
             let install = format!("{binfmt} --install {arch}");
             match fault {
@@ -87,11 +87,11 @@ pub(crate) fn qemu_name(arch: Arch) -> &'static str {
 mod tests {
     use super::*;
 
-    const PLACES: [EngineHost; 4] = [
-        EngineHost::DockerDesktop,
-        EngineHost::GithubActions,
-        EngineHost::DebianSources,
-        EngineHost::Elsewhere,
+    const PLACES: [DockerHostKind; 4] = [
+        DockerHostKind::DockerDesktop,
+        DockerHostKind::GithubActions,
+        DockerHostKind::DebianSources,
+        DockerHostKind::Elsewhere,
     ];
 
     #[test]
@@ -119,7 +119,7 @@ mod tests {
         let command = repair_command(
             &EmulationFailure::Netlink,
             Arch::S390x,
-            EngineHost::Elsewhere,
+            DockerHostKind::Elsewhere,
         );
         let (first, second) = command.split_once(" && ").expect("two commands");
         assert!(first.ends_with("--uninstall qemu-s390x"), "{command}");
@@ -127,7 +127,7 @@ mod tests {
         let command = repair_command(
             &EmulationFailure::NotRegistered,
             Arch::Arm64,
-            EngineHost::Elsewhere,
+            DockerHostKind::Elsewhere,
         );
         assert!(command.ends_with("--install arm64"), "{command}");
         assert!(!command.contains("--uninstall"), "{command}");

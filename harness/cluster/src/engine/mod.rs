@@ -28,13 +28,13 @@ mod image;
 mod images;
 mod libraries;
 mod license;
-mod next;
 mod packages;
 pub mod release;
 mod shim;
 mod simulator;
 mod task_program;
 mod tested;
+mod upgrade_program;
 mod userland;
 mod workbench;
 
@@ -65,16 +65,16 @@ pub(crate) use assembly::{BUILT_IN, NOMAD, USER as AGENT_USER};
 pub use cloud::asks_aws;
 pub use elf::ElfError;
 pub use license::{License, LicenseError, license};
-pub(crate) use next::next_of;
-#[doc(hidden)]
-pub use next::unsupported as unsupported_upgrade;
-pub use next::{UpgradeProgram, provide_next};
 pub use release::{ReleaseError, ReleaseSource};
 pub(crate) use simulator::find_native as built_in;
 #[doc(hidden)]
 pub use tested::DEFAULT_VERSION;
 pub use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
+pub(crate) use upgrade_program::next_of;
+#[doc(hidden)]
+pub use upgrade_program::unsupported as unsupported_upgrade;
+pub use upgrade_program::{UpgradeProgram, provide_next};
 pub use workbench::workbench;
 
 /// How long a program of this machine may take to answer, unless the user allows more.

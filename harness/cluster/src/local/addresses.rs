@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::LocalCluster;
 use super::certificates::PaperError;
-use super::plan::{FilesError, config_path};
+use super::plan::{AgentSetupError, config_path};
 use crate::docker::DockerErrorKind;
 
 /// What this process has changed since the cluster was created.
@@ -85,7 +85,7 @@ impl LocalCluster {
             replication_token: None,
         };
         let rendered = agent_config::render(&spec, &plans, &own, &self.record.version, secrets);
-        let mut text = rendered.map_err(FilesError::from)?;
+        let mut text = rendered.map_err(AgentSetupError::from)?;
         let first = self.plan(agent).address;
         if own.address != first {
             text.push_str(&format!("addresses {{\n  http = \"{first}\"\n}}\n"));

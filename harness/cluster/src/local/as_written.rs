@@ -25,7 +25,7 @@ use crate::docker::{AgentRuntime, DockerError};
 use crate::engine::companion::path_of;
 
 pub use super::bring_up::error::blocking_rule;
-pub use super::plan::FilesError;
+pub use super::plan::AgentSetupError;
 
 /// The script that starts an agent. Its argument is the program.
 pub const START_FILE: &str = "/etc/rehearse/start";
@@ -45,7 +45,7 @@ pub trait AdoptedMachines: Send + Sync {
         record: &ClusterRecord,
         authority: &CertificateAuthority,
         gossip_key: &str,
-    ) -> Result<PreparedAgents, FilesError>;
+    ) -> Result<PreparedAgents, AgentSetupError>;
 
     /// Returns whether their own Consul agents run, too.
     fn need_consul(&self) -> bool;

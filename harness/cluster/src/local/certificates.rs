@@ -12,7 +12,7 @@ use time::{Duration, OffsetDateTime};
 
 use super::LocalCluster;
 use super::folder::ClusterFolderError;
-use super::plan::{FilesError, config_path, leaf_files};
+use super::plan::{AgentSetupError, config_path, leaf_files};
 use crate::docker::{DockerError, archive};
 use crate::engine::AGENT_USER;
 
@@ -24,7 +24,7 @@ const EXPIRED_SINCE: Duration = Duration::days(366);
 pub enum PaperError {
     /// It could not be created.
     #[error(transparent)]
-    Made(#[from] FilesError),
+    Made(#[from] AgentSetupError),
     /// The cluster's folder cannot be used.
     #[error(transparent)]
     Folder(#[from] ClusterFolderError),
@@ -103,7 +103,7 @@ impl LocalCluster {
             secrets,
             self.changes().entry(agent.clone()).or_default(),
         )
-        .map_err(FilesError::from)?;
+        .map_err(AgentSetupError::from)?;
         Ok(config)
     }
 

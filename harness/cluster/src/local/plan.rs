@@ -327,7 +327,7 @@ pub(super) fn container(
 /// Why an agent cannot get what it needs. New causes belong here, because released errors cannot get variants.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum FilesError {
+pub enum AgentSetupError {
     /// Consul or Vault.
     #[error(transparent)]
     Companion(crate::engine::companion::CompanionError),
@@ -372,7 +372,7 @@ pub(super) fn files(
     secrets: ServerSecrets<'_>,
     license: Option<&str>,
     changes: &BTreeMap<String, String>,
-) -> Result<bytes::Bytes, FilesError> {
+) -> Result<bytes::Bytes, AgentSetupError> {
     let plan: Vec<AgentPlan> = record.agents.iter().map(|a| a.plan.clone()).collect();
     let config = agent_config::render_changed(
         &record.spec,

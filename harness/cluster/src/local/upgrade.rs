@@ -12,7 +12,7 @@ use rehearse_tools::tools::unit::ENVIRONMENT;
 
 use super::certificates::PaperError;
 use super::folder::{AgentRecord, ClusterFolderError, ClusterRecord};
-use super::plan::{self, Common, FilesError};
+use super::plan::{self, AgentSetupError, Common};
 use super::tool::ToolError;
 use super::{LocalCluster, hold};
 use crate::docker::{AgentRuntime, DockerError, DockerErrorKind, archive, labels};
@@ -32,7 +32,7 @@ pub enum UpgradeError {
     NoImage { image: String },
     /// Its files could not be created.
     #[error(transparent)]
-    Files(#[from] FilesError),
+    Files(#[from] AgentSetupError),
     /// The cluster's certificates cannot be used.
     #[error(transparent)]
     Papers(#[from] PaperError),
@@ -79,7 +79,7 @@ impl LocalCluster {
             let nomad = self
                 .read_nomad(agent, program)
                 .await?
-                .ok_or_else(|| FilesError::NoProgram(program.image.clone()))?;
+                .ok_or_else(|| AgentSetupError::NoProgram(program.image.clone()))?;
             let tar = archive::of_files(0, 0o755, [(NOMAD, &nomad[..])]);
             self.docker.upload(&own.container, tar).await?;
         }
@@ -196,12 +196,12 @@ impl LocalCluster {
         self.connect_to_companions(&id).await?;
         self.create_consul(common, agent, None)
             .await
-            .map_err(|error| FilesError::Consul(error.into()))?;
+            .map_err(|error| AgentSetupError::Consul(error.into()))?;
         self.start_container(agent).await?;
         Ok(self
             .start_new_consul(agent, &().into())
             .await
-            .map_err(|error| FilesError::Consul(error.into()))?)
+            .map_err(|error| AgentSetupError::Consul(error.into()))?)
     }
 
     /// Returns the version that agents can be upgraded to.

@@ -1,6 +1,6 @@
 //! Which programs, users and folders that are missing here are missing on AWS, too.
 
-use super::{BootWithInputs, MachineSystem};
+use super::{FinishedBoot, MachineSystem};
 use crate::disk::{is_in, parent};
 
 /// Packages whose folders are imitated or in [`SYSTEM_FOLDERS`], or that scripts do not write to.
@@ -63,7 +63,7 @@ fn own_folder(parts: &[&str]) -> Option<String> {
     None
 }
 
-impl BootWithInputs {
+impl FinishedBoot {
     /// Returns whether neither a public image nor an imitated package can have this program, user or file.
     pub(super) fn is_really_missing(&self, name: &str) -> bool {
         if self.is_real() && self.system.is_some_and(MachineSystem::is_complete) {

@@ -11,7 +11,7 @@ use rehearse_plan::aws::{
 };
 use rehearse_shell::ScriptWords;
 
-use super::BootWithInputs;
+use super::FinishedBoot;
 use super::doubts::FailedCall;
 use super::lines::UserDataLines;
 use super::start::{self, NoStart, Start};
@@ -24,7 +24,7 @@ use crate::{ScriptEnd, ScriptRun, ShimCallKind, missing};
 /// A machine whose user data has run, and how that starts its agent.
 pub(super) struct BootedAgent {
     pub machine: PlannedMachine,
-    pub boot: Arc<BootWithInputs>,
+    pub boot: Arc<FinishedBoot>,
     pub start: Start,
     pub lines: UserDataLines,
     /// A part of the configuration that may change the machine from outside.
@@ -258,7 +258,7 @@ pub(super) fn with_earlier_failures(
     finding
 }
 
-fn first_failure(boot: &BootWithInputs, lines: &UserDataLines) -> Option<(String, Site)> {
+fn first_failure(boot: &FinishedBoot, lines: &UserDataLines) -> Option<(String, Site)> {
     let (run, disk) = (&boot.ran.first, &boot.ran.disk);
     let command_at = |number, line: &str| (format!("`{line}`"), lines.at(number, line));
     let last_command = run.line.as_ref().map(|(at, line)| command_at(*at, line));
@@ -342,7 +342,7 @@ impl BootedAgent {
     /// Returns the machine before its agent has started.
     pub fn new(
         machine: &PlannedMachine,
-        boot: &Arc<BootWithInputs>,
+        boot: &Arc<FinishedBoot>,
         places: &TextOrigins,
         outside: Option<String>,
         has_version: bool,

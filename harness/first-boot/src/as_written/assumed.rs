@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
-use super::BootWithInputs;
+use super::FinishedBoot;
 use super::agent::BootedAgent;
 use crate::scripts::without_our_paths;
 use crate::verdict::BootFinding as _;
@@ -35,7 +35,7 @@ const KINDS: [(&str, &str, &str, bool); 16] = [
     ("call", "mocked command succeeds", "mocked commands succeed", false),
 ];
 
-impl BootWithInputs {
+impl FinishedBoot {
     pub(crate) fn nomad_version(&self) -> Option<semver::Version> {
         let version = self.ran.disk.noted("nomad-version").split('+').next()?;
         version.parse().ok().filter(|_| version != "0.0.0")

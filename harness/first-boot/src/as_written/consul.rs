@@ -11,7 +11,7 @@ use super::agent::BootedAgent;
 use super::consul_settings::ConsulSettings;
 use super::files::{OWNER, add_folders};
 use super::prepare::NEW_KEY;
-use super::{BootWithInputs, ConfigurationBoot, start};
+use super::{ConfigurationBoot, FinishedBoot, start};
 use crate::ShimCallKind;
 use crate::disk::MachineDisk;
 use crate::verdict::problem;
@@ -134,7 +134,7 @@ impl ConfigurationBoot {
     }
 }
 
-impl BootWithInputs {
+impl FinishedBoot {
     pub(crate) fn is_consul_server(&self) -> bool {
         self.consul.as_ref().is_some_and(ConsulSettings::is_server)
     }

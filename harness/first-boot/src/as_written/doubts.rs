@@ -6,7 +6,7 @@ use rehearse_nomad::finding::{self, RunFinding};
 use rehearse_plan::aws::{AgentConfigEntry, MergedAgentConfig};
 
 use super::agent::BootedAgent;
-use super::{BootWithInputs, start};
+use super::{FinishedBoot, start};
 use crate::recording::{BootSymptom, FailedStart};
 use crate::shims::{REPLACED, WRAPPED};
 use crate::verdict::BootFinding as _;
@@ -92,7 +92,7 @@ pub(super) struct FailedCall<'a> {
     pub message: &'a str,
 }
 
-impl BootWithInputs {
+impl FinishedBoot {
     pub(super) fn failed_calls(&self) -> impl Iterator<Item = FailedCall<'_>> {
         let records = self.ran.disk.noted("failed-calls").split('\u{1e}');
         records

@@ -4,10 +4,10 @@
 use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_plan::aws::{AgentConfigEntry, MergedAgentConfig};
 
-use super::BootWithInputs;
+use super::FinishedBoot;
 use crate::agent::is_of_package;
 
-impl BootWithInputs {
+impl FinishedBoot {
     pub(super) fn download(&self) -> Option<String> {
         let mut calls = self.ran.calls.iter();
         calls

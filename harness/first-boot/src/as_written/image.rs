@@ -12,7 +12,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingSubject};
 use rehearse_plan::aws::{PackerImage, PlannedMachine};
 use rehearse_plan::lists::joined;
 
-use super::BootWithInputs;
+use super::FinishedBoot;
 use super::doubts::Stop;
 use crate::verdict::BootFinding as _;
 
@@ -30,7 +30,7 @@ pub(crate) struct UnknownImages(BTreeMap<String, Option<String>>);
 impl UnknownImages {
     pub fn of<'m>(
         machines: impl Iterator<Item = &'m PlannedMachine>,
-        boots: &BTreeMap<String, Arc<BootWithInputs>>,
+        boots: &BTreeMap<String, Arc<FinishedBoot>>,
         dir: &Path,
     ) -> Self {
         let mut templates = None;
@@ -124,7 +124,7 @@ fn how_to_name(id: &str, what: &str, names: &[String]) -> String {
     format!("name {what}, e.g. with {options}")
 }
 
-impl BootWithInputs {
+impl FinishedBoot {
     /// Marks the stop of a script if no image could mend it.
     pub(super) fn marking_stop(&self, finding: RunFinding) -> RunFinding {
         if self.cause_of_stop() == Stop::Grammar || self.is_stopped_by_aws() {

@@ -33,7 +33,7 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 use rehearse_cluster::engine::companion::CompanionError;
-use rehearse_cluster::local::as_written::FilesError;
+use rehearse_cluster::local::as_written::AgentSetupError;
 use rehearse_cluster::local::{ClusterRecord, UpError};
 use rehearse_hcl::source::Site;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
@@ -58,7 +58,7 @@ use crate::verdict::{BootFinding as _, problem};
 
 /// One machine's boot as written, with the inputs that are needed to judge it: its system, region and user data.
 #[derive(Clone)]
-pub(crate) struct BootWithInputs {
+pub(crate) struct FinishedBoot {
     pub ran: BootedWithDisk,
     pub made_up: PlaceholderMatcher,
     pub consul: Option<consul_settings::ConsulSettings>,
@@ -80,7 +80,7 @@ pub(crate) struct BootWithInputs {
     pub early_owner: Option<String>,
 }
 
-impl BootWithInputs {
+impl FinishedBoot {
     pub(crate) fn disk(&self) -> &MachineDisk {
         &self.ran.disk
     }
@@ -128,7 +128,7 @@ impl ConfigurationBoot {
         configuration: &TerraformConfiguration,
         aws: &AwsCluster,
         dir: &Path,
-        boots: &BTreeMap<String, Arc<BootWithInputs>>,
+        boots: &BTreeMap<String, Arc<FinishedBoot>>,
         of_consul: &[PlannedMachine],
         unknown_images: &UnknownImages,
     ) -> Result<Self, RunFinding> {
@@ -222,12 +222,12 @@ impl ConfigurationBoot {
                 ec2_answers: told,
                 logs: self.logs.get().cloned().unwrap_or_default(),
             }),
-            UpError::Files(FilesError::Companion(CompanionError::Ended { name, log, .. })) => {
-                BootSymptom::ConsulEnded {
-                    name: name.to_string(),
-                    log,
-                }
-            }
+            UpError::Files(AgentSetupError::Companion(CompanionError::Ended {
+                name, log, ..
+            })) => BootSymptom::ConsulEnded {
+                name: name.to_string(),
+                log,
+            },
             error => return Err(error),
         };
         let adoption = record.spec.adoption.as_ref();

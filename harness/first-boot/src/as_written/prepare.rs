@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_cluster::local::ClusterRecord;
 use rehearse_cluster::local::as_written::{
-    AdoptedMachines, FilesError, OwnAgent, PreparedAgents, TRUST_FILE, name_in,
+    AdoptedMachines, AgentSetupError, OwnAgent, PreparedAgents, TRUST_FILE, name_in,
 };
 use rehearse_nomad::agent_config::AdoptedAgent;
 use rehearse_nomad::spec::{AgentName, AgentPlan, Role};
@@ -24,7 +24,7 @@ impl AdoptedMachines for ConfigurationBoot {
         record: &ClusterRecord,
         authority: &CertificateAuthority,
         gossip_key: &str,
-    ) -> Result<PreparedAgents, FilesError> {
+    ) -> Result<PreparedAgents, AgentSetupError> {
         let plan: Vec<AgentPlan> = record
             .agents
             .iter()

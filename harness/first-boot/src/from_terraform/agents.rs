@@ -13,7 +13,7 @@ use super::no_agent::{NoAgent, NoAgents};
 use super::summary::BootSummary;
 use super::{BootResults, configured_elsewhere};
 use crate::as_written::consul_settings::ConsulSettings;
-use crate::as_written::{BootWithInputs, MachineSystem};
+use crate::as_written::{FinishedBoot, MachineSystem};
 use crate::attempts::{ImageGuess, boot_and_guess, is_certain_template};
 use crate::container::{BootedWithDisk, ImageContent, boot_once};
 use crate::machines::{PARALLEL, made_up};
@@ -161,7 +161,7 @@ fn first_boot(
     results: &BootResults,
     machine: &PlannedMachine,
     subject: &BootableMachine,
-) -> Option<BootWithInputs> {
+) -> Option<FinishedBoot> {
     let address = &machine.address;
     let runs = results.recording.machines.get(address)?;
     let run = &runs.as_ref().ok()?.as_written;
@@ -173,7 +173,7 @@ fn first_boot(
         .image
         .clone()
         .filter(|_| !disk.noted("image").is_empty());
-    Some(BootWithInputs {
+    Some(FinishedBoot {
         ran: run.ran.clone(),
         made_up: PlaceholderMatcher::of(machine),
         consul: ConsulSettings::read(disk),

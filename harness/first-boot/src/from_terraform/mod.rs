@@ -24,7 +24,7 @@ use rehearse_plan::aws::{
 use rehearse_plan::lint;
 use rehearse_terraform::{TerraformConfiguration, VariableInputs};
 
-use crate::as_written::{BootWithInputs, ConfigurationBoot, MachineSystem, UnknownImages};
+use crate::as_written::{ConfigurationBoot, FinishedBoot, MachineSystem, UnknownImages};
 use crate::recording::BootRecording;
 use crate::verdict::BootFinding as _;
 
@@ -103,7 +103,7 @@ pub struct ClusterDraft<'a> {
     /// The paths of the agents' files that are made up. Nothing is said about their content.
     made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines.
-    boots: BTreeMap<String, Arc<BootWithInputs>>,
+    boots: BTreeMap<String, Arc<FinishedBoot>>,
     /// The machines that run a server of Consul, but no Nomad.
     consul_servers: Vec<PlannedMachine>,
     /// Whether `--leave-out` names a server.

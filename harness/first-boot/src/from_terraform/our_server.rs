@@ -6,14 +6,14 @@ use std::sync::Arc;
 use rehearse_nomad::spec::{PLACEHOLDER, Role};
 use rehearse_plan::aws::{AwsCluster, TerraformFact};
 
-use crate::as_written::BootWithInputs;
+use crate::as_written::FinishedBoot;
 
 pub(crate) const ADDRESS: &str = "rehearse.server";
 pub(crate) const FILE: &str = "/etc/server.hcl";
 pub(super) const NOTE: &str = "the configuration has only clients, so they get a server of ours";
 
 /// Adds a copy of the first client, with the settings of a server that fits it.
-pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<BootWithInputs>>) {
+pub(super) fn add(aws: &mut AwsCluster, boots: &mut BTreeMap<String, Arc<FinishedBoot>>) {
     let mut server = aws.machines[0].clone();
     let is_on = |key| server.agent.is_on(key);
     let mut text = format!(

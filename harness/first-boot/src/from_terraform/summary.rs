@@ -9,7 +9,7 @@ use rehearse_plan::lists::{grouped, machine_and_others};
 
 use super::agents::AgentSetup;
 use crate::BootableMachine;
-use crate::as_written::BootWithInputs;
+use crate::as_written::FinishedBoot;
 use crate::machines::made_up_note;
 use crate::scripts::without_our_paths;
 
@@ -37,7 +37,7 @@ pub struct BootSummary {
     /// The paths of the agents' files that are made up.
     pub(super) made_up_files: BTreeSet<String>,
     /// What the user data did, by the addresses of the machines that nothing else sets up.
-    pub(super) boots: BTreeMap<String, Arc<BootWithInputs>>,
+    pub(super) boots: BTreeMap<String, Arc<FinishedBoot>>,
 }
 
 impl BootSummary {

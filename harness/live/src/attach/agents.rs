@@ -412,7 +412,7 @@ pub(super) mod tests {
     use super::*;
     use crate::aws::InstanceState;
 
-    /// Returns a roster with a server at 10.0.0.1, and clients at the next addresses.
+    /// Returns a server at 10.0.0.1, and clients at the next addresses.
     pub(in crate::attach) fn roster(clients: u8) -> LiveAgents {
         let mut live_agents = LiveAgents::default();
         live_agents.agents.push(LiveAgentInfo::new(

@@ -11,7 +11,7 @@ use rehearse_nomad::spec::{HTTP_PORT, Role};
 use reqwest::Url;
 
 use super::AttachError;
-use crate::cluster::{AccessError, ApiCredentialFiles};
+use crate::cluster::{ApiConnectError, ApiCredentialFiles};
 
 const ADDRESS_HINT: &str = "export NOMAD_ADDR=https://HOST:4646";
 
@@ -49,7 +49,7 @@ impl ApiCredentials {
     pub fn read(
         outputs: &ApiCredentialFiles,
         variables: &BTreeMap<String, String>,
-    ) -> Result<Self, AccessError> {
+    ) -> Result<Self, ApiConnectError> {
         let mut variables = variables.clone();
         variables.retain(|_, value| !value.is_empty());
         for (name, value) in [
@@ -135,7 +135,7 @@ impl ApiCredentials {
                 ..self.config.clone()
             }),
         };
-        Ok(api.map_err(AccessError::from)?)
+        Ok(api.map_err(ApiConnectError::from)?)
     }
 
     /// Returns a client for the agent at an address. With TLS, its certificate must have this name.
@@ -194,7 +194,7 @@ fn resolve(url: &Url) -> Result<SocketAddr, AttachError> {
 }
 
 /// Returns the authorities that the `nomad` command would trust, as PEM.
-fn authorities(variables: &BTreeMap<String, String>) -> Result<String, AccessError> {
+fn authorities(variables: &BTreeMap<String, String>) -> Result<String, ApiConnectError> {
     const WHAT: &str = "CA's certificate";
     if let Some(file) = variables.get("NOMAD_CACERT") {
         return read_file(WHAT, Path::new(file));
@@ -219,17 +219,17 @@ fn authorities(variables: &BTreeMap<String, String>) -> Result<String, AccessErr
     Ok(pem)
 }
 
-fn read_optional(what: &'static str, path: Option<&String>) -> Result<String, AccessError> {
+fn read_optional(what: &'static str, path: Option<&String>) -> Result<String, ApiConnectError> {
     path.map_or(Ok(String::new()), |path| read_file(what, Path::new(path)))
 }
 
-fn read_file(what: &'static str, path: &Path) -> Result<String, AccessError> {
+fn read_file(what: &'static str, path: &Path) -> Result<String, ApiConnectError> {
     let text = std::fs::read_to_string(path).map_err(unreadable(what, path.to_owned()))?;
     Ok(rehearse_hcl::without_mark(&text).to_owned())
 }
 
-fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> AccessError {
-    move |source| AccessError::File { what, path, source }
+fn unreadable(what: &'static str, path: PathBuf) -> impl FnOnce(std::io::Error) -> ApiConnectError {
+    move |source| ApiConnectError::File { what, path, source }
 }
 
 #[cfg(test)]

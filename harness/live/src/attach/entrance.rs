@@ -14,7 +14,7 @@ use super::intent::production;
 use super::route::Route;
 use super::{ApiCredentials, AttachError, Intent, Ssh, by_address};
 use crate::aws::{Ec2Instance, InstanceState};
-use crate::cluster::AccessError;
+use crate::cluster::ApiConnectError;
 
 const HINT: &str = "allow TCP 4646 from your address, or set NOMAD_ADDR; with TLS, also set NOMAD_CACERT, \
                     NOMAD_CLIENT_CERT and NOMAD_CLIENT_KEY";
@@ -83,7 +83,7 @@ impl Tries {
         agents: Vec<LiveAgentInfo>,
         keys: &ApiCredentials,
         ssh: Option<&Ssh>,
-    ) -> Result<Self, AccessError> {
+    ) -> Result<Self, ApiConnectError> {
         let mut tries = Self::default();
         let mut routes = stream::iter(agents)
             .map(|agent| try_directly(agent, keys))
@@ -118,7 +118,10 @@ impl Tries {
     }
 }
 
-async fn try_directly(agent: LiveAgentInfo, keys: &ApiCredentials) -> Result<Route, AccessError> {
+async fn try_directly(
+    agent: LiveAgentInfo,
+    keys: &ApiCredentials,
+) -> Result<Route, ApiConnectError> {
     let region = keys.variable("NOMAD_REGION").unwrap_or("global");
     let mut route = Route::assumed(&agent, region, keys)?;
     route.try_directly(keys, None).await;

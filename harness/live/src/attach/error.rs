@@ -6,7 +6,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::journal::JournalError;
 
 use crate::aws::AwsError;
-use crate::cluster::{AccessError, AttachmentError};
+use crate::cluster::{ApiConnectError, AttachmentError};
 
 /// Why a live cluster cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -20,7 +20,7 @@ pub enum AttachError {
     #[error(transparent)]
     Attachment(#[from] AttachmentError),
     #[error(transparent)]
-    Access(#[from] AccessError),
+    Access(#[from] ApiConnectError),
     #[error(transparent)]
     Aws(#[from] AwsError),
     #[error(transparent)]

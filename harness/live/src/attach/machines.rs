@@ -457,7 +457,7 @@ fn attached_agents(live_agents: &LiveAgents, machines: &[Ec2Instance]) -> Vec<At
     agents
 }
 
-/// Returns the machines that the roster lacks. They count as clients until Nomad says otherwise.
+/// Returns the machines that have no known agent. They count as clients until Nomad says otherwise.
 fn unlisted(live_agents: &LiveAgents, machines: &[Ec2Instance]) -> Vec<AttachedAgent> {
     let listed = live_agents.machine_ids();
     let others = machines

@@ -5,11 +5,11 @@
 //! the same steps, for an inventory.
 
 mod agents;
+mod credentials;
 mod entrance;
 mod error;
 mod folder;
 mod intent;
-mod keys;
 mod listing;
 mod machines;
 mod nomad_cluster;
@@ -30,17 +30,17 @@ use rehearse_nomad::target::{EngineInfo, Target};
 use reqwest::Url;
 
 use self::agents::LiveAgents;
+pub use self::credentials::ApiCredentials;
 pub use self::error::AttachError;
 pub use self::folder::LiveClusterFolder;
 use self::intent::Intent;
-pub use self::keys::ApiCredentials;
 pub use self::machines::{AttachedMachines, MachineSearch, TerraformDescription};
 pub use self::nomad_cluster::{NomadCluster, TaskPorts};
 pub use self::readable::ReadableCluster;
 use self::route::Route;
 pub(crate) use self::ssh::{Ssh, SshHost};
 use crate::aws::{AwsClient, AwsError, AwsRetryPolicy, Ec2Instance};
-pub use crate::cluster::abilities::{AutoscalingGroup, MachineCapabilities};
+pub use crate::cluster::capabilities::{AutoscalingGroup, MachineCapabilities};
 use crate::cluster::{ApiCredentialFiles, LiveCluster, LiveMachines, MachineJournal};
 
 /// What the user's machine has for reaching a cluster.

@@ -20,7 +20,9 @@ use super::route::Route;
 use super::sample::{PYTHON, SampleClients, needs_built_in_program, spread_over_nodes};
 use super::{ApiCredentials, AttachError, DiscoveredCluster, Ssh};
 use crate::aws::{Ec2Instance, InstanceState};
-use crate::cluster::{AccessError, AwsClusterDescription, AwsTimeouts, MachineDiscovery, failed};
+use crate::cluster::{
+    ApiConnectError, AwsClusterDescription, AwsTimeouts, MachineDiscovery, failed,
+};
 
 /// Built-in scenarios expect their jobs on this many clients.
 const SAMPLE_CLIENTS: usize = 3;
@@ -64,7 +66,7 @@ impl NomadCluster {
         kind: &str,
         live_agents: LiveAgents,
         keys: ApiCredentials,
-    ) -> Result<Self, AccessError> {
+    ) -> Result<Self, ApiConnectError> {
         let mut routes = BTreeMap::new();
         for agent in &live_agents.agents {
             routes.insert(
@@ -95,7 +97,7 @@ impl NomadCluster {
     pub(crate) fn assumed(
         attachment: &AwsClusterDescription,
         discovery: &MachineDiscovery,
-    ) -> Result<Self, AccessError> {
+    ) -> Result<Self, ApiConnectError> {
         let keys = ApiCredentials::read(&attachment.access, &BTreeMap::new())?;
         let region = attachment.access.tls_server_name.split('.').nth(1);
         let mut live_agents = LiveAgents {
@@ -322,10 +324,10 @@ impl NomadCluster {
 pub(super) fn running_machine<'d>(
     discovery: &'d MachineDiscovery,
     agent: &AgentName,
-) -> Result<&'d Ec2Instance, AccessError> {
+) -> Result<&'d Ec2Instance, ApiConnectError> {
     match discovery.instance(agent) {
         Some(machine) if machine.state == InstanceState::Running => Ok(machine),
-        machine => Err(AccessError::NoAddress {
+        machine => Err(ApiConnectError::NoAddress {
             agent: agent.clone(),
             state: machine.map_or("missing".to_owned(), |machine| machine.state.to_string()),
         }),

@@ -67,7 +67,7 @@ impl Route {
         })
     }
 
-    /// Tries the machine's own addresses. With a roster, the agent that answers must be the right one.
+    /// Tries the machine's own addresses. If the agents are known, the one that answers must be the right one.
     pub(super) async fn try_directly(
         &mut self,
         keys: &ApiCredentials,

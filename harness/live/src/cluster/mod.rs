@@ -8,8 +8,8 @@
 //! limiting processors. If an agent's process ends unexpectedly, this is only noticed if its machine
 //! stops.
 
-pub(crate) mod abilities;
 pub(crate) mod attachment;
+pub(crate) mod capabilities;
 mod descriptions;
 pub(crate) mod discovery;
 mod journal;
@@ -32,7 +32,7 @@ use rehearse_nomad::target::{
 };
 use tokio::sync::Semaphore;
 
-use self::abilities::MachineCapabilities;
+use self::capabilities::MachineCapabilities;
 use self::descriptions::Descriptions;
 use crate::attach::NomadCluster;
 use crate::aws::{AwsError, Ec2Instance, InstanceState};
@@ -46,7 +46,7 @@ pub use machines::{AwsTimeouts, LiveMachines, MachineError};
 
 /// Why Nomad's API cannot be accessed.
 #[derive(Debug, thiserror::Error)]
-pub enum AccessError {
+pub enum ApiConnectError {
     /// A file cannot be read.
     #[error("cannot read the {what} `{}`", .path.display())]
     File {
@@ -71,7 +71,7 @@ pub enum AccessError {
     },
 }
 
-impl AccessError {
+impl ApiConnectError {
     /// Returns the command that fixes it.
     #[must_use]
     pub fn hint(&self) -> Option<String> {
@@ -128,8 +128,11 @@ impl LiveCluster {
     /// Creates the value from the collected information. It does not connect yet.
     ///
     /// # Errors
-    /// [`AccessError`].
-    pub fn new(machines: LiveMachines, discovery: &MachineDiscovery) -> Result<Self, AccessError> {
+    /// [`ApiConnectError`].
+    pub fn new(
+        machines: LiveMachines,
+        discovery: &MachineDiscovery,
+    ) -> Result<Self, ApiConnectError> {
         let nomad = NomadCluster::assumed(machines.attachment(), discovery)?;
         Ok(Self::of(machines, discovery, nomad))
     }

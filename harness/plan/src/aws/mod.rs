@@ -39,7 +39,7 @@ pub use self::machines::ansible::{playbook_near, runs_ansible};
 pub use self::machines::packer::PackerImage;
 pub(crate) use self::machines::packer::PackerTemplates;
 pub use self::machines::processors::arch_of;
-pub use self::machines::setup::ProvisioningStep;
+pub use self::machines::provisioning::ProvisioningStep;
 pub use self::machines::{
     InstanceMetadataOptions, MachineVolume, PlannedMachine, UserData, UserDataRollout,
 };
@@ -137,7 +137,8 @@ impl AwsCluster {
         let secrets = TerraformSecrets::of(configuration);
         let mut machines = machines::machines(configuration, dir, &places, &secrets);
         for machine in &mut machines {
-            machine.setup = machines::setup::for_machine(configuration, dir, &machine.address);
+            machine.setup =
+                machines::provisioning::for_machine(configuration, dir, &machine.address);
             roles::use_provisioners(machine);
             let names = machines::stock_images::searched_names(configuration, &machine.image);
             machine.agent.of_machine.image_names = names.unwrap_or_default();

@@ -4,7 +4,7 @@
 use rehearse_hcl::value::{Cause, Why};
 use rehearse_terraform::{TerraformConfiguration, without_keys};
 
-use super::machines::setup;
+use super::machines::provisioning;
 use crate::aws::causes;
 
 /// Resources that define machines, and who can reach them. These are the beginnings of resource types.
@@ -38,7 +38,7 @@ pub fn affects_output(configuration: &TerraformConfiguration, variable: &str) ->
         values.extend(provider.attributes.get("region"));
         values.extend(provider.attributes.get("default_tags"));
     }
-    values.extend(setup::all_provisioners(configuration).flat_map(|(_, all)| all.values()));
+    values.extend(provisioning::all_provisioners(configuration).flat_map(|(_, all)| all.values()));
     let mut parts = configuration.unevaluated.iter();
     causes(values).any(|cause| is_caused_by_it(&cause))
         || parts.any(|part| is_caused_by_it(&part.cause) && is_shown(&part.address))

@@ -230,7 +230,7 @@ impl Others {
 mod tests {
     use super::*;
 
-    /// Returns a census with one job, whose allocations run on these nodes.
+    /// Returns one existing job, whose allocations run on these nodes.
     fn census(kind: &str, index: u64, nodes: &[&str]) -> ExistingJobs {
         let mut counted = CountedJob::default();
         (counted.job.job_type, counted.job.job_modify_index) = (kind.to_owned(), index);

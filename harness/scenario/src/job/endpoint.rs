@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::OwnService;
-use super::request::{HttpCheck, PortCheck};
+use super::http_check::{HttpCheck, PortCheck};
 use crate::job::adapt::is_stand_in;
 use crate::job::adapt::json::{list, network_ports, strings, text};
 

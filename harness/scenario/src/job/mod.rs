@@ -3,10 +3,10 @@
 
 pub mod adapt;
 pub(crate) mod endpoint;
+pub(crate) mod http_check;
 mod locations;
 mod name;
 pub(crate) mod observed;
-pub(crate) mod request;
 mod scenario_jobs;
 
 use std::collections::BTreeSet;

@@ -4,7 +4,7 @@ use hyper::Uri;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::spelling::suggest;
 
-use super::request::HttpCheck;
+use super::http_check::HttpCheck;
 use super::{GroupSetting, ScenarioJob, ServiceEndpoint, UserJobVersion, endpoint};
 
 /// The user's jobs that scenarios run in place of their sample service, with the requests and the test that decide

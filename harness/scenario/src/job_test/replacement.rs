@@ -9,7 +9,7 @@ use serde_json::json;
 use super::additions::{expect, side_by_side};
 use super::{ScenarioJob, ScenarioJobs, ServiceEndpoint, as_word};
 use crate::job::adapt::json::{count, field_texts};
-use crate::job::request::PortCheck;
+use crate::job::http_check::PortCheck;
 use crate::pick::{AgentSelector, CompanionPick};
 use crate::probe::Condition;
 use crate::step::{ApiCallStep, Step, all_steps};

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
-use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::pick::AgentSelector;
 use crate::scenario::{Scenario, built_in_scripts};
 use crate::step::Step;

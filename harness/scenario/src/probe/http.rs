@@ -16,7 +16,7 @@ use tokio::net::TcpStream;
 
 use super::any_certificate;
 use super::service::shortened;
-use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::http_check::{HttpCheck, PortCheck};
 
 /// The maximum number of bytes that are read from an answer.
 const BODY_LIMIT: usize = 4 << 20;

@@ -55,7 +55,7 @@ pub(crate) use self::allocations::evaluation_details;
 #[doc(hidden)]
 pub use self::settled::wait_until_whole;
 pub use crate::compat::in_probe::*;
-pub use crate::job::request::HttpCheck;
+pub use crate::job::http_check::HttpCheck;
 
 /// Generates the list of probes from a table with their data, their syntax in scripts, their implementation,
 /// what their answer rests on, and their description in reports. If the condition is about a job, `job` is the field with its ID.

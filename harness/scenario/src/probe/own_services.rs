@@ -14,7 +14,7 @@ use super::allocations::in_words;
 use super::health::AllocationHealth;
 use super::http::{HttpProbeFailure, TaskPort};
 use super::service::{VersionedAllocation, place};
-use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::job::{ExpectedAllocations, JobKind, OwnService, ServiceEndpoint};
 use crate::probe::look::{answer, done_if};
 

@@ -10,7 +10,7 @@ use super::text::MINOR;
 use super::{FullReport, Verdict};
 
 /// A test case. Its texts are not escaped yet.
-pub(crate) struct Case<'r> {
+pub(crate) struct JunitCase<'r> {
     pub(crate) class: &'r str,
     pub(crate) name: String,
     pub(crate) took_ms: f64,
@@ -53,9 +53,9 @@ pub fn junit_suite(reports: &[FullReport]) -> String {
 
 /// Returns the test case of a report. `number` is added to the name if it is not 1, because some build
 /// servers show only the first of several test cases with the same name.
-fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> Case<'r> {
+fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> JunitCase<'r> {
     let findings = report.findings.iter();
-    Case {
+    JunitCase {
         class: &report.engine_label,
         name: match number {
             1 => name.to_owned(),
@@ -68,7 +68,7 @@ fn case<'r>(report: &'r FullReport, name: &str, number: usize) -> Case<'r> {
     }
 }
 
-pub(crate) fn suite(cases: &[Case<'_>]) -> String {
+pub(crate) fn suite(cases: &[JunitCase<'_>]) -> String {
     let count = |verdict| cases.iter().filter(|case| case.verdict == verdict).count();
     let seconds: f64 = cases.iter().map(|case| case.took_ms / 1000.0).sum();
     let mut xml = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
@@ -80,11 +80,11 @@ pub(crate) fn suite(cases: &[Case<'_>]) -> String {
         count(Verdict::Inconclusive),
         count(Verdict::Skipped),
     ));
-    xml.extend(cases.iter().map(Case::to_xml));
+    xml.extend(cases.iter().map(JunitCase::to_xml));
     xml + "</testsuite>\n"
 }
 
-impl Case<'_> {
+impl JunitCase<'_> {
     fn to_xml(&self) -> String {
         let head = format!(
             "  <testcase classname=\"{}\" name=\"{}\" time=\"{:.3}\">",

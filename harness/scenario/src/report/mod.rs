@@ -35,16 +35,18 @@ use crate::scenario::{RealIncident, Scenario};
 
 pub use crate::compat::in_report::*;
 pub use configuration::{Answer, Configuration, Configured, NotRead, ranges};
+#[doc(hidden)]
+pub use full::{FullReport, distinct};
+#[doc(hidden)]
+pub use html::{JobTableHtml, index_page, run_page};
 pub use json::to_json;
+#[doc(hidden)]
+pub use junit::junit_suite;
+#[doc(hidden)]
+pub use markdown::markdown_summary;
 pub use text::live_line;
 #[doc(hidden)]
-pub use {
-    full::{FullReport, distinct},
-    html::{RenderedJobTable, index_page, run_page},
-    junit::junit_suite,
-    markdown::markdown_summary,
-    text::terminal_summary,
-};
+pub use text::terminal_summary;
 
 /// The version of the format of `result.json`. It is increased when a field is removed or changes its
 /// meaning.

@@ -11,7 +11,7 @@ use crate::step::slowdown::LoadHistory;
 
 /// What was wrong with this machine during a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct MachineLoad {
+pub struct HostProblems {
     /// Describes a time in which the runner got no processor time.
     pub(super) stall: Option<String>,
     /// Describes slow processors.
@@ -20,7 +20,7 @@ pub struct MachineLoad {
     pub(super) disk: Option<String>,
 }
 
-impl MachineLoad {
+impl HostProblems {
     /// Returns a machine without any problem.
     #[must_use]
     pub fn calm() -> Self {
@@ -62,7 +62,7 @@ impl BusyWatch {
 /// Finds out the load of a run.
 pub(super) enum LoadMeter {
     /// A test has chosen the load. The real one may still be measured, to give steps more time.
-    Given(MachineLoad, Option<Strain>),
+    Given(HostProblems, Option<Strain>),
     /// A test may block its runtime, so a late task says nothing about the machine.
     Processors(Strain),
     Measuring {
@@ -93,7 +93,7 @@ impl LoadMeter {
         }
     }
 
-    pub(super) async fn stop(self) -> MachineLoad {
+    pub(super) async fn stop(self) -> HostProblems {
         match self {
             Self::Given(load, strain) => {
                 if let Some(strain) = strain {
@@ -101,15 +101,15 @@ impl LoadMeter {
                 }
                 load
             }
-            Self::Processors(strain) => MachineLoad {
+            Self::Processors(strain) => HostProblems {
                 busy: strain.stop().await,
-                ..MachineLoad::calm()
+                ..HostProblems::calm()
             },
             Self::Measuring {
                 heartbeat,
                 strain,
                 disk,
-            } => MachineLoad {
+            } => HostProblems {
                 stall: heartbeat.stop(),
                 busy: strain.stop().await,
                 disk: match disk {

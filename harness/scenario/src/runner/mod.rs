@@ -65,7 +65,7 @@ pub use folder::ReportFolder;
 #[doc(hidden)]
 pub use inject::inject_and_keep;
 #[doc(hidden)]
-pub use machine::{BusyWatch, MachineLoad};
+pub use machine::{BusyWatch, HostProblems};
 #[doc(hidden)]
 pub use recording::RunRecording;
 #[doc(hidden)]

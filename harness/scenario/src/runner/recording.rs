@@ -3,7 +3,7 @@
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use serde::{Deserialize, Serialize};
 
-use super::MachineLoad;
+use super::HostProblems;
 use super::result::StepsResult;
 use crate::job_test::diagnosis::{self, RunObservations};
 use crate::report::Verdict;
@@ -20,13 +20,13 @@ pub struct RunRecording {
     #[serde(default)]
     pub(super) has_stayed_wrong: bool,
     /// The load of the machine during the run.
-    pub load: MachineLoad,
+    pub load: HostProblems,
 }
 
 impl RunRecording {
     /// Returns the verdict and its reason, and adds what was found.
     pub fn judge(&self, findings: &mut Vec<RunFinding>) -> (Verdict, Option<String>) {
-        let MachineLoad { stall, busy, disk } = &self.load;
+        let HostProblems { stall, busy, disk } = &self.load;
         let excuse = busy
             .as_ref()
             .filter(|_| !self.has_stayed_wrong)

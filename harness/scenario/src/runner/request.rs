@@ -13,7 +13,7 @@ use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineListener;
 
-use super::{MachineLoad, Options, ReportFolder};
+use super::{HostProblems, Options, ReportFolder};
 use crate::guard::LiveRunGuard;
 use crate::job::ScenarioJobs;
 use crate::report::notes;
@@ -122,7 +122,7 @@ impl Default for RunRequest {
 #[derive(Clone, Default)]
 pub struct TestInputs {
     /// Is used instead of the measured load.
-    pub load: Option<MachineLoad>,
+    pub load: Option<HostProblems>,
     /// For a test that expects a pass. Steps get extra time for the measured load, although `load` decides the verdict,
     /// and a time scale does not shorten their limits.
     pub is_patient: bool,

@@ -223,7 +223,7 @@ async fn replaced_job(
     Ok(job)
 }
 
-/// Adds a change to the scene, as if its own steps had made it.
+/// Adds a change to the context, as if its own steps had made it.
 fn add_to_scene(context: &StepContext<'_>, change: &RunChange) {
     if let RunChange::Inject { fault, agent } = change {
         context.ledger.add(*fault, agent);

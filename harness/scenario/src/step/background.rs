@@ -1,7 +1,7 @@
 //! Starts workloads that run in parallel with the steps, stops them and judges their results.
 
 use super::{BlockLabelKind, Step, StepContext, StepError, StepSyntax};
-use crate::job::request::PortCheck;
+use crate::job::http_check::PortCheck;
 use crate::plural::counted;
 use crate::workload::{HttpLoad, RunningWorkload, Workload, WorkloadContext, load, rollout};
 

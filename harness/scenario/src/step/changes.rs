@@ -1,4 +1,4 @@
-//! Records when the run has last changed each job. The ledger does the same for agents.
+//! Records when the run has last changed each job. `ActiveFaults` does the same for agents.
 
 use std::collections::BTreeMap;
 use std::time::Instant;

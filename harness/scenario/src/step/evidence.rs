@@ -74,7 +74,7 @@ impl Unchecked {
     }
 }
 
-/// Checks the faults of an agent, before one is healed or another one hides its effect. The ledger records those
+/// Checks the faults of an agent, before one is healed or another one hides its effect. `ActiveFaults` records those
 /// without effect.
 pub(super) async fn check_agent(context: &StepContext<'_>, agent: &AgentName) {
     for unchecked in context.ledger.take_unchecked(agent) {

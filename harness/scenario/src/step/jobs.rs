@@ -240,7 +240,7 @@ impl StepContext<'_> {
         resolve(written, &services, &self.home)
     }
 
-    /// Returns the scene for the namespace of a step's job, and the step with the bare ID.
+    /// Returns the context for the namespace of a step's job, and the step with the bare ID.
     pub(super) fn follow_job<'s>(
         &self,
         step: &'s Step,

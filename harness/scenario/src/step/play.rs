@@ -63,7 +63,7 @@ impl Step {
         outcome
     }
 
-    /// Runs the step in the scene of its job, and keeps what later steps must know.
+    /// Runs the step in the context of its job, and keeps what later steps must know.
     async fn run_in(
         &self,
         context: &StepContext<'_>,

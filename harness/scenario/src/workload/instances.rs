@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 
 use super::{HttpLoad, WorkloadContext};
 use crate::job::ServiceEndpoint;
-use crate::job::request::PortCheck;
+use crate::job::http_check::PortCheck;
 use crate::mutex::lock;
 use crate::probe::http::TaskPort;
 use crate::probe::service::{self, VersionedAllocation};

@@ -16,7 +16,7 @@ use crate::grammar::{
     ArgumentSyntax, ArgumentType, Keyword, KeywordArguments, MeasurementDefinition,
 };
 use crate::job::ServiceEndpoint;
-use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::probe::http::{GetError, HttpProbeFailure, TaskPort};
 use crate::probe::{own_services, service};
 

@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use super::instances::Instances;
 use super::load::{self, AllowedRequestLoss, CONNECT_WITHIN};
 use super::{HttpLoad, RunningWorkload, WorkloadContext, WorkloadOutcome};
-use crate::job::request::{HttpCheck, PortCheck};
+use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::job::{JobName, ServiceEndpoint};
 use crate::probe::http::TaskPort;
 

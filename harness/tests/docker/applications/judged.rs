@@ -5,7 +5,7 @@ use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject, to_notes};
 use rehearse_scenario::report::Verdict;
-use rehearse_scenario::runner::{MachineLoad, RunRecording};
+use rehearse_scenario::runner::{HostProblems, RunRecording};
 use serde_json::{Value, json};
 
 use super::mistakes::{CASES, Case, Expected, LIVE};
@@ -81,7 +81,7 @@ pub(super) fn file(case: &Case) -> String {
 
 pub(super) fn findings(
     recording: &Value,
-    load: MachineLoad,
+    load: HostProblems,
 ) -> (Verdict, Option<String>, Vec<RunFinding>) {
     let mut recording: RunRecording = serde_json::from_value(recording.clone()).unwrap();
     recording.load = load;
@@ -91,7 +91,7 @@ pub(super) fn findings(
 }
 
 /// Returns the verdict, and the reason and the notes as lines.
-fn judge(recording: &Value, load: MachineLoad) -> (Verdict, String) {
+fn judge(recording: &Value, load: HostProblems) -> (Verdict, String) {
     let (verdict, reason, findings) = findings(recording, load);
     findings.iter().for_each(assert_fields_agree_with_text);
     let mut lines = to_notes(&findings);
@@ -155,7 +155,7 @@ fn comments_and_other_names_change_no_finding(case: &Case) {
 
 /// Returns the verdict, and the kind, the subjects and the lines of each finding.
 fn meaning(recording: &Value) -> Vec<Value> {
-    let (verdict, _, findings) = findings(recording, MachineLoad::calm());
+    let (verdict, _, findings) = findings(recording, HostProblems::calm());
     let mut meaning = vec![json!(verdict)];
     for finding in findings {
         let lines = Vec::from_iter(finding.places.iter().map(|place| place.line));
@@ -171,8 +171,8 @@ fn assert_judged(case: &Case, recording: &Value) {
         Expected::FailsIfCalm => (Verdict::Failed, Verdict::Inconclusive),
     };
     for (load, expected) in [
-        (MachineLoad::calm(), if_calm),
-        (MachineLoad::busy(), if_busy),
+        (HostProblems::calm(), if_calm),
+        (HostProblems::busy(), if_busy),
     ] {
         let (verdict, text) = judge(recording, load);
         assert_eq!(verdict, expected, "{text}");
@@ -194,7 +194,10 @@ fn assert_causes(case: &Case, text: &str) {
 fn a_task_that_is_out_of_memory_is_named() {
     let crash = recordings::read("runs/never-healthy").to_string();
     let killed = crash.replace(r#""oom_killed":"false""#, r#""oom_killed":"true""#);
-    let (_, text) = judge(&serde_json::from_str(&killed).unwrap(), MachineLoad::calm());
+    let (_, text) = judge(
+        &serde_json::from_str(&killed).unwrap(),
+        HostProblems::calm(),
+    );
     assert_line(&text, &["more than its `memory`", "broken.nomad.hcl:27"]);
 }
 
@@ -209,7 +212,7 @@ fn a_service_that_its_leader_ends_fails_although_it_was_healthy() {
     let allocations = seen["allocations"].as_array_mut().unwrap();
     allocations.retain(|alloc| alloc["job"] == "led" && alloc["is_unhealthy"] == false);
     seen["deployments"] = json!([]);
-    let (verdict, text) = judge(&recording, MachineLoad::calm());
+    let (verdict, text) = judge(&recording, HostProblems::calm());
     assert_eq!(verdict, Verdict::Failed, "{text}");
     assert_line(&text, &["their `leader`", "led.nomad.hcl:42"]);
 }
@@ -223,7 +226,7 @@ fn a_volume_that_stays_behind_is_named() {
     for allocation in seen["allocations"].as_array_mut().unwrap() {
         allocation["files"] = json!([]);
     }
-    let (_, text) = judge(&recording, MachineLoad::calm());
+    let (_, text) = judge(&recording, HostProblems::calm());
     assert_line(&text, &["data may be lost", "`/db` stayed behind"]);
 }
 
@@ -235,7 +238,7 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
     let mut excused = Vec::new();
     for case in CASES {
         let mut recording = recordings::read(&file(case));
-        let (before, ..) = findings(&recording, MachineLoad::calm());
+        let (before, ..) = findings(&recording, HostProblems::calm());
         for job in recording["seen"]["jobs"].as_array_mut().unwrap() {
             for version in ["/first/lines", "/next/lines"] {
                 if let Some(lines) = job.pointer_mut(version) {
@@ -243,7 +246,7 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
                 }
             }
         }
-        let (verdict, text) = judge(&recording, MachineLoad::calm());
+        let (verdict, text) = judge(&recording, HostProblems::calm());
         assert_causes(case, &text);
         if verdict != before {
             assert_eq!(verdict, Verdict::Inconclusive, "{text}");
@@ -281,7 +284,7 @@ fn data_beside_a_volume_fails_its_job() {
             unsaved.insert(id, json!({ "task": "t", "path": path }));
         }
         seen["unsaved"] = unsaved.into();
-        let (verdict, text) = judge(&recording, MachineLoad::calm());
+        let (verdict, text) = judge(&recording, HostProblems::calm());
         assert_eq!(verdict, expected, "{path}: {text}");
     }
 }
@@ -296,8 +299,8 @@ fn a_request_to_an_instance_that_is_not_ready_is_explained() {
         json!([{ "sent_ms": new["healthy_ms"], "ended_ms": new["healthy_ms"], "answer": answer }]);
     sent["is_breach"] = json!(true);
     for (load, expected) in [
-        (MachineLoad::calm(), Verdict::Failed),
-        (MachineLoad::busy(), Verdict::Inconclusive),
+        (HostProblems::calm(), Verdict::Failed),
+        (HostProblems::busy(), Verdict::Inconclusive),
     ] {
         let (verdict, text) = judge(&recording, load);
         assert_eq!(verdict, expected, "{text}");
@@ -307,7 +310,7 @@ fn a_request_to_an_instance_that_is_not_ready_is_explained() {
         );
     }
     recording["seen"]["sent"][0]["to"]["group"] = json!("proxy");
-    let (_, text) = judge(&recording, MachineLoad::calm());
+    let (_, text) = judge(&recording, HostProblems::calm());
     assert_line(
         &text,
         &["let the proxy check or retry", "good.nomad.hcl:14"],

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rehearse_nomad::finding::RunFindingKind;
-use rehearse_scenario::runner::MachineLoad;
+use rehearse_scenario::runner::HostProblems;
 
 use super::judged::{file, findings};
 use super::mistakes::CASES;
@@ -73,7 +73,7 @@ pub(super) fn each_other_rule_finds_its_planted_mistake() {
     let mut silent = Vec::new();
     for (words, case, edits) in PLANTED {
         let speaks = |json: &str| {
-            let (.., found) = findings(&serde_json::from_str(json).unwrap(), MachineLoad::calm());
+            let (.., found) = findings(&serde_json::from_str(json).unwrap(), HostProblems::calm());
             found.iter().any(|finding| finding.text.contains(words))
         };
         let mut json = recordings::read(&format!("runs/{case}")).to_string();
@@ -98,7 +98,7 @@ pub(super) fn each_rule_speaks_for_its_own_cases_and_no_others() {
         // `job test` warns of more than a single scenario does.
         for mode in ["scenario", "app"] {
             recording["seen"]["mode"] = mode.into();
-            for finding in findings(&recording, MachineLoad::calm()).2 {
+            for finding in findings(&recording, HostProblems::calm()).2 {
                 let is_diagnosis = !matches!(
                     finding.kind,
                     RunFindingKind::Seen | RunFindingKind::Output | RunFindingKind::Down

@@ -9,7 +9,7 @@ use super::evidence::{
     Registration, Trial,
 };
 use super::{DoctorFinding, DoctorSeverity};
-use crate::emulation::{EngineHost, repair_command};
+use crate::emulation::{DockerHostKind, repair_command};
 
 const MIB: u64 = 1 << 20;
 const GIB: u64 = 1 << 30;
@@ -333,7 +333,7 @@ fn judge_emulation(
     arch: Arch,
     tried: &Result<Emulation, NoEngine>,
     entry: Option<&Registration>,
-    place: EngineHost,
+    place: DockerHostKind,
 ) -> DoctorFinding {
     let subject = arch.to_string();
     let why = match tried {

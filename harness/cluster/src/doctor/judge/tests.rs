@@ -69,7 +69,7 @@ fn healthy() -> Evidence {
                     },
                 })),
             )],
-            place: EngineHost::Elsewhere,
+            place: DockerHostKind::Elsewhere,
             disk_free: Some(50 * GIB),
         }),
         host: HostEvidence {

@@ -11,7 +11,7 @@ use super::{Attempt, UpError};
 use crate::docker::EngineFacts;
 use crate::engine::companion::{CompanionError, InstalledCompanion, Source};
 use crate::engine::{AgentProgram, BUILT_IN, EngineError, EngineKind};
-use crate::local::as_written::FilesError;
+use crate::local::as_written::AgentSetupError;
 use crate::local::companions::{CompanionRequest, CompanionState};
 
 impl Attempt<'_> {
@@ -55,7 +55,7 @@ impl Attempt<'_> {
 
     /// Returns whether Consul or Vault must not be imitated after this error.
     pub(super) fn is_failed_download(&self, error: &UpError) -> bool {
-        matches!(error, UpError::Files(FilesError::Companion(CompanionError::Release { source, .. })) if source.forbids_substitute(self.environment))
+        matches!(error, UpError::Files(AgentSetupError::Companion(CompanionError::Release { source, .. })) if source.forbids_substitute(self.environment))
     }
 
     async fn get_companion(

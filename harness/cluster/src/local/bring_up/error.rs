@@ -13,7 +13,7 @@ use crate::engine::EngineError;
 use crate::engine::companion::CompanionError;
 use crate::local::conditions::NotReadyError;
 use crate::local::folder::ClusterFolderError;
-use crate::local::plan::FilesError;
+use crate::local::plan::AgentSetupError;
 use crate::local::snapshot::SnapshotError;
 use crate::local::sweep::SweepError;
 use crate::local::tool::ToolError;
@@ -78,7 +78,7 @@ pub enum UpError {
     Tls(#[from] TlsError),
     /// An agent's files could not be created, or its Consul, Vault or snapshot is not usable.
     #[error(transparent)]
-    Files(#[from] FilesError),
+    Files(#[from] AgentSetupError),
     /// A client of the HTTP API could not be created.
     #[error(transparent)]
     Api(#[from] ApiError),
@@ -145,19 +145,19 @@ pub enum UpError {
 
 impl From<CloseError> for UpError {
     fn from(error: CloseError) -> Self {
-        Self::Files(FilesError::Close(error))
+        Self::Files(AgentSetupError::Close(error))
     }
 }
 
 impl From<CompanionError> for UpError {
     fn from(error: CompanionError) -> Self {
-        Self::Files(FilesError::Companion(error))
+        Self::Files(AgentSetupError::Companion(error))
     }
 }
 
 impl From<SnapshotError> for UpError {
     fn from(error: SnapshotError) -> Self {
-        Self::Files(FilesError::Snapshot(error))
+        Self::Files(AgentSetupError::Snapshot(error))
     }
 }
 
@@ -173,11 +173,11 @@ impl UpError {
             Self::Broken { name, .. } => Some(lifecycle::recreate_hint(name)),
             Self::Folder(error) => error.hint(),
             Self::Engine(error) => error.hint(),
-            Self::Files(FilesError::Companion(error)) => error.hint(),
-            Self::Files(FilesError::Close(error)) => error.hint(),
-            Self::Files(FilesError::Reach(error)) => Some(error.hint()),
-            Self::Files(FilesError::Refused(error)) => Some(error.hint()),
-            Self::Files(FilesError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
+            Self::Files(AgentSetupError::Companion(error)) => error.hint(),
+            Self::Files(AgentSetupError::Close(error)) => error.hint(),
+            Self::Files(AgentSetupError::Reach(error)) => Some(error.hint()),
+            Self::Files(AgentSetupError::Refused(error)) => Some(error.hint()),
+            Self::Files(AgentSetupError::Snapshot(_)) => Some("--nomad-version VERSION    # or --nomad-binary PATH: what your servers run".to_owned()),
             Self::Emulation { hint, .. } => hint.clone(),
             Self::NoFederation { .. } => Some(
                 "rehearse up --region REGION    # or --engine binary, release, image".to_owned(),

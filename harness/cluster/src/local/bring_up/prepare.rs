@@ -11,7 +11,7 @@ use rehearse_nomad::spec::{Arch, CloudJoin, Role};
 use super::layout::{Extras, main_program};
 use super::{Attempt, UpError};
 use crate::docker::{EngineFacts, labels};
-use crate::emulation::{self, EngineHost};
+use crate::emulation::{self, DockerHostKind};
 use crate::engine::{self, AgentProgram, EngineError, EngineRequest, ProgramProvider};
 use crate::local::folder::ToolImage;
 use crate::local::plan;
@@ -170,7 +170,7 @@ impl Attempt<'_> {
     async fn probe(&self, arch: Arch, facts: &EngineFacts) -> Result<EmulationSpeed, UpError> {
         let mut own = self.common.labels.clone();
         own.insert(labels::ROLE.to_owned(), labels::TOOL.to_owned());
-        let place = EngineHost::find("", facts.local, self.environment.github_actions);
+        let place = DockerHostKind::find("", facts.local, self.environment.github_actions);
         let working = emulation::probe(self.docker.as_ref(), arch, &own).await;
         working
             .map(|working| working.rates)

@@ -15,7 +15,7 @@ use crate::local::LocalCluster;
 use crate::local::conditions::{self, NotReadyError, RegionConditions};
 use crate::local::folder::ClusterRecord;
 use crate::local::own_setting::RefusedSetting;
-use crate::local::plan::FilesError;
+use crate::local::plan::AgentSetupError;
 use crate::local::tool::{last_lines, log_end};
 
 /// How long a cluster of this machine's architecture may take until it is ready, by default.
@@ -151,7 +151,7 @@ impl Attempt<'_> {
             && let Some(refused) =
                 RefusedSetting::find(self.docker.as_ref(), record, known, Vec::new()).await
         {
-            return FilesError::Refused(refused.into()).into();
+            return AgentSetupError::Refused(refused.into()).into();
         }
         UpError::Died {
             cluster: self.spec.name.clone(),

@@ -4,8 +4,8 @@
 //! `rehearse up` may take, or a day later if it became ready.
 
 mod list;
+mod objects;
 mod removal;
-mod run;
 
 use std::time::Duration;
 
@@ -18,9 +18,9 @@ use crate::docker::{AgentRuntime, ContainerFacts, DockerError, labels};
 use crate::progress::ProgressReporter;
 
 pub use self::list::{ClusterSummary, LocalClusterState, list};
+pub(super) use self::objects::{ClusterObjects, collect};
 pub use self::removal::RemovedObjects;
 pub(super) use self::removal::remove_objects;
-pub(super) use self::run::{ClusterObjects, collect};
 
 /// How many times a removal is tried. The engine may still create objects that a killed process
 /// requested.

@@ -3,8 +3,8 @@
 
 mod error;
 mod scripted;
-mod shell;
 mod stop_tag;
+mod transport;
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
@@ -23,8 +23,8 @@ use super::scripts::ScriptedFault;
 use crate::aws::{AwsClient, AwsError, Ec2Instance, InstanceState};
 
 pub use self::error::MachineError;
-pub(crate) use self::shell::ScriptTransport;
-pub(super) use self::shell::{AT_ONCE, ScriptRunner};
+pub(crate) use self::transport::ScriptTransport;
+pub(super) use self::transport::{AT_ONCE, ScriptRunner};
 
 /// EC2's answers lag behind its changes. AWS names no limit: this is a guess.
 const CHANGE_SHOWS_WITHIN: Duration = Duration::from_secs(20);

@@ -3,14 +3,14 @@
 pub(super) mod ansible;
 pub(super) mod definition;
 pub(super) mod disks;
-pub(super) mod equipment;
 pub(super) mod named_images;
 pub(super) mod packer;
 pub(super) mod packer_hcl;
 pub(super) mod processors;
+pub(super) mod profile;
 pub(super) mod provisioner_files;
+pub(super) mod provisioning;
 mod resources;
-pub(super) mod setup;
 pub(super) mod stock_images;
 pub(super) mod tags;
 

@@ -15,7 +15,7 @@ use rehearse_terraform::is_private_file;
 use serde_json::Value as Json;
 
 use super::packer_hcl;
-use super::setup::{self, ProvisioningStep};
+use super::provisioning::{self, ProvisioningStep};
 use crate::aws::PlannedMachine;
 use crate::lists::joined;
 
@@ -469,7 +469,7 @@ impl PackerImage {
         builder: &str,
         folder: &Path,
     ) {
-        let texts = |name| setup::argument_texts(arguments, name);
+        let texts = |name| provisioning::argument_texts(arguments, name);
         let lists_builder = |name| Some(texts(name)?.iter().any(|other| other == builder));
         if lists_builder("only") == Some(false)
             || lists_builder("except") == Some(true)
@@ -489,7 +489,10 @@ impl PackerImage {
             .into_iter()
             .find_map(texts);
         let Some(paths) = paths.filter(|_| ["file", "shell"].contains(&kind)) else {
-            return self.add_step(kind, setup::from_provisioner(kind, &arguments, folder));
+            return self.add_step(
+                kind,
+                provisioning::from_provisioner(kind, &arguments, folder),
+            );
         };
         for path in paths {
             for name in ["scripts", "source"] {
@@ -511,11 +514,14 @@ impl PackerImage {
             };
             let path = shown(&place.join(path));
             self.sources
-                .extend(setup::read_small_file(&path).map(|text| (path.clone(), text)));
-            for (name, text) in setup::folder_files(&path, true) {
+                .extend(provisioning::read_small_file(&path).map(|text| (path.clone(), text)));
+            for (name, text) in provisioning::folder_files(&path, true) {
                 self.sources.push((path.join(name), text));
             }
-            self.add_step(kind, setup::from_provisioner(kind, &arguments, &place));
+            self.add_step(
+                kind,
+                provisioning::from_provisioner(kind, &arguments, &place),
+            );
         }
     }
 

@@ -8,7 +8,7 @@ use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_shell::file_name;
 use rehearse_terraform::{TerraformConfiguration, is_private_file};
 
-use super::setup::{ProvisioningStep, provisioners};
+use super::provisioning::{ProvisioningStep, provisioners};
 use crate::aws::AwsCluster;
 
 /// Resources that create a file from a text.

@@ -55,7 +55,7 @@ pub(crate) fn searched_names(
     let mut filters = source.field("filter")?.elements()?.iter();
     let filter =
         filters.find(|filter| filter.attribute("name").and_then(Value::as_str) == Some("name"))?;
-    super::setup::argument_texts(filter.attributes()?, "values")
+    super::provisioning::argument_texts(filter.attributes()?, "values")
 }
 
 #[cfg(test)]

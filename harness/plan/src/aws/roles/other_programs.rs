@@ -7,7 +7,7 @@ use rehearse_shell::ScriptWords;
 use super::known_programs::{Program, in_name};
 use super::source::RoleSource;
 use crate::aws::PlannedMachine;
-use crate::aws::machines::setup::ProvisioningStep;
+use crate::aws::machines::provisioning::ProvisioningStep;
 use crate::aws::roles::role_in;
 
 pub(crate) fn contains_nomad(text: &str) -> bool {

@@ -11,7 +11,7 @@ use rehearse_nomad::spec::PLACEHOLDER;
 use rehearse_terraform::{Resource, TerraformConfiguration};
 
 use super::made_up::attribute;
-use crate::aws::machines::setup::read_small_file;
+use crate::aws::machines::provisioning::read_small_file;
 use crate::aws::{PackerImage, ProvisioningStep, TerraformSecrets};
 
 /// Returns the content of objects (`s3://BUCKET/KEY`) and parameters (`secret:NAME`).

@@ -10,8 +10,8 @@ use rehearse_terraform::{Resource, TerraformConfiguration};
 use sha1::{Digest as _, Sha1};
 
 use crate::aws::PlannedMachine;
+use crate::aws::machines::provisioning::causes_in;
 use crate::aws::machines::region;
-use crate::aws::machines::setup::causes_in;
 
 const LOWER: &str = "abcdefghijklmnopqrstuvwxyz";
 const UPPER: &str = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";

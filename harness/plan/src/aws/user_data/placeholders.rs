@@ -10,8 +10,8 @@ use rehearse_terraform::{TerraformConfiguration, VariableInputs, read};
 
 use super::downloads;
 use super::made_up::made_up_values;
-use crate::aws::machines::equipment::MachineProfile;
-use crate::aws::machines::{is_module_or_machine, setup};
+use crate::aws::machines::profile::MachineProfile;
+use crate::aws::machines::{is_module_or_machine, provisioning};
 use crate::aws::network::hosts;
 use crate::aws::{AwsCluster, PlannedMachine};
 
@@ -219,7 +219,7 @@ fn values_from_providers(
     configuration: &TerraformConfiguration,
 ) -> BTreeSet<String> {
     let causes = machines.iter().flat_map(|machine| {
-        let provisioned = setup::unknown_parts(configuration, &machine.address);
+        let provisioned = provisioning::unknown_parts(configuration, &machine.address);
         machine.user_data.unknown.iter().cloned().chain(provisioned)
     });
     causes

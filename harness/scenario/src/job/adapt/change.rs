@@ -81,7 +81,7 @@ impl Changes {
         self.replace_within(setting_path.clone(), setting_path, fact, what);
     }
 
-    /// Like [`Self::replace`], if `spot` is only the line to show, and all of `scope` is replaced.
+    /// Like [`Self::replace`], if `setting_path` is only the line to show, and all of `scope` is replaced.
     pub(super) fn replace_within(
         &mut self,
         scope: JobSettingPath,

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use crate::job::adapt::JobSettingPath;
 use crate::job::adapt::json::{blocks, list, ports, services, tasks, text, text_or};
-use crate::job::request::PortCheck;
+use crate::job::http_check::PortCheck;
 use crate::job::{ServiceEndpoint, request_of};
 use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::service::{place, shortened};

@@ -1,7 +1,7 @@
 //! Finds the mistakes in the user's jobs, from what a run has seen: task events, failed requests and files. A job's
 //! file only provides the line to change.
 //!
-//! `history`, `lookout`, `inspect` and `observe` ask the cluster. [`diagnose`] is a pure function of what they have
+//! `history`, `failure_watcher`, `inspect` and `observe` ask the cluster. [`diagnose`] is a pure function of what they have
 //! seen.
 
 mod clues;

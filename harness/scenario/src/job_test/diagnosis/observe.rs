@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::FailureWatcher;
 use super::inspect::{ANSWER_WITHIN, Inspection, inspect};
 use crate::fault::Fault;
-use crate::job::request::PortCheck;
+use crate::job::http_check::PortCheck;
 use crate::job::{JobTestMode, ScenarioJob, ScenarioJobs, ServiceEndpoint};
 use crate::probe::http::{HttpProbeFailure, TaskPort};
 use crate::probe::own_services::ask_all;

@@ -120,7 +120,7 @@ pub(crate) fn tested(
     }
     let has_http = scenario_jobs
         .endpoints()
-        .any(|endpoint| matches!(endpoint.check, crate::job::request::PortCheck::Http(_)));
+        .any(|endpoint| matches!(endpoint.check, crate::job::http_check::PortCheck::Http(_)));
     let loads = scenario.steps.iter().filter_map(|step| match step {
         Step::Load(load) => Some(load.is_check),
         _ => None,

@@ -20,7 +20,7 @@ use crate::job::JobTestMode;
 use crate::plural::counted;
 use crate::report::html::{escaped_with_code, tables};
 use crate::report::text::total_line;
-use crate::report::{FullReport, RenderedJobTable, Verdict, assumptions, distinct};
+use crate::report::{FullReport, JobTableHtml, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
 
@@ -130,8 +130,8 @@ impl<'r> JobTestTable<'r> {
     }
 
     /// Returns the table for the page of these runs, each of which has the address of its own page if there is one.
-    pub fn render(&self, runs: &[(&FullReport, Option<String>)]) -> RenderedJobTable {
-        RenderedJobTable {
+    pub fn render(&self, runs: &[(&FullReport, Option<String>)]) -> JobTableHtml {
+        JobTableHtml {
             title: self.title().to_string(),
             tally: self.tally(),
             headline: self.headline(),
@@ -237,7 +237,7 @@ impl<'r> JobTestTable<'r> {
         let cases = self.rows.iter().map(|row| {
             let verdict = self.outcomes.verdict_of(row);
             let cells = row.cells(true);
-            crate::report::junit::Case {
+            crate::report::junit::JunitCase {
                 class: self.engine_label(),
                 name: row.job.clone(),
                 took_ms: row.now.runs.iter().map(|run| run.took_ms).sum(),

@@ -10,7 +10,7 @@ use super::{escaped_with_code, format_ms, page};
 use crate::report::{FullReport, Verdict, combined_verdict, outages, verdict_counts};
 
 /// The result of `job test`, which the page shows in place of the list of runs.
-pub struct RenderedJobTable {
+pub struct JobTableHtml {
     pub(crate) title: String,
     pub(crate) tally: String,
     /// The colour, the result and its subject.
@@ -20,10 +20,7 @@ pub struct RenderedJobTable {
 
 /// Returns a page for several runs, each with the address of its own page if it has one.
 #[must_use]
-pub fn index_page(
-    runs: &[(&FullReport, Option<String>)],
-    jobs: Option<&RenderedJobTable>,
-) -> String {
+pub fn index_page(runs: &[(&FullReport, Option<String>)], jobs: Option<&JobTableHtml>) -> String {
     let reports = runs.iter().map(|(report, _)| *report);
     let verdict = combined_verdict(runs.iter().map(|(full, _)| &full.report));
     let tally = verdict_counts(reports.clone());

@@ -17,7 +17,7 @@ use rehearse_nomad::timeline::Timeline;
 use super::FullReport;
 use super::allocations::ReportedAllocation;
 
-pub use index::{RenderedJobTable, index_page};
+pub use index::{JobTableHtml, index_page};
 pub(crate) use page::{escaped_with_code, format_ms, page};
 
 /// Returns the page of one run.

@@ -241,7 +241,7 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
     ] {
         let target = fake(Defects::default()).await;
         let report = run_under(
-            MachineLoad::busy(),
+            HostProblems::busy(),
             &scenario(vec![step]),
             &target,
             Options::with_seed(1),
@@ -255,8 +255,8 @@ async fn a_busy_machine_changes_only_the_verdicts_that_it_can_explain() {
 async fn only_a_busy_machine_gets_more_time_and_the_report_says_so() {
     let all_vote = scenario(vec![expect(Condition::Voters { healthy: None }, 2_000)]);
     for (load, verdict) in [
-        (MachineLoad::calm(), Verdict::Failed),
-        (MachineLoad::busy(), Verdict::Passed),
+        (HostProblems::calm(), Verdict::Failed),
+        (HostProblems::busy(), Verdict::Passed),
     ] {
         let target = fake(Defects::default()).await;
         let cluster = target.cluster.clone();

@@ -30,7 +30,7 @@ fn request(last_check_within: u64) -> RunRequest {
         is_cluster_new: true,
         ..RunRequest::default()
     };
-    request.test.load = Some(MachineLoad::calm());
+    request.test.load = Some(HostProblems::calm());
     request.test.last_check_within = Some(Duration::from_millis(last_check_within));
     request
 }

@@ -106,11 +106,11 @@ async fn fake(defects: Defects) -> FakeTarget {
 
 /// Runs a scenario as on a calm machine, whatever else this one is doing.
 async fn run(scenario: &Scenario, target: &dyn Target, options: Options) -> Report {
-    run_under(MachineLoad::calm(), scenario, target, options).await
+    run_under(HostProblems::calm(), scenario, target, options).await
 }
 
 async fn run_under(
-    load: MachineLoad,
+    load: HostProblems,
     scenario: &Scenario,
     target: &dyn Target,
     options: Options,
@@ -593,7 +593,13 @@ async fn a_lost_acknowledged_write_fails_the_run() {
     let target = cluster_that_loses_a_write().await;
     // A busy machine would excuse anything that is only late.
     let script = scenario(writes_over_a_failover());
-    let report = run_under(MachineLoad::busy(), &script, &target, Options::with_seed(1)).await;
+    let report = run_under(
+        HostProblems::busy(),
+        &script,
+        &target,
+        Options::with_seed(1),
+    )
+    .await;
     let failed = report.steps.last().expect("it has run");
     assert_eq!(failed.step, Step::StopAll.to_string(), "{report:?}");
     assert_eq!(report.verdict, Verdict::Failed, "{report:?}");

@@ -62,7 +62,7 @@ pub fn values_by_path(option: &str, texts: &[String]) -> Result<NomadVariables, 
 
 /// What production gives to jobs.
 #[derive(clap::Args)]
-pub struct ProductionArgs {
+pub struct JobInputArgs {
     /// Set a key of a Nomad variable that the jobs' templates or programs read. May be repeated.
     /// Other keys that templates need get placeholders.
     #[arg(long, value_name = "PATH:KEY=VALUE")]
@@ -87,7 +87,7 @@ pub struct ProductionArgs {
     real_only: bool,
 }
 
-impl ProductionArgs {
+impl JobInputArgs {
     pub fn inputs(&self, values: Values) -> Result<JobInputs, Failure> {
         let mut given = JobInputs {
             values,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use nomad_harness::deploy::launch::JobInputs;
 use nomad_harness::deploy::{JobsToStart, UserJobFiles};
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::{ChangedOption, JobsUnderTest, OldOptions, OldTree};
+use nomad_harness::job_test::{ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange};
 use nomad_harness::runs::ScenarioSelection;
 use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::scenario::duration_or_seconds;
@@ -30,7 +30,7 @@ struct FileArgs {
     #[arg(long, requires = "job_files", value_name = "FILE")]
     job_var_file: Vec<PathBuf>,
     #[command(flatten)]
-    production: job_variables::ProductionArgs,
+    production: job_variables::JobInputArgs,
 }
 
 impl FileArgs {
@@ -214,7 +214,7 @@ impl WatchArgs {
         let (vars, var_files) = self.variables(of_test, &changed, context);
         // A value that was invalid has set nothing.
         let values = job_variables::values(&vars, &[]).unwrap_or_default();
-        let options = OldOptions {
+        let options = OptionsBeforeChange {
             arguments: values.arguments,
             var_files,
             skipped: before(&changed, "skip_job", &self.skip_job),

@@ -50,7 +50,7 @@ pub(crate) struct MachineFacts {
     pub(crate) folder: PathBuf,
     /// Its VPC, if no other one can be reached from there.
     pub(crate) vpc: Option<String>,
-    pub(crate) equipment: Option<crate::aws::machines::equipment::MachineProfile>,
+    pub(crate) equipment: Option<crate::aws::machines::profile::MachineProfile>,
 }
 
 /// A file of the agent that cannot be parsed.

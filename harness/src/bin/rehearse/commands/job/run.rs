@@ -45,7 +45,7 @@ pub struct JobRunArgs {
     #[arg(long, alias = "within", value_name = "TIME", default_value = "120s", value_parser = duration_or_seconds)]
     timeout: Duration,
     #[command(flatten)]
-    production: crate::options::job_variables::ProductionArgs,
+    production: crate::options::job_variables::JobInputArgs,
 }
 
 /// Opens a cluster, and returns the agents of its first region.
