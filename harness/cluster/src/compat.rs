@@ -66,8 +66,38 @@ pub(crate) mod in_emulation {
 }
 
 pub(crate) mod in_engine {
+    use std::collections::BTreeMap;
+
+    use rehearse_nomad::environment::Environment;
+    use rehearse_nomad::spec::Arch;
+
+    use crate::docker::AgentRuntime;
+    use crate::engine::{
+        AgentProgram, EngineError, EngineRequest, ProgramProvider, UpgradeProgram, next_of,
+    };
     #[doc(hidden)]
     pub use crate::engine::{AgentProgram as Program, UpgradeProgram as Next};
+    use crate::progress::ProgressReporter;
+
+    /// Provides the program that agents with the programs `now` can be upgraded to; `None` if none was
+    /// requested and there is no default. Reports which parts of such an upgrade Nomad does not support.
+    ///
+    /// # Errors
+    /// [`EngineError`].
+    pub async fn provide_next(
+        request: &EngineRequest,
+        now: &BTreeMap<Arch, AgentProgram>,
+        environment: &Environment,
+        docker: &dyn AgentRuntime,
+        progress: &ProgressReporter,
+    ) -> Result<Option<UpgradeProgram>, EngineError> {
+        next_of(
+            &ProgramProvider::new(environment, docker, progress),
+            request,
+            now,
+        )
+        .await
+    }
 }
 
 pub(crate) mod in_engine_release {

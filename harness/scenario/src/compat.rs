@@ -2,19 +2,9 @@
 //!
 //! The crate's root offers the items of this file. A module `a::b` offers those of `in_a_b`.
 
-#[doc(hidden)]
-pub use crate::job_test as own_job;
-
-#[doc(hidden)]
-pub use crate::compare as parity;
-
-#[doc(hidden)]
-pub use crate::job::adapt as stand_in;
-
-#[doc(hidden)]
-pub use crate::job::adapt;
-
 use crate::report::Verdict;
+#[doc(hidden)]
+pub use crate::{compare as parity, job::adapt, job::adapt as stand_in, job_test as own_job};
 
 impl Verdict {
     /// The old name of [`Verdict::combine`].

@@ -71,10 +71,10 @@ pub(crate) use simulator::find_native as built_in;
 pub use tested::DEFAULT_VERSION;
 pub use tested::{TESTED, tested_text};
 pub(crate) use tested::{have_run, tested_instead_of};
+pub use upgrade_program::UpgradeProgram;
 pub(crate) use upgrade_program::next_of;
 #[doc(hidden)]
 pub use upgrade_program::unsupported as unsupported_upgrade;
-pub use upgrade_program::{UpgradeProgram, provide_next};
 pub use workbench::workbench;
 
 /// How long a program of this machine may take to answer, unless the user allows more.

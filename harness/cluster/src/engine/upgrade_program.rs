@@ -6,14 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::Arch;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{AgentProgram, EngineError, EngineKind, EngineRequest, ProgramProvider, release};
-use crate::docker::AgentRuntime;
-use crate::progress::ProgressReporter;
 
 /// The program for an upgrade.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -26,25 +23,6 @@ pub struct UpgradeProgram {
 
 /// Provides the program that agents with the programs `now` can be upgraded to; `None` if none was
 /// requested and there is no default. Reports which parts of such an upgrade Nomad does not support.
-///
-/// # Errors
-/// [`EngineError`].
-pub async fn provide_next(
-    request: &EngineRequest,
-    now: &BTreeMap<Arch, AgentProgram>,
-    environment: &Environment,
-    docker: &dyn AgentRuntime,
-    progress: &ProgressReporter,
-) -> Result<Option<UpgradeProgram>, EngineError> {
-    next_of(
-        &ProgramProvider::new(environment, docker, progress),
-        request,
-        now,
-    )
-    .await
-}
-
-/// See [`provide_next`].
 pub(crate) async fn next_of(
     supply: &ProgramProvider<'_>,
     request: &EngineRequest,
