@@ -5,8 +5,7 @@
 use std::collections::BTreeMap;
 
 use rehearse_cluster::local::ClusterRequest;
-use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::secrets::is_secret_name;
+use rehearse_nomad::secrets::{RunSecrets, is_secret_name};
 use rehearse_scenario::job::adapt::json::list;
 use serde_json::{Value, json};
 

@@ -148,7 +148,9 @@ pub(crate) mod in_job_adapt {
 
 pub(crate) mod in_job_test {
     #[doc(hidden)]
-    pub use crate::job_test::ScenarioJob as OwnJob;
+    pub use crate::job::OwnService;
+    #[doc(hidden)]
+    pub use crate::job::ScenarioJob as OwnJob;
 }
 
 pub(crate) mod in_pick {

@@ -15,7 +15,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{PollOutcome, eventually};
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::AgentState;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::json::{list, ports};
 use rehearse_scenario::probe::own_services::open_port;
 use rehearse_scenario::probe::wait_until_whole;

@@ -11,7 +11,7 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::poll::{self, PollError, PollOutcome, eventually};
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::FittedJob;
 use rehearse_scenario::job::adapt::json::text_or;
 

@@ -7,7 +7,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_scenario::job::adapt::{
     self, Assumption, ChangeKind, ClusterFeatures, FittedJob, JobChange, JobDiff, ParsedJob,
 };
-use rehearse_scenario::job_test::{JobSettingLocations, ScenarioJob, ScenarioJobs};
+use rehearse_scenario::job::{JobSettingLocations, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::runner::{self, RunRequest};
 
 use super::UserJob;

@@ -15,7 +15,7 @@ use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target as _;
 use rehearse_plan::job_check::unrendered;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::{
     self, Assumption, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables, ParsedJob,
     PreparedJobFile, ProductionFacts,

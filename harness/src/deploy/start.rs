@@ -6,7 +6,7 @@ use futures::stream::{self, StreamExt as _};
 use rehearse_cluster::local::LocalCluster;
 use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::job::adapt::JobDifference;
 use serde::Serialize;
 

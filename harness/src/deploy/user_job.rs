@@ -10,8 +10,8 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_plan::job_check::{
     self, CheckOptions, JobFindingSeverity, JobFindingSubject, JobSourceText, unrendered,
 };
+use rehearse_scenario::job::JobSettingLocations;
 use rehearse_scenario::job::adapt::{JobProfile, JobSettings, JobSourceMap, ParsedJobFile};
-use rehearse_scenario::job_test::JobSettingLocations;
 use semver::Version;
 
 use super::launch::JobInputs;

@@ -12,7 +12,7 @@ use rehearse_nomad::spec::Pull;
 use rehearse_nomad::spelling::suggest;
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::{FittedJob, JobProfile, Substitute};
-use rehearse_scenario::job_test::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
+use rehearse_scenario::job::{JobSettingLocations, JobTestMode, ScenarioJob, ScenarioJobs};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};

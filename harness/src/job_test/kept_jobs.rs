@@ -8,7 +8,7 @@ use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::target::Target;
-use rehearse_scenario::job_test::{JobsAtStart, ScenarioJobs};
+use rehearse_scenario::job::{JobsAtStart, ScenarioJobs};
 use rehearse_scenario::report::{FullReport, Verdict};
 use rehearse_scenario::scenario::Scenario;
 use rehearse_scenario::step::Step;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use rehearse_nomad::target::Target;
 use rehearse_scenario::job::adapt::JobProfile;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
+use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::scenario::{APP_SCENARIOS, JOB_RESTART, JOB_START, JOB_TEMPLATE};
 
 use super::JobsUnderTest;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::job_test::report::JobOutcomes;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
 use rehearse_scenario::report::FullReport;
 
 use super::{JobsUnderTest, RunPurpose};

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use rehearse_nomad::setting::checksum;
 use rehearse_plan::job_check::{JobSourceText, is_job_file, read_in_any_encoding};
 use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs};
+use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 
 use super::JobsUnderTest;
 use super::old_jobs::{OldJob, OptionsBeforeChange};

@@ -8,8 +8,7 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::escape;
 use rehearse_nomad::target::Target;
 use rehearse_plan::job_check::JobSourceText;
-use rehearse_scenario::job::adapt;
-use rehearse_scenario::job_test::ScenarioJobs;
+use rehearse_scenario::job::{ScenarioJobs, adapt};
 use serde_json::{Value, json};
 
 use super::jobs_under_test::{JobsUnderTest, Versions};

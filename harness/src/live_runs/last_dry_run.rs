@@ -200,7 +200,8 @@ impl LiveSession<'_> {
 
 #[cfg(test)]
 mod tests {
-    use rehearse_scenario::guard::{DryRunLimits, JobName};
+    use rehearse_scenario::guard::DryRunLimits;
+    use rehearse_scenario::job::JobName;
 
     use super::*;
 

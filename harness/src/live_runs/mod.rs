@@ -32,11 +32,11 @@ use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
 use rehearse_scenario::guard::{
-    ChangesToUndo, ClusterHealth, ExistingJobs, JobName, LEASE, Lease, LeaseError, LeasePurpose,
+    ChangesToUndo, ClusterHealth, ExistingJobs, LEASE, Lease, LeaseError, LeasePurpose,
     LiveRunGuard,
 };
 use rehearse_scenario::inventory::Inventory;
-use rehearse_scenario::job_test::ScenarioJobs;
+use rehearse_scenario::job::{JobName, ScenarioJobs};
 use rehearse_scenario::runner;
 
 pub use self::heal::{

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use rehearse_live::cluster::names_production;
 use rehearse_nomad::spec::AgentName;
-use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, listed};
+use rehearse_scenario::job::JobName;
 
 /// Returns the jobs whose namespace looks like production.
 pub(super) fn jobs(existing_jobs: &ExistingJobs) -> impl Iterator<Item = (&JobName, &CountedJob)> {

@@ -20,7 +20,7 @@ use rehearse_nomad::escape;
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_scenario::fault::AnyFault;
-use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};
 use rehearse_scenario::runner::ReportFolder;
 use rehearse_scenario::scenario::{self, Scenario};

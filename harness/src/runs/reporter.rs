@@ -13,7 +13,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::timeline::TimelineRecorder;
 use rehearse_plan::lists::{grouped, joined};
-use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobOutcomes, JobTestTable};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, FullReport, Report, Verdict};

@@ -12,7 +12,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::RunFindingKind;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::target::{Capability, Target as _};
-use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::runner::{self, ReportFolder, RunRequest};
 use rehearse_scenario::scenario::Scenario;

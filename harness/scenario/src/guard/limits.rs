@@ -6,10 +6,9 @@ use rehearse_nomad::directory::MaybeStale;
 use rehearse_nomad::poll::{self, PollOutcome};
 use rehearse_nomad::spec::AgentName;
 
-use super::{
-    ExistingJobs, HEALTHY_WITHIN, INTERVAL, JobName, LiveRunGuard, RESPONSE_WITHIN, listed,
-};
+use super::{ExistingJobs, HEALTHY_WITHIN, INTERVAL, LiveRunGuard, RESPONSE_WITHIN, listed};
 use crate::fault::{AnyFault, Fault};
+use crate::job::JobName;
 use crate::probe::Condition;
 use crate::probe::look::answer;
 use crate::step::{Step, StepContext, StepError};

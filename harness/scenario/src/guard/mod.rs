@@ -31,7 +31,6 @@ pub use self::lease::{LEASE, Lease, LeaseError, LeasePurpose};
 use self::limits::refusal;
 pub use self::limits::{DryRunLimits, DryRunPlan};
 use self::others::Others;
-pub use crate::job::JobName;
 use crate::mutex::lock;
 use crate::probe::look::answer;
 use crate::step::{Step, StepContext, StepError};

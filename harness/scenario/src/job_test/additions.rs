@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use rehearse_nomad::spec::Role;
 
+use super::JobKind;
 use super::replacement::{Impact, Replacement, SAMPLE_JOB, SAMPLE_JOB_V2, is_sample_load, submits};
-use super::{JobKind, JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::fault::{AnyFault, Fault};
+use crate::job::{JobTestMode, JobsAtStart, ScenarioJob, ScenarioJobs};
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::scenario::{JOB_RESTART, JOB_START, JOB_TEMPLATE, Scenario};

@@ -2,7 +2,8 @@
 
 use rehearse_nomad::measure::Measure;
 
-use super::{ScenarioJobs, as_word};
+use super::as_word;
+use crate::job::ScenarioJobs;
 use crate::scenario::Scenario;
 use crate::step::Step;
 use crate::workload::rollout::{HEALTHY_LEAST, REPLACING_MOST};

@@ -19,11 +19,7 @@ use serde_json::json;
 
 use self::replacement::SAMPLE_JOB;
 pub use crate::compat::in_job_test::*;
-pub use crate::job::{
-    ExpectedAllocations, JobSettingLocations, JobTestMode, JobsAtStart, OwnService, ScenarioJob,
-    ScenarioJobs, ServiceEndpoint, UserRequest,
-};
-use crate::job::{JobKind, as_word};
+use crate::job::{JobKind, JobTestMode, ScenarioJob, ScenarioJobs, as_word};
 use crate::scenario::Scenario;
 use crate::step::{Step, all_steps};
 

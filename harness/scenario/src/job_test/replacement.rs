@@ -7,9 +7,10 @@ use rehearse_nomad::client;
 use serde_json::json;
 
 use super::additions::{expect, side_by_side};
-use super::{ScenarioJob, ScenarioJobs, ServiceEndpoint, as_word};
+use super::as_word;
 use crate::job::adapt::json::{count, field_texts};
 use crate::job::http_check::PortCheck;
+use crate::job::{ScenarioJob, ScenarioJobs, ServiceEndpoint};
 use crate::pick::{AgentSelector, CompanionPick};
 use crate::probe::Condition;
 use crate::step::{ApiCallStep, Step, all_steps};

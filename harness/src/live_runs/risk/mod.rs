@@ -9,7 +9,8 @@ use rehearse_live::attach::{AutoscalingGroup, MachineCapabilities};
 use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_scenario::fault::Fault;
-use rehearse_scenario::guard::{CountedJob, ExistingJobs, JobName, listed};
+use rehearse_scenario::guard::{CountedJob, ExistingJobs, listed};
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::report::ranges;
 
 pub(super) use self::losses::read_disks;

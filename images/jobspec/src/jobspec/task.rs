@@ -3,11 +3,10 @@
 use super::policies;
 use super::reader::BlockReader;
 use super::services;
-use crate::RAW_EXEC_NOT_SIMULATED;
-use crate::template;
 use crate::types::{
     DispatchPayload, Hook, Lifecycle, Network, Port, Resources, RestartPolicy, Task, Template,
 };
+use crate::{RAW_EXEC_NOT_SIMULATED, template};
 
 /// Reads a `task` block. `restart` is the policy of its group.
 pub(super) fn read(block: BlockReader<'_>, restart: &RestartPolicy) -> Task {

@@ -11,8 +11,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::net::UnixStream;
 
-use crate::stream;
-use crate::task;
+use crate::{stream, task};
 
 /// The maximum size of a response. Descriptions of an engine or a container have some kilobytes.
 const ANSWER_MAX: usize = 16 * 1024 * 1024;

@@ -46,9 +46,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use rehearse_jobspec::RAW_EXEC_NOT_SIMULATED;
 use rehearse_jobspec::jobspec::{self, JobspecError, Values};
-use rehearse_jobspec::types;
+use rehearse_jobspec::{RAW_EXEC_NOT_SIMULATED, types};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -8,7 +8,7 @@ use nomad_harness::deploy::{JobsToStart, UserJobFiles};
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::{ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange};
 use nomad_harness::runs::ScenarioSelection;
-use rehearse_scenario::job_test::{JobTestMode, ScenarioJobs, UserRequest};
+use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;

@@ -16,7 +16,7 @@ use rehearse_nomad::exit::Exit;
 use rehearse_nomad::target::Target;
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener};
 use rehearse_nomad::{causes, escape, finding};
-use rehearse_scenario::job_test::JobTestMode;
+use rehearse_scenario::job::JobTestMode;
 use rehearse_scenario::job_test::report::{JobTestTable, annotations};
 use rehearse_scenario::mutex::lock;
 use rehearse_scenario::report::{self, FullReport, Verdict};

@@ -13,7 +13,7 @@ use nomad_harness::failure::Failure;
 use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::exit::Exit;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use rehearse_scenario::scenario::duration_or_seconds;
 
 use crate::context::Context;

@@ -8,7 +8,7 @@ use rehearse_nomad::client::types::{AllocStub, Deployment, Job};
 use rehearse_nomad::client::{Api, Query, cause};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::escape;
-use rehearse_scenario::guard::JobName;
+use rehearse_scenario::job::JobName;
 use serde::Serialize;
 
 use super::run::{locate, servers};
