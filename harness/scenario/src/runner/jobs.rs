@@ -18,6 +18,9 @@ use crate::workload::WRITER_JOB_PREFIX;
 /// How long a server may take to execute a request. A job's tasks also get this time in addition to their own
 /// timeouts.
 const STOPPED_WITHIN: Duration = Duration::from_secs(15);
+/// How long an evaluation may stay pending. If a server has taken it and then fails, Nomad hands it out again only
+/// after its nack timeout of 60 s.
+const EVALUATED_WITHIN: Duration = Duration::from_secs(65);
 /// How many jobs are purged at the same time. Each is a Raft entry that waits for a disk.
 const MAX_CONCURRENT: usize = 8;
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -116,7 +119,7 @@ async fn purge_all(agents: &AgentDirectory, prefix: &str) -> Vec<String> {
 /// Removes a job. Returns the problem, if there is one.
 async fn purge(agents: &AgentDirectory, job: String) -> Option<String> {
     let job = &job;
-    let purged = agents.ask(|api| async move { api.purge_job(job, STOPPED_WITHIN).await });
+    let purged = agents.ask(|api| async move { api.purge_job(job, EVALUATED_WITHIN).await });
     let error = purged.await.err()?;
     Some(format!("`{job}` was not removed: {error}"))
 }
@@ -197,12 +200,16 @@ async fn wait_for_tasks_to_end(
 }
 
 async fn stop_job(agents: &AgentDirectory, job: &str, purge: bool) -> Result<(), PollError> {
-    let verb = if purge { "purging" } else { "stopping" };
+    let (verb, within) = if purge {
+        ("purging", STOPPED_WITHIN + EVALUATED_WITHIN)
+    } else {
+        ("stopping", 2 * STOPPED_WITHIN)
+    };
     let what = format!("{verb} `{job}`");
-    poll::eventually(2 * STOPPED_WITHIN, INTERVAL, &what, || async {
+    poll::eventually(within, INTERVAL, &what, || async {
         let stopped = agents.ask(|api| async move {
             if purge {
-                api.purge_job(job, STOPPED_WITHIN).await
+                api.purge_job(job, EVALUATED_WITHIN).await
             } else {
                 api.stop_job(job, false).await.map(drop)
             }
