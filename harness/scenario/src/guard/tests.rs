@@ -11,6 +11,7 @@ use rehearse_nomad::timeline::TimelineRecorder;
 use super::*;
 use crate::fake::{self, Defects, FakeTarget, Live};
 use crate::fault::Fault;
+use crate::job::JobName;
 use crate::pick::AgentSelector;
 use crate::probe::Condition;
 use crate::step::inputs::StepInputs;

@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use super::replacement::SAMPLE_JOB;
 use super::*;
+use crate::job::UserRequest;
 use crate::job::http_check::{HttpCheck, PortCheck};
 use crate::pick::AgentSelector;
 use crate::scenario::{Scenario, built_in_scripts};
