@@ -28,9 +28,8 @@ pub use self::builder::{ClusterBuilder, StartError};
 pub use self::disclosure::disclose;
 pub use self::hints::with_methods;
 pub use self::setup::{KEEP_CLUSTER, TestClusterSetup};
-use crate::local::reaper::block_on;
 use crate::local::{
-    LifecycleError, LocalCluster, StateRoot, folder_for_test, store_secrets, tear_down,
+    LifecycleError, LocalCluster, StateRoot, block_on, folder_for_test, store_secrets, tear_down,
 };
 use crate::process::RuntimeChoice;
 use crate::progress::ProgressReporter;

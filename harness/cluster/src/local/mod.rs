@@ -53,6 +53,17 @@ pub mod snapshot;
 mod sweep;
 mod task_exec;
 mod task_program;
+
+/// Runs work on a runtime of its own, for code that cannot await.
+pub(crate) fn block_on<E: From<std::io::Error>>(
+    work: impl Future<Output = Result<(), E>>,
+) -> Result<(), E> {
+    tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?
+        .block_on(work)
+}
+
 #[cfg(test)]
 mod tests;
 mod tool;

@@ -19,7 +19,8 @@ use waitpid_any::WaitHandle;
 
 use super::lifecycle::remove_run;
 use super::{
-    ClusterRecord, ClusterRequest, LocalCluster, StartPhase, StateRoot, deputy, saved_logs,
+    ClusterRecord, ClusterRequest, LocalCluster, StartPhase, StateRoot, block_on, deputy,
+    saved_logs,
 };
 use crate::docker::{AgentRuntime, DaemonAddress, ExecStream, daemon_address};
 use crate::process::ProcessRuntime;
@@ -255,11 +256,4 @@ impl Reaper {
         }
         Ok(removed?)
     }
-}
-
-pub(crate) fn block_on(work: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
-    tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()?
-        .block_on(work)
 }
