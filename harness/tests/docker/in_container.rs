@@ -1,5 +1,5 @@
 //! A process that does not share the daemon's loopback interface, as in a container or with Docker-in-Docker. It runs
-//! in a network of its own, and has only the daemon's API. `ci/checks/outside.sh --containers` uses real containers.
+//! in a network of its own, and has only the daemon's API. `ci/checks/outside.sh FOLDER --inside` uses real containers.
 
 use std::io::ErrorKind;
 use std::process::Stdio;
