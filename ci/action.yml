@@ -13,7 +13,9 @@ inputs:
       changes is tested
     default: jobs
   fail-on:
-    description: For `test`, `untested` also fails if a changed job was not tested
+    description: >-
+      For `test`. The default, `worse`, fails if a job gets less far than before, and suits a required check.
+      `untested` also fails if a changed line did not run
     default: ""
   cell:
     description: For `run`, one of the cells of `list`, as JSON

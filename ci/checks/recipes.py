@@ -257,7 +257,7 @@ def action() -> None:
         if steps is test:
             since = {"push": "", "pull_request": " --since=origin/main", "merge_group": " --since=abc123"}[event]
             arguments = (job.folder / "arguments").read_text()
-            assert arguments == f"job test{since} --fail-on=untested --report {REPORTS} -- jobs\n", arguments
+            assert arguments == f"job test{since} --report {REPORTS} -- jobs\n", arguments
     names = {file.name for entry in cache.values() for file in entry.rglob("*") if file.is_file()}
     assert names == {".lock", "release.json"}, names
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_scenario::job_test::report::{ChangeSinceCommit, JobOutcomes};
+use rehearse_scenario::job_test::report::{ChangeCriteria, ChangeSinceCommit, JobOutcomes};
 use rehearse_scenario::mutex::lock;
 use semver::Version;
 
@@ -16,10 +16,12 @@ impl JobsUnderTest {
     /// Returns an open outcome for each job that runs.
     pub fn outcomes(&self, secrets: &RunSecrets) -> JobOutcomes {
         let mut outcomes = JobOutcomes::default();
-        (outcomes.mode, outcomes.secrets) = (self.mode, secrets.clone());
-        outcomes
-            .facts
-            .clone_from(&self.files.given.production.facts);
+        outcomes.mode = self.mode;
+        outcomes.criteria = ChangeCriteria {
+            fails_on_untested: false,
+            facts: self.files.given.production.facts.clone(),
+            secrets: secrets.clone(),
+        };
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let change = match self.change_of(&profile.id) {
                 Some(changed) => ChangeSinceCommit::Diff(Arc::clone(&changed.diff)),
@@ -38,7 +40,7 @@ impl JobsUnderTest {
         outcomes: &mut JobOutcomes,
     ) {
         let Some(since) = &self.since else { return };
-        let secrets = &outcomes.secrets.clone();
+        let secrets = &outcomes.criteria.secrets.clone();
         for job in since
             .changed_skipped
             .iter()
@@ -61,7 +63,7 @@ impl JobsUnderTest {
         reads_hcl1: bool,
         outcomes: &mut JobOutcomes,
     ) -> Result<(), Failure> {
-        let secrets = &outcomes.secrets.clone();
+        let secrets = &outcomes.criteria.secrets.clone();
         let mut failures = Vec::new();
         for (job, profile) in self.files.jobs.iter().zip(self.profiles()) {
             let (id, Err(failure)) = (&profile.id, job.check(version, reads_hcl1)) else {

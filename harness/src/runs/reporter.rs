@@ -286,14 +286,15 @@ impl Reporter {
     /// that ended the command.
     pub fn finish(self, outcome: &Result<Vec<String>, Failure>) -> RunsSummary {
         let left = outcome.as_deref().unwrap_or_default();
-        if !left.is_empty() {
-            self.message(&format!("not run: {}", counted(left)));
-        }
         let mut failure = outcome.as_ref().err().map(Failure::one_line);
         if let Some(text) = &mut failure {
             self.secrets.hide(text);
         }
         let (reports, jobs) = self.results(failure.as_deref());
+        // The table of `job test` names the runs of each job.
+        if !left.is_empty() && jobs.mode != JobTestMode::JobTest {
+            self.message(&format!("not run: {}", counted(left)));
+        }
         let page = self
             .write(&reports, &jobs)
             .map(|()| self.folder.join("index.html"));

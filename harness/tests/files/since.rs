@@ -112,7 +112,8 @@ fn a_changed_input_that_no_job_reads_is_not_tested() {
         assert!(code == Some(0) && text.contains(&first_line), "{text}");
         assert!(text.contains("::warning file="), "{text}");
         let required = format!("jobs --fail-on untested {options}");
-        assert_eq!(since(before, &change, &required).0, Some(31), "{file}");
+        let (code, text) = since(before, &change, &required);
+        assert_eq!(code, Some(31), "{file}");
         let fact = text.split('`').find(|part| part.starts_with("--fact "));
         let (code, text) = since(before, &change, &format!("{required} {}", fact.unwrap()));
         assert!(code == Some(0) && !text.contains("::warning"), "{text}");

@@ -8,6 +8,7 @@ mod locations;
 mod name;
 pub(crate) mod observed;
 mod scenario_jobs;
+pub(crate) mod stage;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

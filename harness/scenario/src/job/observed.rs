@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::JobCoverage;
+use crate::job::stage::JobStages;
 
 /// What a run has observed of one job, for comparison with another version of that job. The observations are neither
 /// stored nor printed.
@@ -25,6 +26,7 @@ pub struct ObservedJob {
     pub(crate) errors: BTreeSet<String>,
     /// Each way in which it has failed.
     pub(crate) symptoms: BTreeSet<JobSymptom>,
+    pub(crate) stages: JobStages,
     /// How much of its last version has run.
     pub(crate) coverage: JobCoverage,
     pub has_crashed: bool,

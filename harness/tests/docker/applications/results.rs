@@ -9,6 +9,7 @@ use crate::needs::find;
 crate::tests! {
     only_a_job_whose_programs_have_run_passes: [Agents],
     only_what_a_change_makes_worse_counts: [Agents],
+    a_job_that_never_starts_here_fails_only_if_it_gets_less_far: [Agents],
     a_rejected_file_gets_its_result_without_a_cluster: [],
     only_a_substitute_that_the_old_version_lacked_excuses_a_change: [Agents],
     stand_ins_alone_are_only_started: [Agents],
@@ -164,9 +165,41 @@ async fn only_what_a_change_makes_worse_counts() {
     let (code, text) = job_test(&sandbox, &since).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["deleted: backend"]);
-    assert_line(&text, &["before the change: it started"]);
+    assert_line(&text, &["before the change: it got as far as `healthy`"]);
     assert_line(&text, &["::error file=jobs/front.nomad"]);
     assert_line(&text, &["jobs: 0 passed, 1 failed, 0 not tested"]);
+}
+
+async fn a_job_that_never_starts_here_fails_only_if_it_gets_less_far() {
+    let sandbox = Sandbox::without_docker().await;
+    let write_version = |ending: &str| {
+        let secret = "{{ with nomadVar `nomad/jobs/web` }}{{ .key }}{{ end }}";
+        let block = template(&format!("{secret}{ending}"));
+        let changes = [SINGLE, NO_RESTART, BASH, NEEDS_FILE, (MORE, &block)];
+        add(&sandbox, "web", &changes);
+    };
+    write_version("");
+    commit(&sandbox);
+    let since = [&SIMULATED[..], &["--since=HEAD"]].concat();
+
+    write_version(" debug");
+    let (code, text) = job_test(&sandbox, &since).await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(
+        &text,
+        &["web ", "no worse than before", "as far as `started`"],
+    );
+    assert_line(&text, &["possible cause: ", "--nomad-var nomad/jobs/web:"]);
+    assert!(!text.contains("--fact"), "{text}");
+    assert!(text.lines().count() <= 25, "{text}");
+
+    write_version("{{ if }}");
+    let strict = [&since[..], &["--fail-on=untested"]].concat();
+    let (code, text) = job_test(&sandbox, &strict).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(&text, &["::error file=jobs/web.nomad,line="]);
+    assert_line(&text, &["before the change: it got as far as `started`"]);
+    assert!(!text.contains("--fact"), "{text}");
 }
 
 async fn a_rejected_file_gets_its_result_without_a_cluster() {

@@ -82,7 +82,7 @@ impl JobCoverage {
 /// A part of a change that has not run.
 #[derive(Clone, Debug)]
 pub struct UntestedChange {
-    /// Names it and its line, and says how to test or confirm it.
+    /// Names it and its line, and says how to test it.
     pub(crate) finding: RunFinding,
     /// The value of `--fact` that confirms this change, and no later one.
     fact: String,
@@ -99,13 +99,19 @@ impl UntestedChange {
 
     fn with_fact(mut finding: RunFinding, fact: String, assumption: Option<Assumption>) -> Self {
         finding.kind = RunFindingKind::Unproven;
-        let remedy = format!("If it is right, add `--fact {}`", escape::shell(&fact));
         Self {
-            finding: finding
-                .about(RunFindingSubject::Fact(fact.clone()))
-                .with_remedy(". ", remedy),
+            finding: finding.about(RunFindingSubject::Fact(fact.clone())),
             fact,
             assumption,
+        }
+    }
+
+    /// Adds how to confirm it, which only `--fail-on untested` asks for.
+    pub(crate) fn with_confirmation(self) -> Self {
+        let remedy = format!("If it is right, add `--fact {}`", escape::shell(&self.fact));
+        Self {
+            finding: self.finding.with_remedy(". ", remedy),
+            ..self
         }
     }
 

@@ -138,6 +138,7 @@ pub struct JobDiff {
     needs_purge: Vec<JobSettingPath>,
     /// The lines of the new version.
     outline: JobSourceMap,
+    pub(crate) is_new_job: bool,
 }
 
 impl JobDiff {
@@ -165,6 +166,7 @@ impl JobDiff {
             settings: walk.settings,
             needs_purge: old.map_or(Vec::new(), |old| refused_updates(&old.job, &new.job)),
             outline: JobSourceMap::default(),
+            is_new_job: old.is_none(),
         }
     }
 

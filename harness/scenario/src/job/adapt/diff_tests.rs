@@ -346,7 +346,7 @@ fn a_fact_confirms_one_change_of_one_line() {
         let [right, typo] = [right, typo].map(|to| untested(from, to).remove(0));
         let mut facts = vec!["docker=cap_add".to_owned()];
         assert!(!right.is_confirmed_by(&facts), "{from}");
-        facts.push(printed_fact(&right.finding));
+        facts.push(printed_fact(&right.clone().with_confirmation().finding));
         assert!(right.is_confirmed_by(&facts), "{from}");
         assert!(!typo.is_confirmed_by(&facts), "{from}");
     }

@@ -76,7 +76,7 @@ pub(crate) use containers::NETWORK_TASK;
 pub(crate) use coverage::{JobCoverage, TaskRun};
 pub(crate) use programs::path_in_task_dir;
 pub(crate) use source_map::has_word;
-pub(crate) use substitute::{TaskStartStage, runs_in_client_network};
+pub(crate) use substitute::{TaskFailure, runs_in_client_network};
 pub(crate) use tasks::is_stand_in;
 pub(crate) use upstreams::PROXY_TASK;
 pub(crate) use volumes::{volume_of_client, writable_volumes};

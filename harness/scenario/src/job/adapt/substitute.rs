@@ -6,26 +6,33 @@ use serde_json::Value;
 
 use super::json::{all_tasks, list};
 use super::{Assumption, ChangeKind, FittedJob, JobChange, JobSourceMap, is_stand_in, queries};
+use crate::job::stage::TaskStage;
 
-/// The steps of a task's start, in their order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) enum TaskStartStage {
-    /// It gets its memory.
-    Limits,
-    /// Its settings are checked, and its templates are written.
-    Templates,
-    /// Its driver creates it.
-    Driver,
-    /// Its artifacts are downloaded, and its program runs.
-    Program,
+/// What a substitute changes for a task. That decides which failures it can explain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Effect {
+    /// Any setting may differ, also the limit of its memory.
+    Settings,
+    /// Its templates read other values.
+    TemplateData,
+    /// It can stop at this stage, or at any later one.
+    From(TaskStage),
+}
+
+/// How a task has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TaskFailure {
+    OutOfMemory,
+    /// Its driver has refused a `config` that takes no value from a template.
+    Config,
+    At(TaskStage),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Substitute {
     /// The task or the group that gets it; empty for the whole job.
     owner: String,
-    /// The first stage that can fail because of it.
-    stage: TaskStartStage,
+    effect: Effect,
     /// What was replaced, and how the user supplies it.
     pub(crate) finding: RunFinding,
     /// Identify it in any version of the job, without a place. A secret has one for each of its items.
@@ -37,7 +44,7 @@ impl Substitute {
     fn for_programs(finding: RunFinding) -> Self {
         Self {
             owner: String::new(),
-            stage: TaskStartStage::Program,
+            effect: Effect::From(TaskStage::Started),
             keys: vec![finding.text.clone()],
             finding,
         }
@@ -76,29 +83,36 @@ impl Substitute {
         self.keys == [missing_service(name)]
     }
 
-    /// Returns whether it can make a task, such as `web.server`, fail at this stage.
-    pub(crate) fn can_break(&self, task: &str, stage: TaskStartStage) -> bool {
+    /// Returns whether it can make a task, such as `web.server`, fail in this way.
+    pub(crate) fn can_explain(&self, task: &str, failure: TaskFailure) -> bool {
         let is_own = self.owner.is_empty()
             || task == self.owner
             || task.starts_with(&format!("{}.", self.owner));
-        is_own && self.stage <= stage
+        let fits = match (self.effect, failure) {
+            (Effect::Settings, _) => true,
+            (_, TaskFailure::OutOfMemory) => false,
+            (Effect::TemplateData, _) => failure != TaskFailure::Config,
+            (Effect::From(first), TaskFailure::Config) => first <= TaskStage::Prepared,
+            (Effect::From(first), TaskFailure::At(stage)) => first <= stage,
+        };
+        is_own && fits
     }
 }
 
-/// Returns the first stage that can fail because an assumption was made; `None` if the task gets all that it would get
-/// in production.
+/// Returns `None` if, despite an assumption, the task gets all that it would get in production.
 #[rustfmt::skip]
-fn first_stage(fact: &Assumption, change: &JobChange) -> Option<TaskStartStage> {
+fn effect_of(fact: &Assumption, change: &JobChange) -> Option<Effect> {
     use Assumption::*;
     let is_for_task = change.spot.owner.contains('.');
     match fact {
-        JobVariable(..) => Some(TaskStartStage::Limits),
-        Size("memory", _) if !change.what.is_empty() => Some(TaskStartStage::Limits),
-        Variable(_) | Secret(_) | Key(_) | Vault | VaultEngine(_) | Service(_) | Rendered | Download | HostPath(_) | NotSimulated(_) => Some(TaskStartStage::Templates),
-        Consul | Connect if is_for_task => Some(TaskStartStage::Templates),
+        JobVariable(..) => Some(Effect::Settings),
+        Size("memory", _) if !change.what.is_empty() => Some(Effect::Settings),
+        Variable(_) | Secret(_) | Key(_) | Vault | VaultEngine(_) | Service(_) => Some(Effect::TemplateData),
+        Consul | Connect if is_for_task => Some(Effect::TemplateData),
+        Rendered | Download | HostPath(_) | NotSimulated(_) => Some(Effect::From(TaskStage::Placed)),
         DockerOption(_) | Storage(_) if change.what.is_empty() => None,
-        DockerOption(_) | Storage(_) | Network(_) | FreePort(_) | Exec | User(_) | Owner(_) => Some(TaskStartStage::Driver),
-        Program(_) | Connect | Dns | Check(_) => Some(TaskStartStage::Program),
+        DockerOption(_) | Storage(_) | Network(_) | FreePort(_) | Exec | User(_) | Owner(_) => Some(Effect::From(TaskStage::Prepared)),
+        Program(_) | Connect | Dns | Check(_) => Some(Effect::From(TaskStage::Started)),
         // The empty volume is a change of its own. And where a service is registered does not matter to its own task.
         HostVolume(_) | Consul => None,
         Enterprise | Hcl1 | Region(_) | Namespace(_) | Datacenter(_) | NodePool(_) | Constraint(_) | Clients(_) | Size(..) | SeparateJobs(_) => None,
@@ -116,9 +130,9 @@ impl JobChange {
         outline: &JobSourceMap,
         queries: &[queries::TemplateQuery<'_>],
     ) -> Option<Substitute> {
-        let (stage, option) = match &self.kind {
-            ChangeKind::Assumption(fact) => (first_stage(fact, self)?, fact.option()),
-            ChangeKind::EmptyVolume(option) => (TaskStartStage::Driver, option.clone()),
+        let (effect, option) = match &self.kind {
+            ChangeKind::Assumption(fact) => (effect_of(fact, self)?, fact.option()),
+            ChangeKind::EmptyVolume(option) => (Effect::From(TaskStage::Prepared), option.clone()),
             ChangeKind::Harmless | ChangeKind::Warning | ChangeKind::Mistake => return None,
         };
         let text = match &self.kind {
@@ -149,7 +163,7 @@ impl JobChange {
         };
         Some(Substitute {
             owner,
-            stage,
+            effect,
             finding,
             keys,
         })
@@ -180,7 +194,7 @@ impl FittedJob {
                     "only a client knows what `{function}` reads, so it got no placeholder"
                 );
                 all.push(Substitute {
-                    stage: TaskStartStage::Templates,
+                    effect: Effect::TemplateData,
                     keys: vec![text.clone()],
                     finding: RunFindingKind::Substitute
                         .with(text)

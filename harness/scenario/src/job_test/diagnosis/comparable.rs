@@ -7,7 +7,7 @@ use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
-use super::{Group, RunObservations, diagnose, output, untested};
+use super::{Group, RunObservations, diagnose, output, stages, untested};
 use crate::job::adapt::json::{count, field_texts, list, text};
 use crate::job::adapt::{
     JobCoverage, NETWORK_TASK, PROXY_TASK, TaskRun, is_stand_in, writable_volumes,
@@ -40,6 +40,7 @@ impl RunObservations {
             if observed.symptoms.is_empty() {
                 observed.symptoms.extend(failed.map(symptom_of));
             }
+            observed.stages = stages::of_job(self, job, &own, &observed.symptoms);
             observed.coverage = coverage(job, &own);
             all.insert(job.id.clone(), observed);
         }

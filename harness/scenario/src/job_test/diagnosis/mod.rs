@@ -17,6 +17,7 @@ mod observe;
 mod output;
 pub(crate) mod reporting;
 mod requests;
+mod stages;
 mod unready;
 mod untested;
 

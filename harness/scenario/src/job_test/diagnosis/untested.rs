@@ -4,11 +4,14 @@
 use std::collections::BTreeSet;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
+use serde_json::Value;
 
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, RunObservations, crashes, gaps};
 use crate::job::ScenarioJob;
-use crate::job::adapt::{Substitute, TaskStartStage, queries, runs_in_client_network};
+use crate::job::adapt::json::{list, ports, strings, text, texts};
+use crate::job::adapt::{Substitute, TaskFailure, queries, runs_in_client_network};
+use crate::job::stage::TaskStage;
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent};
 
 /// Takes the failures that a substitute can explain out of the diagnoses. Returns what to report in their place: for
@@ -65,7 +68,7 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
             let instance = Instance { seen, group, alloc };
             let substitutes = untried_substitutes(&instance);
             for task in instance.tasks() {
-                let Some(own) = suspects_of_task(&task, &substitutes) else {
+                let Some(own) = suspects_of_task(group.written(alloc), &task, &substitutes) else {
                     return Vec::new();
                 };
                 for substitute in own {
@@ -135,33 +138,65 @@ fn missing_jobs<'s>(
 
 /// Returns `None` if the task has surely failed for another reason.
 fn suspects_of_task<'s>(
+    group: &Value,
     task: &InstanceTask<'_>,
     substitutes: &'s [Substitute],
 ) -> Option<Vec<&'s Substitute>> {
-    let stage = match task.seen.start_error().map(|event| event.kind.as_str()) {
-        _ if task
-            .seen
-            .events
-            .iter()
-            .any(ReportedTaskEvent::is_out_of_memory) =>
-        {
-            TaskStartStage::Limits
-        }
-        Some("Driver Failure") => TaskStartStage::Driver,
-        Some("Failed Artifact Download") => TaskStartStage::Program,
-        Some(_) => TaskStartStage::Templates,
-        None if task.seen.missing_data().is_some() => TaskStartStage::Templates,
-        None => TaskStartStage::Program,
+    let is_mistake_in_file = match task.stage() {
+        TaskStage::Placed => !queries::syntax_errors(task.written, &task.spot).is_empty(),
+        TaskStage::Prepared => has_unknown_port(group, task.written),
+        _ => false,
     };
-    if stage == TaskStartStage::Templates
-        && !queries::syntax_errors(task.written, &task.spot).is_empty()
-    {
+    if is_mistake_in_file {
         return None;
     }
+
+    let failure = failure_of(task);
     let mut own = Vec::from_iter(substitutes);
-    own.retain(|substitute| substitute.can_break(&task.spot.owner, stage));
+    own.retain(|substitute| substitute.can_explain(&task.spot.owner, failure));
     // A program may also fail because of what another task of its job has got.
-    (stage == TaskStartStage::Program || !own.is_empty()).then_some(own)
+    (failure == TaskFailure::At(TaskStage::Started) || !own.is_empty()).then_some(own)
+}
+
+fn failure_of(task: &InstanceTask<'_>) -> TaskFailure {
+    let mut events = task.seen.events.iter();
+    if events.any(ReportedTaskEvent::is_out_of_memory) {
+        return TaskFailure::OutOfMemory;
+    }
+
+    let start_error = task.seen.start_error();
+    // A download needs the network, as a program does.
+    let has_failed_download =
+        start_error.is_some_and(|event| event.kind == "Failed Artifact Download");
+    let is_held_up_by_another = start_error.or(task.seen.missing_data()).is_none();
+    match task.stage() {
+        TaskStage::Prepared if !config_depends_on_templates(task.written) => TaskFailure::Config,
+        _ if has_failed_download || is_held_up_by_another => TaskFailure::At(TaskStage::Started),
+        stage => TaskFailure::At(stage),
+    }
+}
+
+/// Returns whether a task's `config.ports` has a label that its group does not define.
+fn has_unknown_port(group: &Value, task: &Value) -> bool {
+    let labels = Vec::from_iter(ports(group).map(|port| text(port, "Label")));
+    let published = strings(&task["Config"], "ports");
+    published
+        .iter()
+        .any(|label| !label.contains("${") && !labels.contains(label))
+}
+
+/// Returns whether a template may be the program of a task, or set a variable that its `config` uses.
+fn config_depends_on_templates(task: &Value) -> bool {
+    const SET_BY_NOMAD: [&str; 4] = ["NOMAD_", "attr.", "meta.", "node."];
+    let command = text(&task["Config"], "command");
+    let mut variables = texts(&task["Config"])
+        .into_iter()
+        .flat_map(|value| value.split("${").skip(1));
+    let uses_variable = variables.any(|name| !SET_BY_NOMAD.iter().any(|own| name.starts_with(own)));
+    list(task, "Templates").iter().any(|template| {
+        let file_name = text(template, "DestPath").rsplit('/').next();
+        template["Envvars"] == true && uses_variable || file_name == command.rsplit('/').next()
+    })
 }
 
 /// Returns whether an instance has failed, and nothing shows that its group can work with its substitutes.

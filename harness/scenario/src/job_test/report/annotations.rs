@@ -2,6 +2,7 @@
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
+use super::comparison::Relation;
 use super::outcome::{JobOutcomes, JobResult};
 use crate::job::JobTestMode;
 use crate::report::{FullReport, Verdict, distinct};
@@ -44,7 +45,7 @@ pub fn annotations(
                 (RunFindingKind::Warning, _) => "warning",
                 (RunFindingKind::Cause | RunFindingKind::Problem, None) => "error",
                 (_, None) => continue,
-                (_, Some(outcome)) if outcome.is(RunFindingKind::NoWorse) => continue,
+                (_, Some(outcome)) if outcome.is(Relation::NoWorse) => continue,
                 (_, Some(outcome)) if outcome.result() == JobResult::Failed => "error",
                 (_, Some(_)) => "warning",
             };

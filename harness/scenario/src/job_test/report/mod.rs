@@ -1,6 +1,7 @@
 //! The result of `rehearse job test` and `rehearse run app`: one row for each job, and then what to change.
 
 mod annotations;
+mod comparison;
 mod outcome;
 mod row;
 #[cfg(test)]
@@ -12,7 +13,8 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind, to_notes};
 use serde_json::{Value, json};
 
 pub use self::annotations::annotations;
-pub use self::outcome::{ChangeSinceCommit, JobOutcomes};
+use self::comparison::Relation;
+pub use self::outcome::{ChangeCriteria, ChangeSinceCommit, JobOutcomes};
 use self::outcome::{JobOutcome, JobResult};
 use self::row::{did_not_run, names, short_name};
 use self::trial::Evidence;
@@ -23,6 +25,8 @@ use crate::report::text::total_line;
 use crate::report::{FullReport, JobTableHtml, Verdict, assumptions, distinct};
 
 const HEAD: [&str; 4] = ["job", "result", "runs", "details"];
+/// How many remarks, and how many details of each kind, the result of a pull request shows without `--verbose`.
+const BRIEF_MAX: usize = 2;
 
 /// The result of `rehearse job test` or `rehearse run app`: one row for each job, with assumptions and remarks.
 pub struct JobTestTable<'r> {
@@ -47,7 +51,7 @@ impl<'r> JobTestTable<'r> {
         rows.sort_by_key(|row| {
             (
                 std::cmp::Reverse(row.result()),
-                row.is(RunFindingKind::NoWorse),
+                row.is(Relation::NoWorse),
                 &row.job,
             )
         });
@@ -109,7 +113,7 @@ impl<'r> JobTestTable<'r> {
         match self
             .rows
             .iter()
-            .filter(|row| row.is(RunFindingKind::NoWorse))
+            .filter(|row| row.is(Relation::NoWorse))
             .count()
         {
             0 => counts.join(", "),
@@ -200,16 +204,6 @@ impl<'r> JobTestTable<'r> {
                 Vec::from_iter(options).join(" ")
             ));
         }
-        if self
-            .rows_with(Verdict::Skipped)
-            .iter()
-            .any(|row| row.is_untested_change())
-        {
-            hints.push(
-                "hint: to exit with 31 if a change did not run, add `--fail-on untested`"
-                    .to_owned(),
-            );
-        }
         hints
     }
 
@@ -220,7 +214,7 @@ impl<'r> JobTestTable<'r> {
             objects.push(json!({
                 "job": row.job,
                 "result": row.result(),
-                "no_worse_than_before": row.is(RunFindingKind::NoWorse),
+                "no_worse_than_before": row.is(Relation::NoWorse),
                 "untested_change": row.is_untested_change(),
                 "engine_label": self.engine_label(),
                 "runs": Vec::from_iter(row.now.runs.iter().map(|run| &run.scenario)),
@@ -243,7 +237,7 @@ impl<'r> JobTestTable<'r> {
                 took_ms: row.now.runs.iter().map(|run| run.took_ms).sum(),
                 verdict,
                 reason: format!("{}: {}", cells[1], cells[3]),
-                output: row.lines_below(),
+                output: row.lines_below(usize::MAX),
             }
         });
         crate::report::junit::suite(&Vec::from_iter(cases))
@@ -288,8 +282,18 @@ impl<'r> JobTestTable<'r> {
     }
 
     /// Returns the text for a terminal. `all` includes the runs that did not start, and `table` lays out rows.
-    pub fn text(&self, all: &[FullReport], table: fn(&[&str], &[Vec<String>]) -> String) -> String {
-        let (mut lines, mut assumed) = (Vec::new(), self.assumptions.clone());
+    pub fn text(
+        &self,
+        all: &[FullReport],
+        is_verbose: bool,
+        table: fn(&[&str], &[Vec<String>]) -> String,
+    ) -> String {
+        // A pull request gets what is new. Its new assumptions are among the warnings.
+        let is_brief = !is_verbose && self.outcomes.is_about_change();
+        let shown_max = if is_brief { BRIEF_MAX } else { usize::MAX };
+
+        let mut lines = Vec::new();
+        let mut assumed = self.assumptions.clone();
         for row in &self.rows {
             if let Some(reason) = row.reason()
                 && (reason.kind != RunFindingKind::Assumed
@@ -299,11 +303,16 @@ impl<'r> JobTestTable<'r> {
                     (&other.subjects, &other.places) != (&reason.subjects, &reason.places)
                 });
                 lines.push(format!("{}: {}", row.result(), reason.text));
-                lines.extend(row.lines_below());
+                lines.extend(row.lines_below(shown_max));
             }
         }
-        lines.extend_from_slice(&self.remarks);
-        lines.extend(assumptions::lines(&assumed));
+        lines.extend(self.remarks.iter().take(shown_max).cloned());
+        if is_brief {
+            let remarks = self.remarks.len().saturating_sub(shown_max);
+            lines.extend(left_to_verbose(remarks, assumed.len()));
+        } else {
+            lines.extend(assumptions::lines(&assumed));
+        }
         lines.extend(self.tested());
         lines.extend(self.hints());
         let failed = self
@@ -383,7 +392,7 @@ impl<'r> JobTestTable<'r> {
             if !row.now.runs.is_empty() {
                 cells[2] = Vec::from_iter(row.now.runs.iter().map(|run| link(run))).join(", ");
             }
-            cells[3] += &preformatted(&row.lines_below());
+            cells[3] += &preformatted(&row.lines_below(usize::MAX));
             rows += &format!(
                 "<tr class=\"app {}\"><td>{}</td></tr>\n",
                 row.result().verdict(),
@@ -420,6 +429,13 @@ impl<'r> JobTestTable<'r> {
         html += &tables::section("Assumptions", &assumed);
         html + &tables::section("Other runs", &others)
     }
+}
+
+fn left_to_verbose(remarks: usize, assumptions: usize) -> Option<String> {
+    let counts = [(remarks, "more remark"), (assumptions, "assumption")];
+    let present = counts.into_iter().filter(|(count, _)| *count > 0);
+    let parts = Vec::from_iter(present.map(|(count, noun)| counted(count, noun)));
+    (!parts.is_empty()).then(|| format!("not shown: {} (add `--verbose`)", parts.join(" and ")))
 }
 
 fn list<'t>(texts: impl Iterator<Item = &'t String>) -> String {

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingKind, RunFindingSubject};
+use rehearse_nomad::finding::{FileLocation, RunFinding, RunFindingSubject};
 use rehearse_nomad::secrets::RunSecrets;
 
+use super::comparison::{Relation, VersionComparison};
 use super::trial::{Evidence, Trial};
 use crate::job::JobTestMode;
 use crate::job::adapt::{JobDiff, UntestedChange};
@@ -66,7 +67,7 @@ pub(super) struct JobOutcome {
     pub(super) now: Trial,
     /// Its version before that change.
     before: Trial,
-    pub(super) comparison: Option<RunFinding>,
+    pub(super) comparison: Option<VersionComparison>,
 }
 
 impl JobOutcome {
@@ -76,15 +77,21 @@ impl JobOutcome {
                 JobResult::Passed
             }
             Evidence::Fails | Evidence::Rejected => JobResult::Failed,
-            Evidence::Excused if self.is(RunFindingKind::Worse) => JobResult::Failed,
+            Evidence::Excused if self.is(Relation::Worse) => JobResult::Failed,
             _ => JobResult::NotTested,
         }
     }
 
-    pub(super) fn is(&self, comparison: RunFindingKind) -> bool {
-        self.comparison
-            .as_ref()
-            .is_some_and(|found| found.kind == comparison)
+    pub(super) fn relation(&self) -> Option<Relation> {
+        Some(self.comparison.as_ref()?.relation)
+    }
+
+    pub(super) fn is(&self, relation: Relation) -> bool {
+        self.relation() == Some(relation)
+    }
+
+    fn is_new(&self) -> bool {
+        matches!(&self.change, ChangeSinceCommit::Diff(diff) if diff.is_new_job)
     }
 
     pub(super) fn is_skipped(&self) -> bool {
@@ -103,15 +110,15 @@ impl JobOutcome {
     }
 
     /// Finds the parts of its change that the runs so far have not tested.
-    fn judge_change(&mut self, facts: &[String], secrets: &RunSecrets) {
+    fn judge_change(&mut self, criteria: &ChangeCriteria) {
         let now = &self.now;
-        let has_failed_before = now.has_failed() && self.is(RunFindingKind::NoWorse);
+        let has_failed_before = now.has_failed() && self.is(Relation::NoWorse);
         let has_run = now.has_started && (now.evidence <= Evidence::Unproven || has_failed_before);
         let is_stuck = has_failed_before
             || now.evidence == Evidence::Excused && self.result() == JobResult::NotTested;
         let all = match &self.change {
             ChangeSinceCommit::Diff(diff) if has_run => {
-                diff.untested(&self.job, &now.coverage, secrets)
+                diff.untested(&self.job, &now.coverage, &criteria.secrets)
             }
             ChangeSinceCommit::Diff(diff) if is_stuck => vec![diff.all_untested(&self.job)],
             ChangeSinceCommit::Unfollowed(file) => vec![file.clone()],
@@ -122,8 +129,14 @@ impl JobOutcome {
         };
         let (confirmed, untested): (Vec<_>, Vec<_>) = all
             .into_iter()
-            .partition(|part| part.is_confirmed_by(facts));
-        (self.confirmed, self.untested) = (confirmed.len(), untested);
+            .partition(|part| part.is_confirmed_by(&criteria.facts));
+        self.confirmed = confirmed.len();
+        self.untested = if criteria.fails_on_untested {
+            Vec::from_iter(untested.into_iter().map(UntestedChange::with_confirmation))
+        } else {
+            untested
+        };
+
         let has_run_all = has_run && self.confirmed == 0 && self.untested.is_empty();
         // What has not run has not changed either.
         if has_run_all
@@ -135,15 +148,21 @@ impl JobOutcome {
     }
 }
 
+/// The options that decide what becomes of a change that has not run.
 #[derive(Clone, Default)]
-pub struct JobOutcomes {
-    pub(super) jobs: Vec<JobOutcome>,
-    pub mode: JobTestMode,
+pub struct ChangeCriteria {
     /// `--fail-on untested`.
     pub fails_on_untested: bool,
     /// The values of `--fact`.
     pub facts: Vec<String>,
     pub secrets: RunSecrets,
+}
+
+#[derive(Clone, Default)]
+pub struct JobOutcomes {
+    pub(super) jobs: Vec<JobOutcome>,
+    pub mode: JobTestMode,
+    pub criteria: ChangeCriteria,
 }
 
 impl JobOutcomes {
@@ -173,10 +192,10 @@ impl JobOutcomes {
 
     /// Adds a job that has not run yet.
     pub fn add_job(&mut self, job: &str, file: &str, change: ChangeSinceCommit) {
-        let (facts, secrets) = (self.facts.clone(), self.secrets.clone());
+        let criteria = self.criteria.clone();
         let outcome = self.entry(job);
         (outcome.file, outcome.change) = (FileLocation::parse(file), change);
-        outcome.judge_change(&facts, &secrets);
+        outcome.judge_change(&criteria);
     }
 
     fn trial_of(&self, job: &str) -> Option<&Trial> {
@@ -222,14 +241,10 @@ impl JobOutcomes {
         let run = Arc::new(run.clone());
         for outcome in &mut self.jobs {
             if let Some(trial) = Trial::of(&outcome.job, &run) {
-                let stored = trial
-                    .all(RunFindingKind::NoWorse)
-                    .chain(trial.all(RunFindingKind::Worse))
-                    .next()
-                    .cloned();
+                let stored = trial.findings.iter().find_map(VersionComparison::stored);
                 outcome.comparison = outcome.comparison.take().or(stored);
                 outcome.now.add(trial);
-                outcome.judge_change(&self.facts, &self.secrets);
+                outcome.judge_change(&self.criteria);
             }
         }
     }
@@ -273,33 +288,48 @@ impl JobOutcomes {
                 let same = old.jobs.iter().find(|other| other.job == outcome.job);
                 outcome.before = same.map(|same| same.now.clone()).unwrap_or_default();
             }
-            let found = outcome.now.compared_with(&outcome.before);
-            outcome.comparison =
-                found.map(|found| found.about(RunFindingSubject::Job(outcome.job.clone())));
-            outcome.judge_change(&self.facts, &self.secrets);
+            outcome.comparison = if outcome.is_new() {
+                VersionComparison::of_new_job(&outcome.now)
+            } else {
+                VersionComparison::between(&outcome.before, &outcome.now)
+            };
+            outcome.judge_change(&self.criteria);
         }
-        self.jobs
-            .iter()
-            .filter_map(|outcome| outcome.comparison.clone())
-            .collect()
+
+        let findings = self.jobs.iter().filter_map(|outcome| {
+            let finding = outcome.comparison.as_ref()?.finding.clone();
+            Some(finding.about(RunFindingSubject::Job(outcome.job.clone())))
+        });
+        findings.collect()
     }
 
     /// Returns how a job counts for the exit code. One that does not count is skipped.
     pub(super) fn verdict_of(&self, outcome: &JobOutcome) -> Verdict {
+        let is_strict = self.criteria.fails_on_untested;
+        if is_strict && outcome.is_untested_change() {
+            return Verdict::Inconclusive;
+        }
+
+        let is_excused = match outcome.relation() {
+            Some(Relation::NoWorse) => true,
+            Some(Relation::NewJob | Relation::NewSubstitute) => !is_strict,
+            Some(Relation::Worse) | None => false,
+        };
         let lacks_only_lines =
             outcome.now.evidence <= Evidence::Works && !outcome.untested.is_empty();
         let is_accepted = outcome.is_confirmed() && outcome.result() == JobResult::NotTested;
-        if self.fails_on_untested && outcome.is_untested_change() {
-            Verdict::Inconclusive
-        } else if outcome.is(RunFindingKind::NoWorse)
-            || outcome.is_skipped()
-            || lacks_only_lines
-            || is_accepted
-        {
+        if is_excused || outcome.is_skipped() || lacks_only_lines || is_accepted {
             Verdict::Skipped
         } else {
             outcome.result().verdict()
         }
+    }
+
+    /// Returns whether these are the outcomes of `--since`.
+    pub(super) fn is_about_change(&self) -> bool {
+        self.jobs.iter().any(|outcome| {
+            outcome.comparison.is_some() || !matches!(outcome.change, ChangeSinceCommit::None)
+        })
     }
 
     /// Returns the worst verdict of the jobs that count, if any do.

@@ -2,6 +2,7 @@
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
+use super::comparison::{Relation, got_as_far_as};
 use super::outcome::{ChangeSinceCommit, JobOutcome, JobResult};
 use super::trial::Evidence;
 use crate::plural::counted;
@@ -14,7 +15,12 @@ impl JobOutcome {
             Some(reason) if with_reason => vec![reason.text.clone()],
             _ => self.details(),
         };
+        if self.now.has_failed() && self.now.evidence != Evidence::Rejected {
+            let stop = self.now.observed.stages.first_stop();
+            details.splice(0..0, stop.map(got_as_far_as));
+        }
         details.splice(0..0, self.excuse().map(str::to_owned));
+
         let mut runs = Vec::from_iter(self.now.runs.iter().map(|run| short_name(run)));
         runs.dedup();
         if self.now.evidence == Evidence::Rejected {
@@ -40,8 +46,12 @@ impl JobOutcome {
         } else if self.is_confirmed() {
             Some("confirmed by `--fact`")
         } else {
-            self.is(RunFindingKind::NoWorse)
-                .then_some("no worse than before")
+            match self.relation()? {
+                Relation::Worse => None,
+                Relation::NoWorse => Some("no worse than before"),
+                Relation::NewJob => Some("new job"),
+                Relation::NewSubstitute => Some("needs a new substitute"),
+            }
         }
     }
 
@@ -96,33 +106,53 @@ impl JobOutcome {
         details
     }
 
-    /// Returns what stands below its reason.
-    pub(super) fn lines_below(&self) -> Vec<String> {
+    /// Returns what stands below its reason, with at most `max` findings of each kind.
+    pub(super) fn lines_below(&self, max: usize) -> Vec<String> {
         let Some(reason) = self.reason() else {
             return Vec::new();
         };
-        let mut findings = self.now.findings.clone();
-        if self.result() == JobResult::Failed {
-            findings.retain(|found| found.kind != RunFindingKind::Substitute);
-        }
+        let mut lines = self.lines_about_failure(max);
+
+        let runs = self.now.runs.iter();
+        let problems = runs.flat_map(|run| run.all(RunFindingKind::Problem));
+        let other_problems =
+            problems.filter(|other| *other != reason && other.jobs().all(|job| job == self.job));
+        let comparison = self.comparison.iter().map(|comparison| &comparison.finding);
+        // The reason already says why a job has not started.
+        let untested = self
+            .about_change()
+            .filter(|part| *part != reason && (self.now.has_started || part.remedy.is_some()));
+        let others = other_problems
+            .take(max / 2)
+            .chain(comparison)
+            .chain(untested.take(max));
+        lines.extend(others.map(|other| format!("    {other}")));
+        lines
+    }
+
+    fn lines_about_failure(&self, max: usize) -> Vec<String> {
         // Its programs have run, so nothing else is the cause.
         if self.now.reason.is_none() {
-            findings.clear();
+            return Vec::new();
         }
-        let mut lines = details_of_job(&findings, Some(&self.job));
-        let problems = self
-            .now
-            .runs
-            .iter()
-            .flat_map(|run| run.all(RunFindingKind::Problem));
-        let others =
-            problems.filter(|other| *other != reason && other.jobs().all(|job| job == self.job));
-        lines.extend(
-            others
-                .chain(&self.comparison)
-                .chain(self.about_change().filter(|part| *part != reason))
-                .map(|other| format!("    {other}")),
-        );
+
+        let mut substitutes = Vec::from_iter(self.now.all(RunFindingKind::Substitute));
+        if self.result() == JobResult::Failed {
+            substitutes.clear();
+        }
+        let hidden = substitutes.len().saturating_sub(max);
+        let mut shown = Vec::from_iter(substitutes.into_iter().take(max).cloned());
+        shown.extend(self.now.all(RunFindingKind::Line).take(max / 2).cloned());
+        for kind in [RunFindingKind::Seen, RunFindingKind::Output] {
+            let all = Vec::from_iter(self.now.all(kind).cloned());
+            shown.extend_from_slice(&all[all.len().saturating_sub(max)..]);
+        }
+
+        let mut lines = details_of_job(&shown, Some(&self.job));
+        if hidden > 0 {
+            let more = counted(hidden, "more possible cause");
+            lines.push(format!("    and {more} (add `--verbose`)"));
+        }
         lines
     }
 
@@ -156,9 +186,7 @@ impl JobOutcome {
 
 /// Says of changed jobs that they are not tested.
 pub(super) fn did_not_run(jobs: &[&JobOutcome]) -> String {
-    let has_run_partly = jobs
-        .iter()
-        .any(|job| job.now.has_started && job.now.coverage.has_run_any_task());
+    let has_run_partly = jobs.iter().any(|job| job.now.has_run_a_program());
     let how_far = if has_run_partly { " in full" } else { "" };
     format!("the change to {} did not run{how_far}", names(jobs))
 }

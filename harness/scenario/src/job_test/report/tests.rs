@@ -5,6 +5,7 @@ use rehearse_nomad::finding::RunFindingSubject;
 use super::*;
 use crate::job::adapt::{Assumption, JobDiff, JobSettings, JobSourceMap, ParsedJobFile, TaskRun};
 use crate::job::observed::{JobSymptom, ObservedJob, RequestFailureCause};
+use crate::job::stage::{TaskProgress, TaskStage};
 use crate::report::{Report, index_page, markdown_summary};
 use crate::scenario::{JOB_START, Scenario};
 use Verdict::{Failed, Inconclusive, Passed};
@@ -42,6 +43,17 @@ fn record_tasks(observed: &mut ObservedJob, ending: &str) {
         let tasks = &mut observed.coverage.tasks;
         tasks.insert(("g".to_owned(), task.to_owned()), run);
     }
+
+    let (stage, has_stopped) = match ending {
+        "stand-in" => (TaskStage::Prepared, false),
+        "registered" => (TaskStage::Accepted, false),
+        "waits for a secret" | "broken template" => (TaskStage::Placed, true),
+        "directory" | "secret" | "busy" | "broken" => (TaskStage::Started, true),
+        "crashes" | "crashes at once" | "crashes later" => (TaskStage::Started, true),
+        _ => (TaskStage::Healthy, false),
+    };
+    let progress = TaskProgress { stage, has_stopped };
+    observed.stages.record("g.changed".to_owned(), progress);
 }
 
 /// Returns the runs of the job `web`, if it ends in this way.
@@ -62,7 +74,7 @@ fn runs(ending: &str) -> Vec<FullReport> {
     observed.errors.insert(error.to_owned());
     record_tasks(&mut observed, ending);
     let mut runs = match ending {
-        "rejected" | "no cluster" => Vec::new(),
+        "rejected" | "no cluster" | "absent" => Vec::new(),
         "works" | "changed task is idle" => start(Passed, Vec::new()),
         "only the old version" => {
             observed.has_next = true;
@@ -79,15 +91,17 @@ fn runs(ending: &str) -> Vec<FullReport> {
             Passed,
             vec![RunFindingKind::Unproven.with("only registered")],
         ),
-        "directory" | "secret" => {
-            observed.suspects.insert(ending.to_owned());
+        "directory" | "secret" | "waits for a secret" => {
+            let substitute = ending.trim_start_matches("waits for a ");
+            observed.suspects.insert(substitute.to_owned());
+            observed.substitutes.insert(substitute.to_owned());
             start(
                 Inconclusive,
                 vec![cause, RunFindingKind::Substitute.with(ending)],
             )
         }
         "busy" => start(Inconclusive, vec![cause]),
-        "broken" => start(Failed, vec![cause]),
+        "broken" | "broken template" => start(Failed, vec![cause]),
         "loses requests" | "loses data" => {
             observed.symptoms.insert(match ending {
                 "loses data" => JobSymptom::LostData("g".to_owned()),
@@ -111,7 +125,7 @@ fn runs(ending: &str) -> Vec<FullReport> {
 }
 
 /// Returns a change to the task `g.changed`.
-fn diff() -> ChangeSinceCommit {
+fn diff(is_new_job: bool) -> ChangeSinceCommit {
     let [old, new] = ["a", "b"].map(|user| {
         let text = format!(
             "job \"web\" {{\n group \"g\" {{\n task \"changed\" {{ user = \"{user}\" }}\n }}\n}}\n"
@@ -123,7 +137,7 @@ fn diff() -> ChangeSinceCommit {
     });
     let [old, new] = [old, new].map(|file| JobSettings::of(&file, &file, &|text| text));
     ChangeSinceCommit::Diff(Arc::new(
-        JobDiff::between(Some(&old), &new).with_outline(outline),
+        JobDiff::between((!is_new_job).then_some(&old), &new).with_outline(outline),
     ))
 }
 
@@ -136,7 +150,7 @@ fn outcomes(old: Option<&str>, new: &str) -> JobOutcomes {
     outcomes.add_job(
         "web",
         "web.hcl",
-        old.map_or(ChangeSinceCommit::None, |_| diff()),
+        old.map_or(ChangeSinceCommit::None, |old| diff(old == "absent")),
     );
     if new == "rejected" {
         outcomes.reject(&RunFindingKind::Problem.with("a typo").of_job("web"));
@@ -175,7 +189,7 @@ const UNTESTED_CHANGE: Expected = Expected(
     Some("warning"),
     [Inconclusive; 2],
 );
-const UNTESTED_AS_BEFORE: Expected = Expected(
+const UNTESTED_BUT_GREEN: Expected = Expected(
     "not tested",
     DID_NOT_RUN,
     Some("warning"),
@@ -203,27 +217,39 @@ const CASES: &[(Option<&str>, &str, Expected)] = &[
     (Some("works"), "rejected", FAILED),
     (Some("works"), "broken", FAILED),
     (Some("works"), "directory", FAILED),
-    (Some("works"), "secret", UNTESTED_CHANGE),
-    (Some("works"), "stand-in", UNTESTED_CHANGE),
+    (Some("works"), "secret", UNTESTED_BUT_GREEN),
+    (Some("works"), "stand-in", UNTESTED_BUT_GREEN),
     (Some("works"), "busy", UNTESTED_CHANGE),
     (Some("works"), "only the old version", UNTESTED_CHANGE),
-    (Some("stand-in"), "stand-in", UNTESTED_AS_BEFORE),
-    (Some("works"), "changed task is idle", UNTESTED_AS_BEFORE),
+    (Some("absent"), "works", PASSED),
+    (Some("absent"), "secret", UNTESTED_BUT_GREEN),
+    (Some("absent"), "stand-in", UNTESTED_BUT_GREEN),
+    (Some("absent"), "broken", FAILED),
+    (Some("absent"), "busy", UNTESTED_CHANGE),
+    (Some("stand-in"), "stand-in", UNTESTED_BUT_GREEN),
+    (Some("works"), "changed task is idle", UNTESTED_BUT_GREEN),
     (Some("stand-in"), "other task is a stand-in", PASSED),
     (Some("fails somehow"), "fails somehow", FAILED),
-    (Some("stand-in"), "directory", UNTESTED_CHANGE),
+    (Some("stand-in"), "directory", UNTESTED_BUT_GREEN),
     (Some("stand-in"), "broken", FAILED),
-    (Some("registered"), "registered", UNTESTED_AS_BEFORE),
-    (Some("secret"), "secret", UNTESTED_AS_BEFORE),
-    (Some("secret"), "secret: a typo", UNTESTED_CHANGE),
-    (Some("secret"), "stand-in", UNTESTED_CHANGE),
+    (Some("registered"), "registered", UNTESTED_BUT_GREEN),
+    (Some("secret"), "secret", UNTESTED_BUT_GREEN),
+    (Some("secret"), "secret: a typo", UNTESTED_BUT_GREEN),
+    (Some("secret"), "waits for a secret", FAILED),
+    (Some("waits for a secret"), "secret", UNTESTED_BUT_GREEN),
+    (Some("waits for a secret"), "broken template", FAILED),
+    (Some("secret"), "stand-in", UNTESTED_BUT_GREEN),
     (Some("secret"), "broken: a typo", FAILED),
     (Some("secret"), "loses requests", FAILED),
     (Some("busy"), "broken", FAILED),
+    (Some("busy"), "secret", UNTESTED_CHANGE),
     (Some("rejected"), "rejected", STOPS_AS_BEFORE),
+    (Some("broken"), "rejected", FAILED),
     (Some("broken"), "works", PASSED),
     (Some("broken"), "broken", STOPS_AS_BEFORE),
-    (Some("broken"), "broken: a typo", FAILED),
+    (Some("broken"), "broken: a typo", STOPS_AS_BEFORE),
+    (Some("broken"), "broken template", FAILED),
+    (Some("broken template"), "broken", STOPS_AS_BEFORE),
     (Some("broken"), "busy", UNTESTED_CHANGE),
     (Some("broken"), "loses requests", NO_WORSE),
     (Some("loses requests"), "loses requests", NO_WORSE),
@@ -232,7 +258,9 @@ const CASES: &[(Option<&str>, &str, Expected)] = &[
     (Some("loses requests"), "directory", FAILED),
     (Some("crashes"), "crashes", NO_WORSE),
     (Some("crashes"), "crashes later", NO_WORSE),
-    (Some("crashes"), "crashes: a typo", FAILED),
+    (Some("crashes later"), "crashes", NO_WORSE),
+    (Some("crashes later"), "crashes later: a typo", NO_WORSE),
+    (Some("loses requests"), "crashes later", FAILED),
 ];
 
 #[test]
@@ -248,7 +276,7 @@ fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
                 jobs.record(reports.last().unwrap());
             }
             for is_strict in [false, true] {
-                jobs.fails_on_untested = is_strict;
+                jobs.criteria.fails_on_untested = is_strict;
                 let case =
                     format!("from {old:?} to {new:?}, alone: {is_alone}, strict: {is_strict}");
                 assert_outputs(&jobs, &reports, expected, &case);
@@ -259,11 +287,11 @@ fn each_result_is_the_same_in_all_outputs_alone_and_beside_a_healthy_job() {
 
 fn assert_outputs(jobs: &JobOutcomes, reports: &[FullReport], expected: Expected, case: &str) {
     let Expected(result, headline, level, verdicts) = expected;
-    let verdict = verdicts[usize::from(jobs.fails_on_untested)];
+    let verdict = verdicts[usize::from(jobs.criteria.fails_on_untested)];
     assert_eq!(jobs.worst().unwrap_or(Passed), verdict, "{case}");
 
     let table = JobTestTable::new(jobs, reports).unwrap();
-    let text = table.text(reports, |_, rows| rows.concat().join("|"));
+    let text = table.text(reports, false, |_, rows| rows.concat().join("|"));
     assert!(
         text.starts_with(headline) && text.contains(&format!("web|{result}|")),
         "{case}: {text}"
@@ -323,7 +351,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
     for &(old, new, Expected(.., [_, unconfirmed])) in CASES {
         let Some(old) = old else { continue };
         let mut jobs = outcomes(Some(old), new);
-        jobs.fails_on_untested = true;
+        jobs.criteria.fails_on_untested = true;
         jobs.compare(&outcomes(None, old));
         for subject in jobs.jobs[0]
             .untested
@@ -332,7 +360,7 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             .flat_map(|part| part.finding.subjects)
         {
             if let RunFindingSubject::Fact(fact) = subject {
-                jobs.facts.push(fact);
+                jobs.criteria.facts.push(fact);
             }
         }
         jobs.compare(&outcomes(None, old));
@@ -346,6 +374,20 @@ fn a_fact_confirms_an_untested_change_but_no_failure_and_no_missing_run() {
             expected,
             "from {old} to {new}"
         );
+    }
+}
+
+#[test]
+fn only_fail_on_untested_offers_a_fact_and_the_row_says_how_far_a_job_got() {
+    for is_strict in [false, true] {
+        let mut jobs = outcomes(Some("secret"), "secret");
+        jobs.criteria.fails_on_untested = is_strict;
+        jobs.compare(&JobOutcomes::default());
+        let reports = runs("secret");
+        let table = JobTestTable::new(&jobs, &reports).unwrap();
+        let text = table.text(&reports, false, |_, rows| rows.concat().join("|"));
+        assert!(text.contains("it got as far as `started`"), "{text}");
+        assert_eq!(text.contains("--fact change="), is_strict, "{text}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the runs have shown about one version of a job, and how that compares with the version before a change.
+//! What the runs have shown about one version of a job.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use rehearse_nomad::finding::{RunFinding, RunFindingKind};
 
 use crate::job::adapt::{JobCoverage, STAND_INS, TASK_WORKS};
 use crate::job::observed::{JobSymptom, ObservedJob, signature};
+use crate::job::stage::{JobStages, TaskStage};
 use crate::report::{FullReport, Verdict, assumptions};
 use crate::scenario::JOB_START;
 
@@ -52,6 +53,7 @@ impl Trial {
         let error = reason.text.strip_suffix(remedy).unwrap_or(&reason.text);
         let observed = ObservedJob {
             errors: [signature(error.trim_end_matches([' ', ';', ':']))].into(),
+            stages: JobStages::rejected(),
             ..ObservedJob::default()
         };
         Self {
@@ -155,6 +157,19 @@ impl Trial {
         self.evidence >= Evidence::Excused
     }
 
+    pub(super) fn has_run_a_program(&self) -> bool {
+        self.has_started && self.coverage.has_run_any_task()
+            || self.observed.stages.first_stop() >= Some(TaskStage::Started)
+    }
+
+    /// Returns whether its runs have come to their end.
+    pub(super) fn has_result(&self) -> bool {
+        !matches!(
+            self.evidence,
+            Evidence::Pending | Evidence::NotRun | Evidence::Inconclusive
+        )
+    }
+
     /// Returns whether it has not passed the run that starts it.
     pub(super) fn has_failed_to_start(&self) -> bool {
         self.evidence >= Evidence::Inconclusive && self.runs.iter().any(|run| run.starts_jobs())
@@ -178,7 +193,7 @@ impl Trial {
             Evidence::Works => {
                 scenario == JOB_START
                     || self.observed.fails_where_old_started
-                    || self.has_new_suspect(old_start)
+                    || self.needs_new_substitute(old_start)
             }
             Evidence::Unproven => scenario == JOB_START || self.is_down(),
             _ => old_start.has_failed(),
@@ -186,59 +201,22 @@ impl Trial {
         (!is_known).then_some(scenario)
     }
 
-    fn has_new_suspect(&self, old: &Self) -> bool {
-        self.evidence == Evidence::Excused
-            && !self.observed.suspects.is_subset(&old.observed.substitutes)
+    /// Returns whether a substitute that the old version did not get may be what keeps it from passing.
+    pub(super) fn needs_new_substitute(&self, old: &Self) -> bool {
+        match self.evidence {
+            Evidence::Excused => !self.observed.suspects.is_subset(&old.observed.substitutes),
+            Evidence::Unproven => {
+                old.evidence == Evidence::Works
+                    || self.observed.last_stand_ins > old.observed.first_stand_ins
+            }
+            _ => false,
+        }
     }
 
-    /// Returns how it compares with the version before a change; `None` if the runs do not show that.
-    pub(super) fn compared_with(&self, old: &Self) -> Option<RunFinding> {
-        let no_worse = RunFindingKind::NoWorse.with(match old.evidence {
-            Evidence::Fails | Evidence::Rejected => "it failed, too",
-            _ => "it was not tested either",
-        });
-        let differs = |text: &str| {
-            Some(
-                RunFindingKind::Note
-                    .with(text)
-                    .after(RunFindingKind::Worse.prefix()),
-            )
-        };
-        if self.evidence == Evidence::Unproven {
-            let has_new_stand_in = self.observed.last_stand_ins > old.observed.first_stand_ins;
-            let was_open = old.evidence == Evidence::Unproven || old.has_failed();
-            return (was_open && !has_new_stand_in).then_some(no_worse);
-        }
-        if !self.has_failed() || !old.has_failed() && old.evidence != Evidence::Works {
-            return None;
-        }
-        if old.evidence == Evidence::Works || self.is_down() && !old.is_down() {
-            return match old.evidence {
-                _ if self.has_new_suspect(old) => {
-                    differs("it started, and needed no such substitute")
-                }
-                Evidence::Works if self.has_started && !self.observed.fails_where_old_started => {
-                    Some(RunFindingKind::Worse.with("it passed this run"))
-                }
-                _ => Some(RunFindingKind::Worse.with("it started")),
-            };
-        }
-        if self.has_started && !old.has_started {
-            // If a substitute stopped the old version, it may have worked in production.
-            return (old.evidence != Evidence::Excused).then_some(no_worse);
-        }
-        // Two failures of which nothing is known are not the same.
+    /// Two failures of which nothing is known are not the same.
+    pub(super) fn has_same_symptoms(&self, old: &Self) -> bool {
         let symptoms = self.symptoms();
-        if self.has_started == old.has_started
-            && !symptoms.is_empty()
-            && symptoms.is_subset(&old.symptoms())
-        {
-            return Some(no_worse);
-        }
-        differs(&format!(
-            "it had another error: {}",
-            old.reason.as_ref()?.text
-        ))
+        !symptoms.is_empty() && symptoms.is_subset(&old.symptoms())
     }
 
     /// Returns what is the same for the same mistake in another version.

@@ -177,7 +177,7 @@ pub fn print_summary(summary: &RunsSummary, format: OutputFormat) {
                 output::text(&report::terminal_summary(&shown, summary.is_verbose));
             }
             if let Some(table) = &table {
-                output::text(&table.text(reports, output::table));
+                output::text(&table.text(reports, summary.is_verbose, output::table));
             }
         }
     }

@@ -22,16 +22,14 @@ impl ProgressView {
         Self::with_details(true)
     }
 
-    /// Without details, a log does not get each condition that a new cluster has met.
+    /// Without details, a log gets neither the conditions that a new cluster has met, nor its removal.
     pub fn with_details(has_details: bool) -> Self {
         let bar = output::live_line();
         let shown = bar.clone();
         let (waiting, download) = (Mutex::new(BTreeMap::new()), Mutex::new(0));
         let progress = ProgressReporter::new(move |event| match &shown {
             Some(bar) => changing(bar, &waiting, event),
-            None if has_details || !matches!(event, ProgressEvent::Met { .. }) => {
-                plain(&download, &event)
-            }
+            None if has_details || !is_detail(&event) => plain(&download, &event),
             None => {}
         });
         Self { bar, progress }
@@ -65,6 +63,14 @@ fn is_repeated(note: &str) -> bool {
 /// Returns whether the start of a cluster has printed this note.
 pub(super) fn was_printed(note: &str) -> bool {
     lock(&PRINTED_NOTES).contains(note)
+}
+
+fn is_detail(event: &ProgressEvent) -> bool {
+    match event {
+        ProgressEvent::Met { .. } | ProgressEvent::TearingDown { .. } => true,
+        ProgressEvent::Engine { label, arch, .. } => is_repeated(&format!("{label} for {arch}")),
+        _ => false,
+    }
 }
 
 fn changing(bar: &ProgressBar, waiting: &Mutex<BTreeMap<String, String>>, event: ProgressEvent) {

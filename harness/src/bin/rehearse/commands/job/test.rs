@@ -30,7 +30,7 @@ use crate::{app, signals};
 ///
 /// Starts the jobs, and takes them through rollouts, restarts and failures. Their tasks reach only
 /// the cluster. Exit code: 30 if a job failed, else 31 if one was not tested. With `--since`, a job
-/// that is no worse than before does not count; see `--fail-on`.
+/// counts only if it gets less far than before, or fails for certain; see `--fail-on`.
 #[derive(clap::Args)]
 #[command(
     after_help = "Example:\n  rehearse job test jobs --since origin/main",
@@ -69,9 +69,9 @@ pub struct JobTestArgs {
 
 #[derive(Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum FailOn {
-    /// Those that do not pass, unless they are no worse than before.
+    /// Those that get less far than before, or fail for certain. Use this for a required check.
     Worse,
-    /// Also each change that did not run. Use this for a required check.
+    /// Also each change that did not run, unless `--fact` confirms it.
     Untested,
 }
 
@@ -112,7 +112,7 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     };
     let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
     let mut jobs = watched.outcomes(&secrets);
-    jobs.fails_on_untested = args.fail_on == FailOn::Untested;
+    jobs.criteria.fails_on_untested = args.fail_on == FailOn::Untested;
     let nomad = expected_nomad(&request, &watched, context).await;
     let (version, reads_hcl1) = nomad.clone().unwrap_or((NEWEST, true));
     watched.add_changes_without_run(&version, reads_hcl1, &mut jobs);

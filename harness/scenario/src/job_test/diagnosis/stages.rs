@@ -1,0 +1,105 @@
+//! Reads from the events of each task how far it has got.
+
+use std::collections::BTreeSet;
+
+use super::instance::{Instance, InstanceTask};
+use super::{Group, RunObservations};
+use crate::job::ScenarioJob;
+use crate::job::adapt::is_stand_in;
+use crate::job::adapt::json::{count, tasks, text};
+use crate::job::observed::JobSymptom;
+use crate::job::stage::{JobStages, TaskProgress, TaskStage};
+
+/// Returns the stages of the newest version of a job that has allocations in this run.
+pub(super) fn of_job(
+    seen: &RunObservations,
+    job: &ScenarioJob,
+    groups: &[&Group<'_>],
+    symptoms: &BTreeSet<JobSymptom>,
+) -> JobStages {
+    let mut stages = JobStages::default();
+    for group in groups {
+        let is_unready = symptoms
+            .iter()
+            .any(|symptom| matches!(symptom, JobSymptom::Unready(name, _) if name == group.name));
+        let newest = group.iter().map(|alloc| alloc.version).max();
+        for alloc in group.iter().filter(|alloc| Some(alloc.version) == newest) {
+            add_instance(&mut stages, &Instance { seen, group, alloc }, is_unready);
+        }
+    }
+
+    let not_placed = TaskProgress {
+        stage: TaskStage::Accepted,
+        has_stopped: symptoms
+            .iter()
+            .any(|symptom| matches!(symptom, JobSymptom::Unplaced | JobSymptom::Error(_))),
+    };
+    for written in job.first.groups().iter().filter(|group| count(group) > 0) {
+        let name = text(written, "Name");
+        if groups.iter().all(|group| group.name != name) {
+            for (path, _) in tasks(written) {
+                stages.record(path.owner, not_placed);
+            }
+        }
+    }
+    stages
+}
+
+/// `is_unready` says that the run has waited in vain for the instances of this group.
+fn add_instance(stages: &mut JobStages, instance: &Instance<'_>, is_unready: bool) {
+    let Instance { seen, group, alloc } = instance;
+    // A program that waits for a connection can outlast `min_healthy_time` before it gives up.
+    let is_ready = group
+        .ready_ms(alloc, seen.end_ms)
+        .is_some_and(|ready_ms| !instance.has_crashed_after(ready_ms));
+    let is_rolled_out = group.is_updated(alloc) && !seen.has_failed_for(&group.job.id);
+    // Health belongs to the allocation. If no task has an error, each one that runs may be the cause.
+    let is_unhealthy = is_unready && !instance.tasks().any(|task| task.has_error());
+
+    for task in instance.tasks() {
+        let stage = match (is_ready, is_rolled_out) {
+            (true, true) => TaskStage::RolledOut,
+            (true, false) => TaskStage::Healthy,
+            (false, _) => task.stage(),
+        };
+        let has_stopped =
+            !is_ready && (task.has_error() || is_unhealthy && stage == TaskStage::Started);
+        let progress = if is_stand_in(task.written) && stage >= TaskStage::Prepared {
+            // Its own program is never tried.
+            TaskProgress {
+                stage: TaskStage::Prepared,
+                has_stopped: false,
+            }
+        } else {
+            TaskProgress { stage, has_stopped }
+        };
+        stages.record(task.spot.owner, progress);
+    }
+}
+
+impl Instance<'_> {
+    fn has_crashed_after(&self, at_ms: f64) -> bool {
+        let crashes = self.alloc.lives().filter(|attempt| attempt.has_crashed);
+        crashes
+            .filter_map(|attempt| attempt.end)
+            .any(|end| end.at_ms > at_ms)
+    }
+}
+
+impl InstanceTask<'_> {
+    /// Returns how far its client has got with it.
+    pub(super) fn stage(&self) -> TaskStage {
+        match self.seen.start_error() {
+            Some(event) if event.kind == "Driver Failure" => TaskStage::Prepared,
+            Some(_) => TaskStage::Placed,
+            None if self.seen.lives().is_empty() => TaskStage::Placed,
+            None => TaskStage::Started,
+        }
+    }
+
+    fn has_error(&self) -> bool {
+        self.seen.start_error().is_some()
+            || self.seen.missing_data().is_some()
+            || self.seen.has_crashed()
+    }
+}
