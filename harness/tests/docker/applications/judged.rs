@@ -233,8 +233,7 @@ fn a_volume_that_stays_behind_is_named() {
 /// Gives all jobs of all cases a substitute that can make their programs fail.
 fn a_substitute_excuses_only_a_job_that_has_never_worked() {
     let finding = RunFindingKind::Substitute.with("an empty directory");
-    let substitutes =
-        json!([{ "owner": "", "stage": "Program", "finding": finding, "keys": ["a"] }]);
+    let substitutes = json!([{ "owner": "", "effect": { "From": "Started" }, "finding": finding, "keys": ["a"] }]);
     let mut excused = Vec::new();
     for case in CASES {
         let mut recording = recordings::read(&file(case));

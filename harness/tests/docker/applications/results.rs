@@ -193,7 +193,7 @@ async fn a_job_that_never_starts_here_fails_only_if_it_gets_less_far() {
     assert!(!text.contains("--fact"), "{text}");
     assert!(text.lines().count() <= 25, "{text}");
 
-    write_version("{{ if }}");
+    write_version("{{ parseJSON `no JSON` }}");
     let strict = [&since[..], &["--fail-on=untested"]].concat();
     let (code, text) = job_test(&sandbox, &strict).await;
     assert_eq!(code, 30, "{text}");
