@@ -1,19 +1,23 @@
-//! Reads `rehearse.hcl`: attributes are options, blocks are commands. All problems are reported at once,
+//! Reads `rehearse.hcl`: attributes are options, blocks are commands or supporting jobs. All problems are reported at once,
 //! each with its position.
 //!
 //! The options, their types and the messages for wrong values come from the definition of the command line
 //! (`clap`), so they are defined only once. This is in the library, not in the command, so that the parser
 //! tests and fuzz targets reach it.
 
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, ArgAction, Command};
 use hcl_edit::Span;
-use hcl_edit::expr::Expression;
+use hcl_edit::expr::{Expression, ObjectKey};
 use hcl_edit::structure::{Attribute, Block, Body, Structure};
 use rehearse_hcl::text;
 use rehearse_nomad::spelling::suggest;
 use rehearse_scenario::scenario::ScenarioProblem;
 
+use crate::job_test::SupportingJobBlock;
 use crate::runs::CONFIRMATIONS;
 
 pub use crate::compat::in_settings::*;
@@ -23,6 +27,9 @@ pub const PREFIX: &str = "REHEARSE_";
 /// The option that names the cluster. At the top of the file it also applies to commands that take the
 /// cluster only as a positional argument.
 pub const CLUSTER: &str = "cluster";
+/// The only block that is no command.
+#[doc(hidden)]
+pub const SUPPORTING_JOB: &str = "supporting_job";
 
 /// `run --check` names a command. The flag `--check` of other commands is harmless.
 fn is_confirmation(arg: &Arg, long: &str) -> bool {
@@ -91,6 +98,13 @@ pub struct ProjectSetting {
     pub place: String,
 }
 
+/// All that `rehearse.hcl` has.
+#[doc(hidden)]
+pub struct ProjectFile {
+    pub settings: Vec<ProjectSetting>,
+    pub supporting_jobs: Vec<SupportingJobBlock>,
+}
+
 /// All problems of the file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", rehearse_nomad::escape::joined(.0))]
@@ -116,6 +130,7 @@ pub fn read(
     refused: &dyn Fn(&ProjectSetting) -> Option<String>,
 ) -> Result<Vec<ProjectSetting>, SettingsError> {
     read_with_positions(file, text, command, refused)
+        .map(|file| file.settings)
         .map_err(|problems| SettingsError(problems.iter().map(ToString::to_string).collect()))
 }
 
@@ -126,7 +141,7 @@ pub fn read_with_positions(
     text: &str,
     command: &Command,
     refused: &dyn Fn(&ProjectSetting) -> Option<String>,
-) -> Result<Vec<ProjectSetting>, Vec<ScenarioProblem>> {
+) -> Result<ProjectFile, Vec<ScenarioProblem>> {
     let body =
         text::parse_body(text).map_err(|error| vec![ScenarioProblem::syntax(file, error)])?;
     let mut reader = Reader {
@@ -135,11 +150,15 @@ pub fn read_with_positions(
         root: command,
         refused,
         settings: Vec::new(),
+        supporting_jobs: Vec::new(),
         problems: Vec::new(),
     };
     reader.body(&body, command, &[]);
     if reader.problems.is_empty() {
-        Ok(reader.settings)
+        Ok(ProjectFile {
+            settings: reader.settings,
+            supporting_jobs: reader.supporting_jobs,
+        })
     } else {
         Err(reader.problems)
     }
@@ -151,12 +170,18 @@ struct Reader<'a> {
     root: &'a Command,
     refused: &'a dyn Fn(&ProjectSetting) -> Option<String>,
     settings: Vec<ProjectSetting>,
+    supporting_jobs: Vec<SupportingJobBlock>,
     problems: Vec<ScenarioProblem>,
 }
 
 impl Reader<'_> {
     fn at(&self, part: &impl Span, message: impl Into<String>) -> ScenarioProblem {
         ScenarioProblem::at(self.file, self.text, part.span(), message)
+    }
+
+    fn place(&self, part: &impl Span) -> String {
+        let ScenarioProblem { line, column, .. } = self.at(part, "");
+        format!("{}:{line}:{column}", self.file)
     }
 
     fn body(&mut self, body: &Body, command: &Command, path: &[String]) {
@@ -176,6 +201,15 @@ impl Reader<'_> {
         path: &[String],
     ) -> Result<(), ScenarioProblem> {
         let name = block.ident.as_str();
+        if name == SUPPORTING_JOB {
+            if !path.is_empty() {
+                return Err(self.at(
+                    &block.ident,
+                    format!("`{name}` belongs outside of all blocks"),
+                ));
+            }
+            return self.supporting_job(block);
+        }
         if let Some(label) = block.labels.first() {
             return Err(self.at(label, format!("`{name}` takes no label")));
         }
@@ -186,6 +220,64 @@ impl Reader<'_> {
         };
         self.body(&block.body, below, &[path, &[name.to_owned()]].concat());
         Ok(())
+    }
+
+    fn supporting_job(&mut self, block: &Block) -> Result<(), ScenarioProblem> {
+        let [file] = &block.labels[..] else {
+            let message = format!("`{SUPPORTING_JOB}` takes one label: the path of a job file");
+            return Err(self.at(&block.ident, message));
+        };
+        let mut hosts = BTreeMap::new();
+        for structure in &block.body {
+            match structure {
+                Structure::Attribute(attribute) if attribute.key.as_str() == "hosts" => {
+                    hosts = self.hosts(&attribute.value)?;
+                }
+                _ => {
+                    let message = format!(
+                        "`{SUPPORTING_JOB}` has only `hosts = {{ \"HOSTNAME\" = \"SERVICE\" }}`"
+                    );
+                    return Err(self.at(structure, message));
+                }
+            }
+        }
+        self.supporting_jobs.push(SupportingJobBlock {
+            file: file.as_str().into(),
+            hosts,
+            place: self.place(&block.ident),
+        });
+        Ok(())
+    }
+
+    /// Reads the service of each hostname.
+    fn hosts(&self, value: &Expression) -> Result<BTreeMap<String, String>, ScenarioProblem> {
+        let wrong_form = || {
+            self.at(
+                value,
+                r#"`hosts` takes `{ "HOSTNAME" = "SERVICE" }`, with quotes"#,
+            )
+        };
+        let mut hosts = BTreeMap::new();
+        for (key, service) in value.as_object().ok_or_else(wrong_form)? {
+            let host = match key {
+                ObjectKey::Ident(name) => Some(name.as_str()),
+                ObjectKey::Expression(name) => name.as_str(),
+            };
+            let host = host.ok_or_else(wrong_form)?.to_lowercase();
+            let service = service.expr().as_str().ok_or_else(wrong_form)?;
+            if !is_outside_hostname(&host) {
+                let message = format!(
+                    "`{host}` is not the name of another host; `hosts` takes no address or port"
+                );
+                return Err(self.at(key, message));
+            }
+            let mut others = self.supporting_jobs.iter();
+            if hosts.contains_key(&host) || others.any(|other| other.hosts.contains_key(&host)) {
+                return Err(self.at(key, format!("`{host}` is set twice")));
+            }
+            hosts.insert(host, service.to_owned());
+        }
+        Ok(hosts)
     }
 
     fn attribute(
@@ -221,12 +313,11 @@ impl Reader<'_> {
             self.check_value(command, (&name, arg), &attribute.value, &values)
                 .map_err(|message| self.at(&attribute.value, message))?;
         }
-        let ScenarioProblem { line, column, .. } = self.at(&attribute.key, "");
         let setting = ProjectSetting {
             path: path.to_vec(),
             key: own_key,
             values,
-            place: format!("{}:{line}:{column}", self.file),
+            place: self.place(&attribute.key),
         };
         if let Some(message) = (self.refused)(&setting) {
             return Err(self.at(&attribute.key, message));
@@ -281,6 +372,11 @@ impl Reader<'_> {
             _ => Ok(()),
         }
     }
+}
+
+fn is_outside_hostname(host: &str) -> bool {
+    let is_name = regex::regex!(r"^[a-z0-9_][a-z0-9_-]*(\.[a-z0-9_-]+)*$").is_match(host);
+    is_name && host != "localhost" && host.parse::<Ipv4Addr>().is_err()
 }
 
 /// Returns the message about a name that is no key in the block of a command.

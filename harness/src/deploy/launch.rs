@@ -37,7 +37,7 @@ pub struct JobCluster<'c> {
     /// The drivers and services that it offers.
     pub offer: ClusterFeatures,
     /// Gets a line about each long wait, e.g. for an image.
-    pub(super) progress: &'c (dyn Fn(&str) + Sync),
+    pub(crate) progress: &'c (dyn Fn(&str) + Sync),
     pub(super) pulls: Pulls,
 }
 
@@ -58,6 +58,7 @@ impl<'c> JobCluster<'c> {
         offer.namespaces = namespaces(&servers)
             .await
             .map_err(cluster_failure(cluster))?;
+        offer.leave_out_clients(cluster.hidden_clients());
         offer.is_closed = cluster.job_network().await?.is_closed();
         Ok(Self {
             target: cluster,
@@ -112,6 +113,8 @@ pub struct JobInputs {
     pub no_assumptions: Option<&'static str>,
     /// Secrets in the values of other jobs.
     pub other_secrets: RunSecrets,
+    /// The names of the services that supporting jobs register.
+    pub supporting_services: Vec<String>,
 
     /// Values of Terraform's variables from the environment, for jobs that are resources.
     pub terraform_environment: BTreeMap<String, String>,
@@ -211,6 +214,9 @@ impl JobInputs {
         // Agents from `--from` have no way out.
         offer.no_downloads = spec.pull == Pull::Never || spec.adoption.is_some();
         offer.spec = Some(spec.clone());
+        for name in &self.supporting_services {
+            offer.add_service(name);
+        }
         offer.production = ProductionFacts {
             volume_clients: self.clients_of_volumes(site)?,
             ..self.production.clone()

@@ -156,6 +156,10 @@ fn healthy_time(job: &serde_json::Value) -> Duration {
 }
 
 impl JobStartOutcome {
+    pub(crate) fn is_up(&self) -> bool {
+        self.state == State::Up
+    }
+
     /// Puts a diagnosis first. The reason that was observed moves below it.
     fn explain(&mut self, explanation: Option<(String, Vec<String>)>) {
         if let Some((cause, mut details)) = explanation {

@@ -1,6 +1,6 @@
 //! `rehearse run --job`: runs scenarios with the user's own services instead of the sample service.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use rehearse_cluster::local::{ClusterRequest, LocalCluster};
@@ -52,6 +52,8 @@ pub struct JobsUnderTest {
     /// The jobs that the user has left out, and the IDs that name them.
     pub(crate) skipped: Vec<UserJob>,
     pub(crate) skipped_ids: Vec<String>,
+    /// The absolute paths of the supporting jobs.
+    pub(crate) supporting_files: Vec<PathBuf>,
 }
 
 /// A scenario with the user's jobs.

@@ -6,6 +6,7 @@
 //! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
 //! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
 //! - `before.rs` runs the old versions.
+//! - `supporting_jobs.rs` starts what the jobs need, such as a database.
 
 pub(crate) mod before;
 mod jobs_under_test;
@@ -17,6 +18,7 @@ pub(crate) mod plan;
 pub(crate) mod run_queue;
 mod since;
 pub(crate) mod stragglers;
+mod supporting_jobs;
 mod unfollowed;
 mod written;
 
@@ -26,4 +28,5 @@ pub use self::old_jobs::{ChangedOption, OptionsBeforeChange};
 pub use self::old_tree::OldTree;
 pub use self::plan::{RunPurpose, plan_app};
 pub(crate) use self::run_queue::RunQueue;
+pub use self::supporting_jobs::{SupportingJobBlock, SupportingJobs};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};

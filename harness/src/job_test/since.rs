@@ -105,7 +105,8 @@ impl JobsUnderTest {
         before.retain(|old| {
             !options.skipped.contains(&old.profile.id) || self.skipped_ids.contains(&old.profile.id)
         });
-        let old_files = before.iter().filter_map(|old| old.path.clone()).collect();
+        let mut old_files = BTreeSet::from_iter(before.iter().filter_map(|old| old.path.clone()));
+        old_files.extend(self.supporting_files.clone());
         let mut unread = UnreadFiles::find(&tree, patterns, &jobs, &self.files.given, old_files);
         let [declared, declared_before] = [jobs, before.iter().map(|old| &old.job).collect()]
             .map(|jobs| BTreeSet::from_iter(jobs.into_iter().flat_map(|job| &job.file.declared)));

@@ -64,6 +64,7 @@ impl<'o> ClusterSlot<'o> {
             self.cluster = Some((size.clone(), cluster));
             if is_new {
                 self.lock = Some(root.lock(&name)?);
+                self.start_supporting_jobs().boxed().await?;
             }
         }
         let (_, cluster) = self.cluster.as_ref().expect("it was just set");
@@ -84,6 +85,9 @@ impl<'o> ClusterSlot<'o> {
             && (size.clients > 0 || size.is_adopted)
         {
             jobs_under_test.files.adapt_cluster(&mut request);
+        }
+        if let Some(supporting_jobs) = &new.supporting_jobs {
+            supporting_jobs.add_client(&mut request);
         }
         if let Some(processes) = self.options.clusters.engine().processes()
             && new.request.spec.data_size.is_none()
@@ -109,6 +113,20 @@ impl<'o> ClusterSlot<'o> {
             created = self.start(&request).await;
         }
         Ok(created?)
+    }
+
+    async fn start_supporting_jobs(&mut self) -> Result<(), Failure> {
+        let options = self.options;
+        let (Some(jobs), Some((_, cluster))) =
+            (options.clusters.supporting_jobs(), &mut self.cluster)
+        else {
+            return Ok(());
+        };
+        let progress = |line: &str| options.reporter.printer().progress(line);
+        tokio::select! {
+            started = jobs.start(cluster, &progress) => started,
+            () = options.interrupt.raised() => Err(Failure::interrupted()),
+        }
     }
 
     async fn start(&self, request: &ClusterRequest) -> Result<LocalCluster, UpError> {

@@ -12,7 +12,7 @@ use rehearse_nomad::time_scale::TimeScale;
 use rehearse_scenario::scenario::Scenario;
 
 use super::{BootedConfiguration, ScenarioRun, runs_on_configuration};
-use crate::job_test::JobsUnderTest;
+use crate::job_test::{JobsUnderTest, SupportingJobs};
 use crate::newer_nomad;
 
 /// The clusters that runs create, and what only some of them get.
@@ -22,6 +22,8 @@ pub struct NewClusters {
     pub snapshot: Option<Arc<Snapshot>>,
     /// Settings of the user's own servers, for those that get the snapshot.
     pub snapshot_settings: BTreeMap<String, String>,
+    /// What runs on each cluster before the first scenario.
+    pub supporting_jobs: Option<SupportingJobs>,
     /// The configuration of `--from`.
     pub(super) from: Option<BootedConfiguration>,
     /// Why the default release is too old for the runs.
@@ -77,6 +79,7 @@ impl NewClusters {
             request,
             snapshot: None,
             snapshot_settings: BTreeMap::new(),
+            supporting_jobs: None,
             from: None,
             why_newer: OnceLock::new(),
         }

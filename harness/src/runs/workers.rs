@@ -24,7 +24,9 @@ use super::{NewClusters, Reporter, ScenarioRun, Size, ignored_settings, passed};
 use crate::failure::Failure;
 use crate::host::CallingProgram;
 use crate::job_test::kept_jobs::{self, RunningJobs};
-use crate::job_test::{JobsUnderTest, PreparedRun, RunPurpose, RunQueue, before, stragglers};
+use crate::job_test::{
+    JobsUnderTest, PreparedRun, RunPurpose, RunQueue, SupportingJobs, before, stragglers,
+};
 
 /// Memory that one agent needs, in MiB: twice the measured use.
 const SIMULATED_AGENT: u64 = 40;
@@ -306,6 +308,11 @@ async fn run_one(
     }
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
+    if let Some(supporting_jobs) = options.clusters.supporting_jobs()
+        && !passed(&report)
+    {
+        supporting_jobs.check_still_up(cluster).await?;
+    }
     let broken = before::broken_old_versions(options, &run, &report);
     if !broken.is_empty() {
         lock(queue).rolled_out(&run).extend(broken);
@@ -490,6 +497,13 @@ impl ClusterSource {
     pub(crate) fn engine(&self) -> &Arc<dyn AgentRuntime> {
         let (Self::Existing { engine, .. } | Self::New { engine, .. }) = self;
         engine
+    }
+
+    pub(super) fn supporting_jobs(&self) -> Option<&SupportingJobs> {
+        match self {
+            Self::New { new, .. } => new.supporting_jobs.as_ref(),
+            Self::Existing { .. } => None,
+        }
     }
 
     pub(crate) fn is_new(&self) -> bool {

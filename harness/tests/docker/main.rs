@@ -78,6 +78,7 @@ fn main() {
         applications::hints::tests(),
         applications::judged::tests(),
         applications::results::tests(),
+        applications::supporting::tests(),
         applications::surroundings::tests(),
         as_written::tests(),
         as_written::judged::tests(),

@@ -17,6 +17,8 @@ const MOTO: &str = "moto-5.1.12";
 const TERRAFORM: &str = "terraform-1.15.5-aws-6.46.0";
 /// What `ci/machines.sh` installs last.
 const MACHINES: &str = "terraform-tls-4.3.0-http-3.6.0";
+/// The image that `ci/postgres.sh` builds.
+pub const POSTGRES: &str = "localhost/rehearse-test/postgres:15";
 
 pub(super) async fn look_for(need: Need) -> Result<(), String> {
     match need {
@@ -39,6 +41,7 @@ pub(super) async fn look_for(need: Need) -> Result<(), String> {
         Need::Providers => providers().map(drop),
         Need::Machines => python_of_machines().map(drop),
         Need::Repositories => repositories().map(drop),
+        Need::Postgres => postgres().await,
         Need::Long | Need::Nightly => Ok(()),
     }
 }
@@ -82,6 +85,13 @@ async fn no_release_image() -> Result<(), String> {
             "the test would replace the image `{name}` (hint: docker image rm {name})"
         )),
         _ => Ok(()),
+    }
+}
+
+async fn postgres() -> Result<(), String> {
+    match engine().await?.image(POSTGRES).await {
+        Ok(Some(_)) => Ok(()),
+        _ => Err("there is no image with PostgreSQL (hint: ci/postgres.sh)".to_owned()),
     }
 }
 

@@ -57,6 +57,8 @@ pub enum Need {
     Machines,
     /// An image of Debian, its mirror, and a signed repository with Nomad.
     Repositories,
+    /// An image with Debian's PostgreSQL.
+    Postgres,
     /// More time than a plain `cargo test` should take, or a tool that it must not need.
     Long,
     /// Much time, or an optimised build. `all` does not include it.
@@ -64,7 +66,7 @@ pub enum Need {
 }
 
 impl Need {
-    const ALL: [Self; 19] = [
+    const ALL: [Self; 20] = [
         Self::Agents,
         Self::Docker,
         Self::Routes,
@@ -82,6 +84,7 @@ impl Need {
         Self::Providers,
         Self::Machines,
         Self::Repositories,
+        Self::Postgres,
         Self::Long,
         Self::Nightly,
     ];

@@ -1,6 +1,7 @@
 //! Whether the tasks of a cluster reach anything outside of it. The choice is a label of its containers, so that it
 //! also holds for agents that are started again, upgraded or added. The proxy closes the networks of containers.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -66,7 +67,12 @@ impl JobNetwork {
     }
 
     /// Adds the choice to the labels of a new cluster. Names are looked up here, because tasks may have no name server.
-    pub(super) async fn add_label(&self, of_cluster: &mut Labels) -> Result<(), CloseError> {
+    /// An alias has the name of its client in place of the address, which is not chosen yet.
+    pub(super) async fn add_label(
+        &self,
+        aliases: &BTreeMap<String, AgentName>,
+        of_cluster: &mut Labels,
+    ) -> Result<(), CloseError> {
         let names = match self {
             Self::Unchosen => return Ok(()),
             Self::Open => {
@@ -75,7 +81,11 @@ impl JobNetwork {
             }
             Self::Closed(names) => names,
         };
-        let mut hosts = Vec::new();
+        let mut hosts = Vec::from_iter(
+            aliases
+                .iter()
+                .map(|(name, client)| format!("{name}:{client}")),
+        );
         for name in names {
             let found = tokio::net::lookup_host((name.as_str(), 0)).await;
             let before = hosts.len();
@@ -106,8 +116,27 @@ fn allowed_hosts(labels: &Labels) -> Option<Vec<(String, Ipv4Addr)>> {
 }
 
 impl LocalCluster {
+    /// Replaces the client of each alias in the label by its address.
+    fn resolve_aliases(&self, labels: &mut Labels) {
+        let Some(label) = labels.get_mut(CLOSED) else {
+            return;
+        };
+        let hosts = label.split(',').filter_map(|host| {
+            let (name, target) = host.split_once(':')?;
+            let mut agents = self.record.agents.iter();
+            Some(
+                match agents.find(|agent| agent.plan.name.as_str() == target) {
+                    Some(client) => format!("{name}:{}", client.plan.address),
+                    None => host.to_owned(),
+                },
+            )
+        });
+        *label = Vec::from_iter(hosts).join(",");
+    }
+
     /// Makes the container of a client wait until its way out is closed, if the cluster is a closed one.
     pub(super) fn wait_until_closed(&self, agent: &AgentName, plan: &mut ContainerPlan) {
+        self.resolve_aliases(&mut plan.labels);
         let Some(allowed) = allowed_hosts(&plan.labels) else {
             return;
         };

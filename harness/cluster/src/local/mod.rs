@@ -75,7 +75,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use rehearse_nomad::client::{Api, ApiConfig, ApiError, Token};
-use rehearse_nomad::spec::AgentName;
+use rehearse_nomad::spec::{AgentName, Role};
 use rehearse_nomad::target::{AgentInfo, Capability, EngineInfo, Target as _};
 
 use crate::docker::{AgentRuntime, DockerError};
@@ -111,6 +111,7 @@ pub struct LocalCluster {
     folder: ClusterFolder,
     reach: ClusterRoute,
     agents: Vec<AgentInfo>,
+    hidden_clients: Vec<AgentInfo>,
     apis: BTreeMap<AgentName, Api>,
     capabilities: BTreeSet<Capability>,
     /// The command that restarts the engine, if the user provided one.
@@ -282,6 +283,7 @@ impl LocalCluster {
             folder,
             reach,
             agents,
+            hidden_clients: Vec::new(),
             apis,
             capabilities,
             restart_engine_with: None,
@@ -313,6 +315,23 @@ impl LocalCluster {
     /// the run.
     pub fn keep_journal(&mut self) {
         self.keeps_journal = true;
+    }
+
+    /// Leaves these clients out of [`Target::agents`](rehearse_nomad::target::Target::agents), and lists all others again.
+    /// They keep running, but get no faults and no files.
+    #[doc(hidden)]
+    pub fn hide_clients(&mut self, is_hidden: impl Fn(&AgentName) -> bool) {
+        self.agents.append(&mut self.hidden_clients);
+        let hidden = self.agents.extract_if(.., |agent| {
+            agent.role == Role::Client && is_hidden(&agent.name)
+        });
+        self.hidden_clients = hidden.collect();
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn hidden_clients(&self) -> &[AgentInfo] {
+        &self.hidden_clients
     }
 
     /// Returns the description of the cluster.

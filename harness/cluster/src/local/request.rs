@@ -40,6 +40,9 @@ pub struct ClusterRequest {
     pub subnet: Option<Subnet>,
     pub options: BringUpOptions,
     pub job_network: JobNetwork,
+    /// Hostnames that lead the tasks of a closed cluster to one of its clients.
+    #[doc(hidden)]
+    pub client_aliases: BTreeMap<String, AgentName>,
     /// Where the logs of an ephemeral cluster go if its process is killed.
     #[doc(hidden)]
     pub log_folder: Option<std::path::PathBuf>,
@@ -80,6 +83,7 @@ impl ClusterRequest {
             subnet: None,
             options: BringUpOptions::default(),
             job_network: JobNetwork::default(),
+            client_aliases: BTreeMap::new(),
             log_folder: None,
             why_newer: None,
             fixed_counts: Vec::new(),

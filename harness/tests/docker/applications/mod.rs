@@ -7,6 +7,7 @@ pub mod judged;
 mod mistakes;
 pub mod results;
 mod rules;
+pub mod supporting;
 pub mod surroundings;
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

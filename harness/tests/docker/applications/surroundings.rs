@@ -168,7 +168,7 @@ async fn the_closed_network_excuses_only_a_task_that_it_has_blocked() {
             "name",
             "docker",
             "curl -s db.shop.test",
-            Some("`--allow-host db.shop.test`"),
+            Some(r#"`supporting_job "FILE" { hosts = { "db.shop.test" = "SERVICE" } }`"#),
         ),
         ("closed-port", "docker", "curl 127.0.0.1:9", None),
     ] {

@@ -111,7 +111,9 @@ impl ClusterRequest {
         let folder = root.cluster(&spec.name);
         let mut common = Common::new(spec, folder.path(), options.ephemeral);
         labels::set(&mut common.labels, labels::OWNER, &self.owner);
-        self.job_network.add_label(&mut common.labels).await?;
+        self.job_network
+            .add_label(&self.client_aliases, &mut common.labels)
+            .await?;
         #[cfg(feature = "simulator")]
         let reaper = reaper::watch(self, &common.run, environment, docker.as_ref(), progress);
         #[cfg(not(feature = "simulator"))]

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use rehearse_jobspec::constraint::matches_datacenter;
 use rehearse_jobspec::types::{Constraint, Node};
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
+use rehearse_nomad::client::DEFAULT_NAMESPACE;
+use rehearse_nomad::target::AgentInfo;
 use serde_json::{Value, json};
 
 use super::constraints::{self, GROUP_WIDE};
@@ -20,6 +22,22 @@ const USUAL_DISK_MIB: u64 = 300;
 const DISK_SHARE: u64 = 10;
 /// The processor time that replaces a core.
 const MHZ_PER_CORE: u64 = 1000;
+
+#[doc(hidden)]
+impl ClusterFeatures {
+    /// Forgets clients on which the jobs will not run.
+    pub fn leave_out_clients(&mut self, clients: &[AgentInfo]) {
+        for client in clients {
+            self.nodes.retain(|node| node.name != client.name.as_str());
+        }
+    }
+
+    /// Takes note of a service that runs already. Nomad does not list those in Consul.
+    pub fn add_service(&mut self, name: &str) {
+        let namespaces = self.services.entry(name.to_owned()).or_default();
+        namespaces.insert(DEFAULT_NAMESPACE.to_owned());
+    }
+}
 
 /// Changes the job's region, namespace, datacenters and node pool to those of the cluster, and removes constraints that
 /// no client satisfies. Returns the cluster with only the clients on which the job can run.

@@ -3,7 +3,7 @@
 use rehearse_nomad::companion::Product;
 use serde_json::Value;
 
-use super::json::{count, list, services, text};
+use super::json::{count, list, ports, services, text};
 use super::services::uses_of_consul;
 use super::{queries, upstreams};
 
@@ -25,6 +25,13 @@ pub struct JobProfile {
     /// The names of its services, and of those that it asks for.
     pub provides: Vec<String>,
     uses: Vec<String>,
+    /// The names of its services that have a static port.
+    pub static_services: Vec<String>,
+}
+
+fn has_static_port(service: &Value, group: &Value) -> bool {
+    ports(group)
+        .any(|port| port["Label"] == service["PortLabel"] && port["Value"].as_u64() > Some(0))
 }
 
 impl JobProfile {
@@ -43,12 +50,11 @@ impl JobProfile {
             profile.has_single |= is_single;
             profile.has_several |= !is_single || group["Update"]["Canary"].as_u64() > Some(0);
             for (setting_path, service) in services(group) {
-                profile.provides.push(queries::registered_name(
-                    service,
-                    job,
-                    "default",
-                    &setting_path,
-                ));
+                let name = queries::registered_name(service, job, "default", &setting_path);
+                if has_static_port(service, group) {
+                    profile.static_services.push(name.clone());
+                }
+                profile.provides.push(name);
                 if service["Provider"] != "nomad" {
                     profile.companions.push(Product::Consul);
                 }

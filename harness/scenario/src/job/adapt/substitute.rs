@@ -67,9 +67,11 @@ impl Substitute {
             Some(name) => format!("`{name}` did not resolve in {network}"),
             None => format!("{network} refused a connection to the outside"),
         };
+        let host = name.unwrap_or("HOST");
         let remedy = format!(
-            "If it needs that host, add `--allow-host {}`",
-            rehearse_nomad::escape::shell(name.unwrap_or("HOST"))
+            "To let `job test` start a substitute, put `supporting_job \"FILE\" {{ hosts = {{ \"{host}\" = \"SERVICE\" }} }}` \
+             into rehearse.hcl. `--allow-host {}` would reach the real host",
+            rehearse_nomad::escape::shell(host)
         );
         Self::for_programs(
             RunFindingKind::Substitute

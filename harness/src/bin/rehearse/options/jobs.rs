@@ -6,7 +6,9 @@ use std::time::Duration;
 use nomad_harness::deploy::launch::JobInputs;
 use nomad_harness::deploy::{JobsToStart, UserJobFiles};
 use nomad_harness::failure::Failure;
-use nomad_harness::job_test::{ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange};
+use nomad_harness::job_test::{
+    ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange, SupportingJobs,
+};
 use nomad_harness::runs::ScenarioSelection;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
 use rehearse_scenario::scenario::duration_or_seconds;
@@ -127,12 +129,12 @@ impl WatchArgs {
         Ok(Some(watched))
     }
 
-    /// Finds the jobs of `job test`, which also get `--var` and `--var-file`, and selects its scenarios.
+    /// Finds the jobs of `job test`, which also get `--var` and `--var-file`, and its supporting jobs. Selects its scenarios.
     pub fn read_for_test(
         &self,
         variables: &JobVariableArgs,
         context: &Context,
-    ) -> Result<(JobsUnderTest, ScenarioSelection), Failure> {
+    ) -> Result<(JobsUnderTest, SupportingJobs, ScenarioSelection), Failure> {
         let (vars, files) = self.variables(Some(variables), &[], context);
         let values = job_variables::values(&vars, &files)?;
         let mut watched = self.find(self.files.production.inputs(values)?, false)?;
@@ -140,8 +142,11 @@ impl WatchArgs {
         let selection = ScenarioSelection::for_job_test(values, &watched)?;
         watched.mode = JobTestMode::JobTest;
         self.narrow(&mut watched)?;
+        let blocks = context.settings.supporting_jobs.clone();
+        let supporting_jobs = SupportingJobs::read(blocks, &watched.files.given)?;
+        watched.rely_on(&supporting_jobs)?;
         self.compare(&mut watched, Some(variables), context)?;
-        Ok((watched, selection))
+        Ok((watched, supporting_jobs, selection))
     }
 
     /// Returns the values of the jobs' variables and the files with more, as they were before these options changed.

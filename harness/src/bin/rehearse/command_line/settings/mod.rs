@@ -12,8 +12,10 @@ use std::path::{Path, PathBuf};
 
 use clap::{Arg, ArgAction, Command, CommandFactory as _, Parser as _};
 use nomad_harness::failure::Failure;
+use nomad_harness::job_test::SupportingJobBlock;
 use nomad_harness::settings::{
-    self, CLUSTER, PREFIX, ProjectSetting, SettingsError, is_meant_for, key_of, variable,
+    self, CLUSTER, PREFIX, ProjectSetting, SUPPORTING_JOB, SettingsError, is_meant_for, key_of,
+    variable,
 };
 use rehearse_hcl::nearest;
 
@@ -34,6 +36,8 @@ pub struct ProjectSettings {
     /// The path of the file, if there is one.
     pub file: Option<PathBuf>,
     entries: Vec<ProjectSetting>,
+    /// Their paths start at the current directory.
+    pub supporting_jobs: Vec<SupportingJobBlock>,
 }
 
 /// Where the value of an option comes from.
@@ -79,11 +83,15 @@ pub fn command_line(folder: &Path) -> (Command, Result<ProjectSettings, Failure>
         None => Ok(ProjectSettings::default()),
         Some((path, text)) => {
             let file = path.display().to_string();
-            let entries = settings::read_with_positions(&file, &text, &command, &refused)
+            let mut content = settings::read_with_positions(&file, &text, &command, &refused)
                 .map_err(|problems| Failure::of_problems(&problems, |_| Some(&text)))?;
+            for block in &mut content.supporting_jobs {
+                block.file = paths::directory_of(&path, folder).join(&block.file);
+            }
             Ok(ProjectSettings {
                 file: Some(path),
-                entries,
+                entries: content.settings,
+                supporting_jobs: content.supporting_jobs,
             })
         }
     });
@@ -258,6 +266,12 @@ impl ProjectSettings {
     pub fn shown(&self, environment: &dyn Fn(&str) -> Option<String>) -> Vec<PresetOption> {
         let mut shown = Vec::new();
         self.show(&Cli::command(), &[], environment, &mut shown);
+        shown.extend(self.supporting_jobs.iter().map(|block| PresetOption {
+            command: "job test".to_owned(),
+            key: SUPPORTING_JOB.to_owned(),
+            value: block.file.display().to_string(),
+            origin: OptionOrigin::File(block.place.clone()),
+        }));
         shown
     }
 
@@ -332,8 +346,8 @@ pub(crate) mod tests {
         (
             command,
             ProjectSettings {
-                file: None,
                 entries,
+                ..ProjectSettings::default()
             },
         )
     }
@@ -341,8 +355,8 @@ pub(crate) mod tests {
     fn parse(text: &str) -> ProjectSettings {
         let entries = settings::read(FILE, text, &Cli::command(), &refused).unwrap();
         ProjectSettings {
-            file: None,
             entries,
+            ..ProjectSettings::default()
         }
     }
 

@@ -30,12 +30,7 @@ fn form(key: &str) -> Option<Form> {
 
 /// Changes the paths that exist only beside `file`, so that they start at the `current` directory.
 pub(super) fn resolve(entries: &mut [ProjectSetting], file: &Path, current: &Path) {
-    let directory = file.parent().unwrap_or(file);
-    // Messages and reports name these paths, so they stay relative if they can.
-    let directory: PathBuf = match current.strip_prefix(directory) {
-        Ok(below) if directory.is_absolute() => below.iter().map(|_| "..").collect(),
-        _ => directory.to_owned(),
-    };
+    let directory = directory_of(file, current);
     for entry in entries {
         let Some(form) = form(&entry.key) else {
             continue;
@@ -48,6 +43,15 @@ pub(super) fn resolve(entries: &mut [ProjectSetting], file: &Path, current: &Pat
                 *value = resolved;
             }
         }
+    }
+}
+
+/// Returns the directory of a file. Messages and reports name the paths in it, so it stays relative if it can.
+pub(super) fn directory_of(file: &Path, current: &Path) -> PathBuf {
+    let directory = file.parent().unwrap_or(file);
+    match current.strip_prefix(directory) {
+        Ok(below) if directory.is_absolute() => below.iter().map(|_| "..").collect(),
+        _ => directory.to_owned(),
     }
 }
 

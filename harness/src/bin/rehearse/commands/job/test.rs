@@ -96,7 +96,8 @@ fn host(text: &str) -> Result<AllowedHost, &'static str> {
 /// Runs the command.
 pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failure> {
     runs::prepare_folder(&args.report)?;
-    let (mut watched, selection) = args.watched.read_for_test(&args.variables, context)?;
+    let (mut watched, mut supporting_jobs, selection) =
+        args.watched.read_for_test(&args.variables, context)?;
     let scenarios = selection.scenarios(&selection.parse()?, &[])?;
     watched.changes_templates = true;
     app::show_changes(&watched);
@@ -110,7 +111,8 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
         mode: watched.mode,
         ..TerminalPrinter::new(context.format, args.steps)
     };
-    let secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
+    let mut secrets = nomad_harness::job_test::add_job_secrets(context.secrets(), Some(&watched));
+    supporting_jobs.add_secrets(&mut secrets);
     let mut jobs = watched.outcomes(&secrets);
     jobs.criteria.fails_on_untested = args.fail_on == FailOn::Untested;
     let nomad = expected_nomad(&request, &watched, context).await;
@@ -128,10 +130,11 @@ pub async fn run(args: JobTestArgs, context: &Context) -> Result<ExitCode, Failu
     }
     watched.check_for(&request).await?;
     watched.files.add_companions(&request);
-    let clusters = ClusterSource::New {
-        engine: context.host().connect(&request).await?,
-        new: Box::new(NewClusters::like(request)),
-    };
+    supporting_jobs.check_for(&request).await?;
+    let engine = context.host().connect(&request).await?;
+    let mut new = Box::new(NewClusters::like(request));
+    new.supporting_jobs = (!supporting_jobs.is_empty()).then_some(supporting_jobs);
+    let clusters = ClusterSource::New { engine, new };
     let seed = args.seed.unwrap_or_else(runs::random_seed);
     let runs = scenarios
         .into_iter()
