@@ -283,14 +283,14 @@ pub(crate) fn files(patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
             vec![PathBuf::from(pattern)]
         } else {
             glob::glob(pattern)
-                .map_err(|error| Failure::input(format!("`--job {pattern}`: {error}")))?
+                .map_err(|error| Failure::input(format!("`{pattern}`: {error}")))?
                 .filter_map(Result::ok)
                 .filter(|path| path.is_file())
                 .filter(|path| !is_ignored(path) || is_ignored(Path::new(pattern)))
                 .collect()
         };
         if new.is_empty() {
-            return Err(Failure::input(format!("`--job {pattern}`: no such file")));
+            return Err(Failure::input(format!("`{pattern}`: no such file")));
         }
         new.retain(|path| !files.contains(path));
         files.append(&mut new);

@@ -121,7 +121,7 @@ impl Versions {
         if self.first.iter().all(|(first, _)| first["ID"] != job["ID"]) {
             let id = job["ID"].as_str().unwrap_or_default();
             return Err(Failure::input(format!(
-                "`--new-version`: {file} has the job `{id}`, which no `--job` has"
+                "`--new-version`: {file} has the job `{id}`, which is not among those to test"
             )));
         }
         let is_batch = job["Type"]
@@ -129,7 +129,7 @@ impl Versions {
             .is_some_and(|kind| kind.ends_with("batch"));
         if is_batch && self.first.iter().all(|(first, _)| *first != job) {
             return Err(Failure::input(format!(
-                "`--new-version`: {file} has a batch job, which Nomad does not roll out: test it with `--job`"
+                "`--new-version`: {file} has a batch job, which Nomad does not roll out: name it like the other jobs"
             )));
         }
         self.next.push((job, lines));

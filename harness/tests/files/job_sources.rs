@@ -7,6 +7,7 @@ use std::process::Command;
 crate::tests! {
     a_job_is_read_from_standard_input: [],
     a_mistake_in_a_resource_is_reported_where_it_was_written: [],
+    a_data_source_in_a_resource_becomes_a_variable_of_its_job: [],
     a_pack_is_rendered_by_the_users_program: [],
     a_template_is_recognised: [],
     a_broken_job_in_a_folder_is_refused: [],
@@ -73,6 +74,25 @@ fn a_mistake_in_a_resource_is_reported_where_it_was_written() {
     }
     let (code, text) = shell(&files, "rehearse job check tf");
     assert!(code == Some(2) && text.contains("is not known"), "{text}");
+}
+
+fn a_data_source_in_a_resource_becomes_a_variable_of_its_job() {
+    let main = "data \"a\" \"b\" {}\nresource \"nomad_job\" \"web\" {\n  jobspec = templatefile(\"web.tftpl\", { b = data.a.b })\n}\n";
+    let settings = "count = ${b.size}\n    meta { a = \"<p>${b.tags[\"x\"]}</p>\" }";
+    let files = [
+        ("tf/main.tf", main),
+        ("tf/web.tftpl", &JOB.replace("COUNT", settings)),
+    ];
+    let check = "rehearse job check tf --var data_a_b_tags_x=c --var data_a_b_size";
+    let (code, text) = shell(&files, &format!("{check}=2"));
+    assert_eq!(code, Some(0), "{text}");
+    let (code, text) = shell(&files, &format!("{check}=-2"));
+    assert!(code == Some(2) && text.contains("web.tftpl:"), "{text}");
+
+    // With placeholders, it gets as far as Docker.
+    let test = "DOCKER_HOST=unix://$PWD/absent.sock rehearse job test tf --engine simulator";
+    let (code, text) = shell(&files, test);
+    assert_eq!(code, Some(10), "{text}");
 }
 
 fn a_pack_is_rendered_by_the_users_program() {

@@ -4,6 +4,7 @@ mod command_line;
 mod example;
 mod forgotten_files;
 mod growth;
+mod hints;
 mod hostile_text;
 mod job_sources;
 mod jobs;
@@ -32,6 +33,7 @@ fn main() {
         example::tests(),
         forgotten_files::tests(),
         growth::tests(),
+        hints::tests(),
         hostile_text::tests(),
         job_sources::tests(),
         jobs::tests(),

@@ -180,9 +180,15 @@ impl Cause {
     /// Returns all causes as one text, grouped by kind, and how to set the unknown values.
     #[must_use]
     pub fn all(causes: &[Self]) -> String {
+        Self::all_with_hints(causes, Self::hint)
+    }
+
+    /// Like [`Self::all`], for a command that has other options.
+    #[doc(hidden)]
+    pub fn all_with_hints(causes: &[Self], hint_for: fn(&Self) -> String) -> String {
         let mut kinds: BTreeMap<(Why, String), Vec<String>> = BTreeMap::new();
         for cause in causes {
-            let parts = kinds.entry((cause.why, cause.hint())).or_default();
+            let parts = kinds.entry((cause.why, hint_for(cause))).or_default();
             parts.push(format!("`{}`", cause.what));
             parts.dedup();
         }

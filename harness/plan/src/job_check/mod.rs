@@ -15,6 +15,7 @@ mod reach;
 mod recognise;
 mod refused;
 mod sources;
+mod unknown_values;
 pub mod unrendered;
 mod versions;
 

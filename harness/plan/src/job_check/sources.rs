@@ -7,13 +7,14 @@ use std::sync::Arc;
 
 use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
-use rehearse_hcl::value::{Cause, Value};
+use rehearse_hcl::text;
+use rehearse_hcl::value::{Cause, Value, Why};
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 use rehearse_terraform::{ReadError, Resource, TerraformConfiguration, VariableInputs};
 
 use super::file::read_in_any_encoding;
-use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read};
+use super::{FilePosition, JobFileReadError, JobFinding, is_job_file, read, unknown_values};
 use crate::job_check::{JobFileError, JobFileToCheck};
 
 /// The text of a job.
@@ -128,25 +129,45 @@ impl JobSourceText {
     ) -> Vec<Result<Self, (Site, String)>> {
         configuration
             .resources_of_type("nomad_job")
-            .map(|resource| Self::of_resource(configuration, resource))
+            .map(|resource| Self::of_resource(configuration, resource, Cause::hint))
             .collect()
     }
 
     fn of_resource(
         configuration: &TerraformConfiguration,
         resource: &Resource,
+        hint_for: fn(&Cause) -> String,
     ) -> Result<Self, (Site, String)> {
-        let (site, jobspec) = (resource.site_of("jobspec"), resource.field("jobspec"));
-        let Some(text) = jobspec.and_then(Value::as_str) else {
-            let unknown = jobspec.and_then(|value| value.unknown("jobspec"));
-            let why = unknown.map_or("it has no `jobspec`".to_owned(), |unknown| {
-                Cause::all(&unknown.causes)
-            });
-            return Err((
-                site,
-                format!("the job of `{}` is not known: {why}", resource.address),
-            ));
+        let jobspec = resource.field("jobspec");
+        if let Some(text) = jobspec.and_then(Value::as_str) {
+            return Ok(Self::of_jobspec(configuration, resource, text));
+        }
+
+        let why = match jobspec.and_then(|value| value.unknown("jobspec")) {
+            Some(unknown) => Cause::all_with_hints(&unknown.causes, hint_for),
+            None => "it has no `jobspec`".to_owned(),
         };
+        Err((
+            resource.site_of("jobspec"),
+            format!("the job of `{}` is not known: {why}", resource.address),
+        ))
+    }
+
+    /// Returns the job of a resource, with variables in place of the values that only Terraform can know.
+    fn with_unknown_values(
+        configuration: &TerraformConfiguration,
+        resource: &Resource,
+    ) -> Option<Self> {
+        let Some(Value::Unknown(jobspec)) = resource.field("jobspec") else {
+            return None;
+        };
+        Some(Self {
+            text: unknown_values::as_variables(jobspec)?,
+            ..Self::of_jobspec(configuration, resource, jobspec.partial.as_deref()?)
+        })
+    }
+
+    fn of_jobspec(configuration: &TerraformConfiguration, resource: &Resource, text: &str) -> Self {
         let mut values = Values::default();
         if let Some(variables) = resource.field("hcl2[0].vars").and_then(Value::attributes) {
             for (name, value) in variables {
@@ -154,11 +175,24 @@ impl JobSourceText {
                 values.arguments.extend(argument);
             }
         }
-        Ok(Self {
+        let site = resource.site_of("jobspec");
+        Self {
             values: Some(values),
             written: Some((site, configuration.provenance().of(text))),
             ..Self::of_file(&resource.address, text.to_owned())
-        })
+        }
+    }
+
+    /// Gives it the arguments for those of its variables that its resource does not set.
+    fn add_arguments(&mut self, given: &Values) {
+        let (Some(own), Ok(body)) = (&mut self.values, text::parse_job(&self.text)) else {
+            return;
+        };
+        for label in body.get_blocks("variable").flat_map(|block| &block.labels) {
+            if let Some((name, value)) = given.arguments.get_key_value(label.as_str()) {
+                own.arguments.entry(name.clone()).or_insert(value.clone());
+            }
+        }
     }
 
     /// Returns where a line of the text was written. The first line is 1.
@@ -261,14 +295,31 @@ fn of_terraform_folder(
     }
     let sources = configuration.sources.iter();
     let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
+    let mut for_jobs = values.clone();
+    for_jobs
+        .arguments
+        .retain(|name, _| !configuration.variables.contains_key(name));
+
     let mut jobs = Vec::new();
-    for job in JobSourceText::of_resources(&configuration) {
-        jobs.push(JobSourceText {
-            rendered_from: Arc::clone(&files),
-            ..job.map_err(|(site, why)| SourceError::Unknown { site, why })?
-        });
+    for resource in configuration.resources_of_type("nomad_job") {
+        let mut job = match JobSourceText::with_unknown_values(&configuration, resource) {
+            Some(job) => job,
+            None => JobSourceText::of_resource(&configuration, resource, hint_for_variable)
+                .map_err(|(site, why)| SourceError::Unknown { site, why })?,
+        };
+        job.add_arguments(&for_jobs);
+        job.rendered_from = Arc::clone(&files);
+        jobs.push(job);
     }
     Ok(jobs)
+}
+
+/// The commands for jobs can set Terraform's variables, but none of its other values.
+fn hint_for_variable(cause: &Cause) -> String {
+    match cause.why {
+        Why::NoValue => cause.hint(),
+        _ => String::new(),
+    }
 }
 
 fn of_pack(folder: &Path, values: &Values) -> Result<Vec<JobSourceText>, SourceError> {
