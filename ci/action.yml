@@ -17,6 +17,9 @@ inputs:
       For `test`. The default, `worse`, fails if a job gets less far than before, and suits a required check.
       `untested` also fails if a changed line did not run
     default: ""
+  allow-commands:
+    description: For `test`. With `true`, the command of `render` in `rehearse.hcl` may run
+    default: "false"
   cell:
     description: For `run`, one of the cells of `list`, as JSON
     default: "{}"
@@ -115,6 +118,7 @@ runs:
     - id: rehearse
       shell: bash
       env:
+        ALLOW_COMMANDS: ${{ inputs['allow-commands'] == 'true' && 'yes' || '' }}
         COMMAND: ${{ inputs.command }}
         CELL: ${{ fromJSON(inputs.cell).name }}
         FAIL_ON: ${{ inputs['fail-on'] }}
@@ -127,7 +131,7 @@ runs:
           test)
             since=${QUEUE_BASE:-${GITHUB_BASE_REF:+origin/$GITHUB_BASE_REF}}
             rehearse job test ${since:+"--since=$since"} ${FAIL_ON:+"--fail-on=$FAIL_ON"} \
-              --report target/rehearsals -- "$JOBS"
+              ${ALLOW_COMMANDS:+--allow-commands} --report target/rehearsals -- "$JOBS"
             ;;
           list)
             cells=$(rehearse matrix --github ${WHEN:+"--when=$WHEN"})

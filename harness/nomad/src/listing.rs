@@ -92,7 +92,9 @@ fn line(reason: UnreadFileReason, paths: &[PathBuf]) -> String {
         UnreadFileReason::WrongEnding => {
             "warning: left out scenarios that do not end in `.scenario.hcl`"
         }
-        UnreadFileReason::Jinja => "warning: left out Jinja templates, which you must render first",
+        UnreadFileReason::Jinja => {
+            "warning: left out Jinja templates, which `rehearse job test --render COMMAND` can render"
+        }
         UnreadFileReason::NoJob => "note: left out files without a job",
     };
     let named = paths.iter().take(NAMED_MAX);

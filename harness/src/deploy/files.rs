@@ -45,10 +45,7 @@ impl UserJobFiles {
         let mut jobs = Vec::new();
         for path in files(patterns)? {
             for job in UserJob::read(&path, &given, VariableRecipients::SeveralJobs)? {
-                // A file may be named, and also be in a folder.
-                if !jobs.iter().any(|other: &UserJob| {
-                    other.name() == job.name() && other.source.text == job.source.text
-                }) {
+                if !jobs.iter().any(|other| job.is_same(other)) {
                     jobs.push(job);
                 }
             }

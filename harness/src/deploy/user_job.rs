@@ -85,7 +85,12 @@ impl UserJob {
         job
     }
 
-    /// Refuses a template of Levant or Nomad Pack.
+    /// A file may be named, and also be in a folder.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.name() == other.name() && self.source.text == other.source.text
+    }
+
+    /// Refuses a template that is not rendered.
     pub(crate) fn check_rendered(&self) -> Result<(), Failure> {
         match unrendered::find(self.name(), &self.source.text) {
             Some((_, message)) if self.file.has_syntax_error => {
@@ -160,8 +165,11 @@ impl UserJob {
             version: Some(version.clone()),
             ..CheckOptions::default()
         };
-        // The check looks beside the job by itself, and says so.
-        let values = self.file.given.clone().with_folders(&[".".into()]);
+        // The check looks beside the job by itself, and says so. A rendered job has its files in a copy.
+        let mut values = self.file.given.clone();
+        if values.folders()[0] == Path::new(".") {
+            values = values.with_folders(&[".".into()]);
+        }
         job_check::check_with(self.name(), text, &options, &values).findings
     }
 

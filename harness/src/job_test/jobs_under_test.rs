@@ -18,6 +18,7 @@ use rehearse_scenario::runner::RunRequest;
 use rehearse_scenario::scenario::{JOB_START, Scenario};
 use serde_json::{Value, json};
 
+use super::render::RenderedTree;
 use super::since::Since;
 use crate::deploy::files::UserJobFiles;
 use crate::deploy::launch::{JobCluster, JobInputs};
@@ -49,6 +50,7 @@ pub struct JobsUnderTest {
     /// Whether a run will change their templates.
     pub changes_templates: bool,
     pub(crate) since: Option<Since>,
+    pub(crate) rendered: Option<RenderedTree>,
     /// The jobs that the user has left out, and the IDs that name them.
     pub(crate) skipped: Vec<UserJob>,
     pub(crate) skipped_ids: Vec<String>,

@@ -1,6 +1,7 @@
 //! `rehearse job test`, `run app` and `run --job`: chooses the jobs, plans their runs, and compares them with their
 //! versions before a change. The module `job_test` of `rehearse_scenario` judges each run.
 //!
+//! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
 //! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files.
 //! - `outcomes.rs` creates each job's result before any cluster exists.
 //! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
@@ -15,10 +16,12 @@ mod old_jobs;
 mod old_tree;
 pub(crate) mod outcomes;
 pub(crate) mod plan;
+mod render;
 pub(crate) mod run_queue;
 mod since;
 pub(crate) mod stragglers;
 mod supporting_jobs;
+mod tree_copy;
 mod unfollowed;
 mod written;
 
@@ -27,6 +30,7 @@ pub use self::jobs_under_test::{JobsUnderTest, PreparedRun, add_job_secrets};
 pub use self::old_jobs::{ChangedOption, OptionsBeforeChange};
 pub use self::old_tree::OldTree;
 pub use self::plan::{RunPurpose, plan_app};
+pub use self::render::RenderCommand;
 pub(crate) use self::run_queue::RunQueue;
 pub use self::supporting_jobs::{SupportingJobBlock, SupportingJobs};
 pub(crate) use self::written::{WrittenJobs, check_region, named_namespace, refused};

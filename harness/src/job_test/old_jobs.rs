@@ -1,13 +1,15 @@
 //! Reads the user's jobs as they were at a commit, with the files and the values that they had then.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use rehearse_jobspec::jobspec::{self, Values};
 use rehearse_plan::job_check::{JobSourceText, is_job_file};
 use rehearse_scenario::job::adapt::{JobProfile, JobSettings};
 
-use super::old_tree::{OldTree, resolved};
+use super::old_tree::OldTree;
+use super::render::{RenderCommand, Rendering};
+use super::tree_copy::resolved;
 use crate::deploy::files::files;
 use crate::deploy::launch::JobInputs;
 use crate::deploy::{UserJob, VariableRecipients, read_values};
@@ -20,6 +22,7 @@ pub struct OptionsBeforeChange {
     pub arguments: BTreeMap<String, String>,
     pub var_files: Vec<PathBuf>,
     pub skipped: Vec<String>,
+    pub render: Option<RenderCommand>,
     /// All that have changed.
     pub changed: Vec<ChangedOption>,
 }
@@ -59,33 +62,45 @@ impl OldTree {
         Ok(values)
     }
 
-    /// Returns the jobs that the patterns would have found.
-    pub(crate) fn jobs(
+    /// Returns the jobs that the patterns would have found. `rendering` is what `--render` has made of this tree.
+    pub(super) fn jobs(
         &self,
         patterns: &[String],
+        rendering: Option<&Rendering>,
         values: &Values,
         given: &JobInputs,
     ) -> Result<Vec<OldJob>, Failure> {
-        let today = files(patterns)?;
-        let mut paths = Vec::from_iter(today.iter().filter_map(|path| self.find(path)));
-        for path in patterns.iter().flat_map(|pattern| self.matches(pattern)) {
+        let today = match rendering {
+            Some(_) => self.copy.outermost_paths(),
+            None => files(patterns)?,
+        };
+        let mut paths = Vec::new();
+        if rendering.is_none() {
+            paths.extend(today.iter().filter_map(|path| self.find(path)));
+        }
+        for path in patterns
+            .iter()
+            .flat_map(|pattern| self.copy.matches(pattern))
+        {
             if !paths.contains(&path) {
                 paths.push(path);
             }
         }
+
+        let mut sources = rendering.map_or(Vec::new(), |made| made.printed_jobs(&paths));
+        if sources.is_empty() {
+            for path in paths {
+                // If there were no jobs to read, all are new.
+                let read = JobSourceText::read_all(&path, values, &given.terraform_environment);
+                sources.extend(read.unwrap_or_default());
+            }
+        }
+
         let mut jobs: Vec<OldJob> = Vec::new();
-        for path in paths {
-            // If there were no jobs to read, all are new.
-            let sources = JobSourceText::read_all(&path, values, &given.terraform_environment);
-            for source in sources.unwrap_or_default() {
-                let old = self.read(source, values, &today);
-                // A file may be named, and also be in a folder.
-                if jobs.iter().all(|other| {
-                    other.job.name() != old.job.name()
-                        || other.job.source.text != old.job.source.text
-                }) {
-                    jobs.push(old);
-                }
+        for source in sources {
+            let old = self.read(source, values, &today);
+            if !jobs.iter().any(|other| other.job.is_same(&old.job)) {
+                jobs.push(old);
             }
         }
         Ok(jobs)
@@ -93,9 +108,7 @@ impl OldTree {
 
     /// Returns the jobs of all deleted files, if a pattern found nothing at the commit: they may have moved there.
     pub(crate) fn moved_jobs(&self, patterns: &[String], values: &Values) -> Vec<OldJob> {
-        let is_new = |pattern: &String| {
-            self.find(Path::new(pattern)).is_none() && self.matches(pattern).is_empty()
-        };
+        let is_new = |pattern: &String| self.copy.matches(pattern).is_empty();
         let mut jobs = Vec::new();
         if !patterns.iter().any(is_new) {
             return jobs;
@@ -115,51 +128,22 @@ impl OldTree {
         jobs
     }
 
-    /// Returns the files that match a pattern, also those that are deleted now.
-    fn matches(&self, pattern: &str) -> Vec<PathBuf> {
-        let mut folders = Path::new(pattern).ancestors().skip(1);
-        let folder = folders.find(|path| path.is_dir()).unwrap_or(Path::new(""));
-        let rest = Path::new(pattern).strip_prefix(folder).ok();
-        let (Some(old), Some(rest)) = (self.find(&Path::new(".").join(folder)), rest) else {
-            return Vec::new();
-        };
-        let old = glob::Pattern::escape(&old.to_string_lossy());
-        let found = files(&[format!("{}/{}", old.trim_end_matches('/'), rest.display())]);
-        found.unwrap_or_default()
-    }
-
-    /// Returns the name that a file of this tree gets if it is found through one of today's paths.
-    fn name_today(&self, old: &Path, today: &[PathBuf]) -> Option<PathBuf> {
-        today.iter().find_map(|path| {
-            let mut name = path.clone();
-            name.extend(old.strip_prefix(self.find(path)?).ok()?);
-            Some(name)
-        })
-    }
-
     fn read(&self, source: JobSourceText, values: &Values, today: &[PathBuf]) -> OldJob {
-        let (file, root) = (PathBuf::from(&source.name), self.root());
+        let (file, root) = (PathBuf::from(&source.name), self.copy.root());
         let name = file.strip_prefix(&root).unwrap_or(&file);
-        // Files that git ignores exist only in today's folders.
-        let folders = [
-            self.find(Path::new(".")).unwrap_or(root.clone()),
-            ".".into(),
-            self.repository.join(name).with_file_name(""),
-        ];
-        let values = values.clone().with_folders(&folders);
+        let values = values.clone().with_folders(&self.copy.folders_for(&file));
         let written = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
         let lacks_file = written.file.read_files().any(|path| {
             path.exists() && self.has_changed(path) && !resolved(path).starts_with(resolved(&root))
         });
-        let (root, repository) = (root.to_string_lossy(), self.repository.to_string_lossy());
-        let as_today = |text: String| text.replace(&*root, &repository);
+        let as_today = |text: String| self.copy.as_today(&text);
         let prepared = &written.file.prepared;
         let text = jobspec::complete(&prepared.text, &prepared.values);
         let text = as_today(text.unwrap_or_else(|_| written.source.text.clone()));
         let source = JobSourceText::of_file(&format!("{}:{}", self.name, name.display()), text);
         let (mut job, name_today) = (
             written.with_values_in(source),
-            self.name_today(&file, today),
+            self.copy.name_today(&file, today),
         );
         // A file without an ID is known by its name, so both versions need the same.
         if job.profile().id == job.name()
@@ -172,7 +156,7 @@ impl OldTree {
             job,
             settings: (!lacks_file).then(|| written.settings(&as_today)),
             overridden_defaults: written.file.overridden_defaults(),
-            path: self.today(&file),
+            path: self.copy.today(&file),
             name_today,
         }
     }

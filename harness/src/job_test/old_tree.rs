@@ -6,13 +6,14 @@ use std::process::Command;
 
 use rehearse_nomad::escape;
 
-use crate::deploy::files::files;
+pub(super) use super::tree_copy::resolved;
+use super::tree_copy::{TreeCopy, git};
 use crate::failure::Failure;
 
 /// The files of a commit, in a temporary folder.
 pub struct OldTree {
-    folder: tempfile::TempDir,
-    pub(crate) repository: PathBuf,
+    /// Its original is the repository.
+    pub(crate) copy: TreeCopy,
     /// How the user has named the commit.
     pub(crate) name: String,
     /// Whether the commit is not the one from which the current branch has started, because git does not know that.
@@ -24,18 +25,18 @@ pub struct OldTree {
 impl OldTree {
     /// Gets the commit at which the current branch has left `name`. `patterns` are those that have found today's jobs.
     pub fn of(name: &str, patterns: &[String]) -> Result<Self, Failure> {
-        let first = files(patterns)?[0]
-            .canonicalize()
-            .map_err(|_| Failure::input("`--since` needs jobs in files"))?;
+        let first = patterns.first().filter(|first| *first != "-");
+        let first = first.ok_or_else(|| Failure::input("`--since` needs jobs in files"))?;
+        let first = resolved(Path::new(first));
         let inside = first.ancestors().find(|path| path.is_dir());
+        let inside = inside.unwrap_or(&first).to_owned();
         let mut tree = Self {
-            folder: tempfile::tempdir().map_err(Failure::environment)?,
-            repository: inside.unwrap_or(&first).to_owned(),
+            copy: TreeCopy::empty(inside).map_err(Failure::environment)?,
             name: name.to_owned(),
             lacks_merge_base: false,
             changed: BTreeSet::new(),
         };
-        tree.repository = tree.git(&["rev-parse", "--show-toplevel"])?.into();
+        tree.copy.original = tree.git(&["rev-parse", "--show-toplevel"])?.into();
         let base = tree.git(&["merge-base", "--", name, "HEAD"]).ok();
         tree.lacks_merge_base = base.is_none();
         tree.check_out(Path::new(""), base.as_deref().unwrap_or(name))
@@ -45,13 +46,13 @@ impl OldTree {
 
     /// Copies a commit of the repository, or of the submodule at this path, and notes what has changed since.
     fn check_out(&mut self, module: &Path, commit: &str) -> Result<(), Failure> {
-        let directory = self.repository.join(module);
+        let directory = self.copy.original.join(module);
         let with_own_index = |arguments: &[&str]| {
             let mut command = git(&directory, arguments);
-            self.output(command.env("GIT_INDEX_FILE", self.folder.path().join("index")))
+            self.output(command.env("GIT_INDEX_FILE", self.copy.folder.join("index")))
         };
         with_own_index(&["read-tree", "--", commit])?;
-        let prefix = format!("--prefix={}/", self.root().join(module).display());
+        let prefix = format!("--prefix={}/", self.copy.root().join(module).display());
         with_own_index(&["checkout-index", "--all", &prefix])?;
         let entries = with_own_index(&["ls-files", "--stage", "-z"])?;
         let diff = ["diff", "--name-only", "--no-renames", "-z", commit, "--"];
@@ -72,7 +73,7 @@ impl OldTree {
     }
 
     fn git(&self, arguments: &[&str]) -> Result<String, Failure> {
-        self.output(&mut git(&self.repository, arguments))
+        self.output(&mut git(&self.copy.original, arguments))
     }
 
     fn output(&self, git: &mut Command) -> Result<String, Failure> {
@@ -105,20 +106,9 @@ impl OldTree {
         command
     }
 
-    pub(crate) fn root(&self) -> PathBuf {
-        self.folder.path().join("files")
-    }
-
     /// Returns where a path of today is in this tree, if it existed. It need not exist any more.
     pub fn find(&self, path: &Path) -> Option<PathBuf> {
-        let path = resolved(path);
-        let old = self.root().join(path.strip_prefix(&self.repository).ok()?);
-        old.exists().then_some(old)
-    }
-
-    /// Returns the path of today that a path of this tree has.
-    pub(crate) fn today(&self, old: &Path) -> Option<PathBuf> {
-        Some(self.repository.join(old.strip_prefix(self.root()).ok()?))
+        self.copy.find(path)
     }
 
     /// Returns whether a file has changed, or any in a directory.
@@ -138,25 +128,4 @@ impl OldTree {
             Some(path.to_owned())
         }
     }
-}
-
-fn git(directory: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new("git");
-    command
-        .current_dir(directory)
-        .env("GIT_LFS_SKIP_SMUDGE", "1")
-        .env("GIT_OPTIONAL_LOCKS", "0")
-        .args(arguments);
-    command
-}
-
-/// Returns the absolute path without links, also of a file that does not exist.
-pub(crate) fn resolved(path: &Path) -> PathBuf {
-    let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-    let found = absolute.ancestors().find_map(|outer| {
-        let mut whole = outer.canonicalize().ok()?;
-        whole.extend(absolute.strip_prefix(outer).ok()?);
-        Some(whole)
-    });
-    found.unwrap_or(absolute)
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use rehearse_nomad::escape;
 use rehearse_nomad::setting::checksum;
 use rehearse_plan::job_check::{JobSourceText, is_job_file, read_in_any_encoding};
 use rehearse_scenario::job::adapt::{JobDiff, JobProfile, JobSettingPath, JobSettings, Substitute};
@@ -11,7 +12,9 @@ use rehearse_scenario::job::{JobTestMode, ScenarioJobs};
 
 use super::JobsUnderTest;
 use super::old_jobs::{OldJob, OptionsBeforeChange};
-use super::old_tree::{OldTree, resolved};
+use super::old_tree::OldTree;
+use super::render::Rendering;
+use super::tree_copy::resolved;
 use super::unfollowed::UnreadFiles;
 use crate::deploy::{UserJob, UserJobFiles, VariableRecipients};
 use crate::failure::Failure;
@@ -92,7 +95,22 @@ impl JobsUnderTest {
         patterns: &[String],
     ) -> Result<Vec<String>, Failure> {
         let values = tree.values(options)?;
-        let mut before = tree.jobs(patterns, &values, &self.files.given)?;
+        let mut warnings = Vec::new();
+        let mut rendering = None;
+        if let Some(command) = &options.render {
+            // The change may have added the script that the command calls.
+            let made = Rendering::of(command, &tree.copy).unwrap_or_else(|failure| {
+                let warning = format!(
+                    "warning: the jobs of `{}` are read as they are, because {}",
+                    tree.name,
+                    failure.one_line()
+                );
+                warnings.push(escape::line(&warning));
+                Rendering::default()
+            });
+            rendering = Some(made);
+        }
+        let mut before = tree.jobs(patterns, rendering.as_ref(), &values, &self.files.given)?;
         self.add_broken_files(&before)?;
         let jobs = Vec::from_iter(self.files.jobs.iter().chain(&self.skipped));
         let ids = BTreeSet::from_iter(jobs.iter().map(|job| job.profile().id));
@@ -107,13 +125,12 @@ impl JobsUnderTest {
         });
         let mut old_files = BTreeSet::from_iter(before.iter().filter_map(|old| old.path.clone()));
         old_files.extend(self.supporting_files.clone());
-        let mut unread = UnreadFiles::find(&tree, patterns, &jobs, &self.files.given, old_files);
+        let mut unread = UnreadFiles::find(&tree, patterns, &jobs, self, old_files);
         let [declared, declared_before] = [jobs, before.iter().map(|old| &old.job).collect()]
             .map(|jobs| BTreeSet::from_iter(jobs.into_iter().flat_map(|job| &job.file.declared)));
         let now = (&self.files.given.values, &declared);
         unread.add_unused_values(&tree, now, (&values, &declared_before));
         unread.add_versions(&options.changed);
-        let mut warnings = Vec::new();
         if tree.lacks_merge_base {
             warnings.push(format!(
                 "warning: git does not know where this branch has left `{}`, so later changes there count as yours; try: {}",
@@ -127,6 +144,7 @@ impl JobsUnderTest {
 
     /// A file that had a job, and that still exists, is not deleted. If it is no job any more, it must be rejected.
     fn add_broken_files(&mut self, before: &[OldJob]) -> Result<(), Failure> {
+        let is_printed = self.rendered.as_ref().is_some_and(|tree| tree.is_printed);
         for old in before {
             let Some(name) = old.name_today.as_ref().filter(|name| name.is_file()) else {
                 continue;
@@ -135,7 +153,7 @@ impl JobsUnderTest {
             let former_id = Some(old.profile.id.clone());
             if let Some(job) = jobs.find(|job| Path::new(job.name()) == name) {
                 job.former_id = former_id;
-            } else if is_job_file(name) != Ok(true) {
+            } else if !is_printed && is_job_file(name) != Ok(true) {
                 let text = read_in_any_encoding(name).map_err(Failure::input)?;
                 let source = JobSourceText::of_file(&name.display().to_string(), text);
                 let job = UserJob::of(

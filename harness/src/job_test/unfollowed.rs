@@ -7,15 +7,15 @@ use std::path::{Path, PathBuf};
 use regex::regex;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_nomad::finding::RunFindingKind;
-use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
-use rehearse_plan::job_check::{is_job_file, read_in_any_encoding, unrendered};
+use rehearse_nomad::listing::{self, ListingDepth};
+use rehearse_plan::job_check::{is_job_file, read_in_any_encoding};
 use rehearse_scenario::job::adapt::{JobSettingPath, UntestedChange};
 use serde_json::Value;
 
-use super::ChangedOption;
-use super::old_tree::{OldTree, resolved};
+use super::old_tree::OldTree;
+use super::tree_copy::resolved;
+use super::{ChangedOption, JobsUnderTest};
 use crate::deploy::UserJob;
-use crate::deploy::launch::JobInputs;
 
 /// The options that choose what the jobs run on.
 const VERSIONS: [&str; 3] = ["consul_version", "nomad_version", "vault_version"];
@@ -36,13 +36,19 @@ impl UnreadFiles {
         tree: &OldTree,
         patterns: &[String],
         jobs: &[&UserJob],
-        given: &JobInputs,
+        under_test: &JobsUnderTest,
         mut known: BTreeSet<PathBuf>,
     ) -> Self {
+        let given = &under_test.files.given;
+        let copy = under_test.rendered.as_ref().map(|rendered| &rendered.copy);
+        let today = |path: &PathBuf| {
+            let path = resolved(path);
+            copy.and_then(|copy| copy.today(&path)).unwrap_or(path)
+        };
         for job in jobs {
             known.insert(resolved(Path::new(job.name())));
             let inputs = job.file.read_files().chain(&*job.source.rendered_from);
-            known.extend(inputs.map(|path| resolved(path)));
+            known.extend(inputs.map(today));
         }
         let var_files = given.values.files.iter().map(|file| &file.name);
         let policies = given.production.policies.iter().map(|[_, file, _]| file);
@@ -52,9 +58,6 @@ impl UnreadFiles {
                 .map(|name| resolved(Path::new(name))),
         );
         known.extend(given.production.files.values().map(|path| resolved(path)));
-        let has_levant = jobs
-            .iter()
-            .any(|job| unrendered::find(job.name(), &job.source.text).is_some());
         let mut files = Self::default();
         for (name, top) in changed_below(tree, patterns) {
             if resolved(&name).ancestors().any(|path| known.contains(path)) {
@@ -63,7 +66,7 @@ impl UnreadFiles {
             let text = name.is_file().then(|| read_in_any_encoding(&name).ok());
             let text = text.flatten().unwrap_or_default();
             let shown = name.display().to_string();
-            match why_unread(&name, &text, &top, &known, has_levant) {
+            match why_unread(&name, &text, &top, &known, copy.is_some()) {
                 Some(why) => files.add(&shown, &shown, &why, &text),
                 None => files.others.push(shown),
             }
@@ -180,7 +183,7 @@ fn why_unread(
     text: &str,
     top: &Path,
     known: &BTreeSet<PathBuf>,
-    has_levant: bool,
+    is_rendered: bool,
 ) -> Option<String> {
     let (name, exists) = (file.file_name()?.to_string_lossy(), file.is_file());
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
@@ -189,7 +192,7 @@ fn why_unread(
         let shown = directory.display();
         // A pack that is named has been rendered without its deleted files.
         let is_pack = directory.join("metadata.hcl").is_file() && (exists || directory != top);
-        if is_pack && ends_with(&[".tpl", "variables.hcl"]) {
+        if is_pack && !is_rendered && ends_with(&[".tpl", "variables.hcl"]) {
             return Some(format!("it belongs to a pack. To test it, name `{shown}`"));
         }
         let resources = unread_job_resources(directory, known);
@@ -203,17 +206,17 @@ fn why_unread(
     let may_be_job =
         name.contains(".nomad") || ends_with(&[".hcl", ".job", ".j2", ".tftpl", ".tmpl", ".tpl"]);
     let has_task = regex!(r#"(?m)^\s*task\s+[^\s={].*\{"#).is_match(text);
-    let why = match is_job_file(file) {
-        _ if !exists => return None,
-        Ok(true) => "it is left out of its directory. To test it, name the file",
-        Err(UnreadFileReason::Jinja) => "it is a Jinja template. To test it, render it first",
-        _ if may_be_job && has_task => {
-            "it has a task, but is not read as a job. To check it, name the file"
-        }
-        _ if has_levant && ends_with(&[".yml", ".yaml", ".json"]) => {
-            "it may have values for Levant. To test it, render the jobs first"
-        }
-        _ => return None,
+    let has_job = regex!(r#"(?m)^\s*job\s+[^\s={].*\{"#).is_match(text);
+    let why = if !exists {
+        return None;
+    } else if is_rendered && may_be_job && has_job {
+        "`--render` has made no job of it"
+    } else if is_job_file(file) == Ok(true) {
+        "it is left out of its directory. To test it, name the file"
+    } else if !is_rendered && may_be_job && has_task {
+        "it has a task, but is not read as a job. To check it, name the file, or render it with `--render COMMAND`"
+    } else {
+        return None;
     };
     Some(why.to_owned())
 }

@@ -65,7 +65,7 @@ pub fn check_typed_option(word: &str) -> Result<(), String> {
 pub(super) fn check_written_option(word: &str) -> Result<(), String> {
     match option_name(word) {
         None => Err("expected an option with its value, such as `--job=jobs`".to_owned()),
-        Some(name) if CONFIRMATIONS.contains(&name) => Err(format!(
+        Some(name) if CONFIRMATIONS.contains(&name) || name == "render" => Err(format!(
             "`--{name}` is a confirmation: type it after `rehearse matrix run --`"
         )),
         Some(_) => check_typed_option(word),

@@ -125,7 +125,7 @@ fn a_template_is_recognised() {
             "rehearse job check a.nomad",
         );
         assert!(
-            code == Some(expected) && text.contains("levant render a.nomad"),
+            code == Some(expected) && text.contains("--render COMMAND"),
             "{text}"
         );
     }

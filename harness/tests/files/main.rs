@@ -17,6 +17,7 @@ mod one_build;
 mod promises;
 #[path = "../released/mod.rs"]
 mod released;
+mod render;
 #[path = "../rewrite/mod.rs"]
 mod rewrite;
 mod rewritten;
@@ -43,6 +44,7 @@ fn main() {
         one_build::tests(),
         promises::tests(),
         released::stored::tests(),
+        render::tests(),
         rewritten::tests(),
         rust_version::tests(),
         terraform_oracle::tests(),

@@ -13,7 +13,7 @@ crate::tests! {
 }
 
 /// `job ID ARGUMENT [PARTS [VARIABLES]]` prints a job. Docker's socket is missing, so a run ends with 10.
-const PRELUDE: &str = r#"
+pub const PRELUDE: &str = r#"
 git() { command git -c user.name=a -c user.email=a@b.test -c protocol.file.allow=always "$@"; }
 job() {
   printf '%s\njob "%s" {\n group "g" {\n task "t" {\n driver = "raw_exec"\n config {\n command = "/bin/sleep"\n args = [%s]\n }\n%b\n }\n }\n}\n' \
@@ -37,7 +37,7 @@ const PACK: &str =
     "mkdir -p jobs/p/templates; touch jobs/p/metadata.hcl; echo 111 >jobs/p/templates/a.tpl";
 
 /// Commits what `before` makes, and then what `change` does. Returns the exit code and the output of the test.
-fn since(before: &str, change: &str, arguments: &str) -> (Option<i32>, String) {
+pub fn since(before: &str, change: &str, arguments: &str) -> (Option<i32>, String) {
     let commit = "git add -A; git commit -qm a --allow-empty";
     let test =
         "rehearse job test --since HEAD~ --engine simulator --pull never --report ../reports";
@@ -99,7 +99,6 @@ fn a_changed_input_that_no_job_reads_is_not_tested() {
         ("job web 111 >jobs/web.nomad.j2", "jobs/web.nomad.j2", ""),
         ("job web 111 >jobs/web.nomad.tpl", "jobs/web.nomad.tpl", ""),
         ("job web 111 | sed s/^job/ijob/ >jobs/web.hcl", "jobs/web.hcl", ""),
-        ("job web '\"[[ .n ]]\"' >jobs/web.nomad; echo 'n: 111' >jobs/levant.yml", "jobs/levant.yml", ""),
         (TERRAFORM, "jobs/web/main.tf", ""),
         (PACK, "jobs/p/templates/a.tpl", ""),
         (link, "jobs/x/web.nomad.hcl", ""),

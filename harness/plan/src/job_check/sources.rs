@@ -1,6 +1,6 @@
 //! Finds jobs where teams keep them: in files, on standard input, in Terraform's `nomad_job` resources, and in packs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use rehearse_hcl::provenance::LineSites;
 use rehearse_hcl::source::Site;
 use rehearse_hcl::text;
 use rehearse_hcl::value::{Cause, Value, Why};
-use rehearse_jobspec::jobspec::Values;
+use rehearse_jobspec::jobspec::{Values, placeholder_values};
 use rehearse_nomad::listing::{self, ListingDepth, UnreadFileReason};
 use rehearse_terraform::{ReadError, Resource, TerraformConfiguration, VariableInputs};
 
@@ -25,11 +25,11 @@ pub struct JobSourceText {
     pub text: String,
     /// The values of its variables, if another program has rendered it. Those of the command line went to that one.
     pub values: Option<Values>,
-    /// For a resource: the place of `jobspec`, and those of the job's lines as far as they are known.
+    /// The place of its `jobspec` or its template, and those of the job's lines as far as they are known.
     written: Option<(Site, Option<LineSites>)>,
     /// For the first file of a folder: the folder, and lines that name what was left out of it.
     listed: Option<(PathBuf, Vec<String>)>,
-    /// The files of Terraform, or the directory of the pack, from which it was rendered.
+    /// The files of Terraform, the directory of the pack, or the template from which it was rendered.
     #[doc(hidden)]
     pub rendered_from: Arc<[PathBuf]>,
 }
@@ -123,6 +123,40 @@ impl JobSourceText {
         }
     }
 
+    /// Notes the file from which the user's command has rendered it. `lines` has a line of that for each of its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_template(self, template: &Path, lines: &[usize]) -> Self {
+        let sites = lines
+            .iter()
+            .map(|line| Some(Site::line_of(template, *line)));
+        Self {
+            written: Some((Site::start_of(template), Some(sites.collect()))),
+            rendered_from: [template.to_owned()].into(),
+            ..self
+        }
+    }
+
+    /// Replaces the path of each file that it comes from.
+    #[doc(hidden)]
+    pub fn rename_files(&mut self, rename: &dyn Fn(&Path) -> PathBuf) {
+        let renamed = |site: &Site| Site {
+            file: rename(&site.file),
+            ..*site
+        };
+        self.name = rename(Path::new(&self.name)).display().to_string();
+        self.rendered_from = self.rendered_from.iter().map(|path| rename(path)).collect();
+        if let Some((whole, lines)) = &mut self.written {
+            *whole = renamed(whole);
+            if let Some(lines) = lines {
+                *lines = lines
+                    .iter()
+                    .map(|site| site.as_ref().map(renamed))
+                    .collect();
+            }
+        }
+    }
+
     /// Returns the job of each `nomad_job` resource, or the place of the resource and why its job is not known.
     pub(crate) fn of_resources(
         configuration: &TerraformConfiguration,
@@ -183,16 +217,16 @@ impl JobSourceText {
         }
     }
 
-    /// Gives it the arguments for those of its variables that its resource does not set.
-    fn add_arguments(&mut self, given: &Values) {
+    /// Gives it the user's values for those of its variables that have none.
+    fn add_missing_values(&mut self, given: &Values) {
         let (Some(own), Ok(body)) = (&mut self.values, text::parse_job(&self.text)) else {
             return;
         };
-        for label in body.get_blocks("variable").flat_map(|block| &block.labels) {
-            if let Some((name, value)) = given.arguments.get_key_value(label.as_str()) {
-                own.arguments.entry(name.clone()).or_insert(value.clone());
-            }
-        }
+        let missing = BTreeSet::from_iter(placeholder_values(&body, own).into_keys());
+        let mut values = given.for_variables(&missing);
+        values.environment.retain(|name, _| missing.contains(name));
+        values.arguments.append(&mut own.arguments);
+        *own = values;
     }
 
     /// Returns where a line of the text was written. The first line is 1.
@@ -223,15 +257,22 @@ impl JobSourceText {
 
     /// Moves a finding about the text to the place where its line was written.
     pub fn relocate(&self, finding: &mut JobFinding) {
-        if self.written.is_some() {
-            let site = self.site(finding.place.map_or(0, |place| place.line));
-            finding.file = site.file.display().to_string();
-            finding.place = Some(FilePosition {
-                line: site.line,
-                column: site.column,
-            });
+        if self.written.is_none() {
+            return;
+        }
+
+        let site = self.site(finding.place.map_or(0, |place| place.line));
+        let mut column = finding.place.map_or(site.column, |place| place.column);
+        let is_resource = self.values.is_some();
+        if is_resource {
+            column = site.column;
             finding.message = format!("`{}`: {}", self.name, finding.message);
         }
+        finding.file = site.file.display().to_string();
+        finding.place = Some(FilePosition {
+            line: site.line,
+            column,
+        });
     }
 }
 
@@ -295,11 +336,6 @@ fn of_terraform_folder(
     }
     let sources = configuration.sources.iter();
     let files: Arc<[PathBuf]> = sources.map(|source| source.path.clone()).collect();
-    let mut for_jobs = values.clone();
-    for_jobs
-        .arguments
-        .retain(|name, _| !configuration.variables.contains_key(name));
-
     let mut jobs = Vec::new();
     for resource in configuration.resources_of_type("nomad_job") {
         let mut job = match JobSourceText::with_unknown_values(&configuration, resource) {
@@ -307,7 +343,7 @@ fn of_terraform_folder(
             None => JobSourceText::of_resource(&configuration, resource, hint_for_variable)
                 .map_err(|(site, why)| SourceError::Unknown { site, why })?,
         };
-        job.add_arguments(&for_jobs);
+        job.add_missing_values(values);
         job.rendered_from = Arc::clone(&files);
         jobs.push(job);
     }

@@ -1,12 +1,14 @@
-//! Recognises templates of Levant, Nomad Pack, Jinja and Terraform, which are not job files yet.
+//! Recognises templates, which are not job files yet.
 
 use regex::regex;
 
 use super::{JobFinding, JobFindingSeverity, JobFindingSubject};
 
+const HOW_TO_RENDER: &str = "render it first, or use `rehearse job test --render COMMAND`";
+
 /// If a file is a template, returns the offset of its first action, and a message that says how to render it.
 #[must_use]
-pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
+pub fn find(_file: &str, text: &str) -> Option<(usize, String)> {
     // The beginning of an action. Tests of the shell and tables of TOML begin with `[[`, too.
     let action =
         regex!(r"\[\[-?\s*(\.[A-Za-z_]|(var|meta|template|if|range|with|or|env|consulKey)\s)");
@@ -15,22 +17,11 @@ pub fn find(file: &str, text: &str) -> Option<(usize, String)> {
         .find(text)
         .filter(|_| !text.contains("left_delimiter"))?
         .start();
-    let message = match file
-        .rsplit_once("/templates/")
-        .filter(|_| file.ends_with(".tpl"))
-    {
-        Some((pack, _)) => format!(
-            "`[[ ]]` shows a template of a Nomad Pack: name its directory `{pack}`, and `nomad-pack render` renders it"
-        ),
-        None => format!(
-            "`[[ ]]` shows a template that is not rendered: use `levant render {} | rehearse job check -`, or for a pack, `nomad-pack render`",
-            if file.contains(' ') { "FILE" } else { file }
-        ),
-    };
+    let message = format!("`[[ ]]` shows a template that is not rendered: {HOW_TO_RENDER}");
     Some((at, message))
 }
 
-/// Names the language in which the line of the first error is written. Valid jobs have the same marks in their texts.
+/// Says so if the line of the first error has the marks of a template. Valid jobs have the same marks in their texts.
 pub(super) fn explain_error(findings: &mut Vec<JobFinding>, text: &str) {
     let is_invalid = |finding: &&mut JobFinding| {
         finding.severity == JobFindingSeverity::Error
@@ -46,14 +37,16 @@ pub(super) fn explain_error(findings: &mut Vec<JobFinding>, text: &str) {
         .place
         .and_then(|place| text.lines().nth(place.line.saturating_sub(1)))
         .unwrap_or_default();
-    let jinja = regex!(r#"\{%|^\s*\{[#{]|= *"?\{\{ *\w[\w.]* *(\}\}|\|)"#);
-    let placeholder = regex!(r"^\s*%\{|\$\{ *[a-z_]+ *\}");
-    if jinja.is_match(line) {
-        error.message = "this is a Jinja template, not a job yet: render it first".to_owned();
+    let action = regex!(r#"\{%|^\s*\{[#{]|= *"?\{\{ *\w[\w.]* *(\}\}|\|)"#);
+    let placeholder =
+        regex!(r#"^\s*%\{|\$\{ *[a-z_]+ *\}|^[^"]*[$@%]\{?[A-Z]|^\s*count\s*=\s*"\$"#);
+    if action.is_match(line) {
+        error.message = format!("this is a template, not a job yet: {HOW_TO_RENDER}");
         *findings = vec![error.clone()];
     } else if placeholder.is_match(line) {
-        error.message +=
-            ". If Terraform renders this file, name the directory that has its `nomad_job`";
+        error.message += &format!(
+            ". If this file is a template, {HOW_TO_RENDER}. For Terraform, name the directory that has its `nomad_job`"
+        );
     }
 }
 

@@ -246,7 +246,7 @@ async fn the_check_of_files_knows_what_a_run_knows() {
             &["warning: jobs/beside.nomad:35", "only beside the job"],
         );
         assert_line(&text, &["warning: jobs/closed.nomad:28", "not in `ports`"]);
-        assert_line(&text, &["error: jobs/nomad.job:1", "Jinja"]);
+        assert_line(&text, &["error: jobs/nomad.job:1", "--render"]);
         assert_line(&text, &["error: jobs/described.nomad:3"]);
         assert_line(
             &text,

@@ -145,7 +145,7 @@ pub(super) fn wrong_image(task: &Value, features: &ClusterFeatures) -> Option<St
         return Some("the task has no `image`".to_owned());
     } else if image.contains("{{") {
         return Some(format!(
-            "`{image}` is from a Jinja template: render the file first"
+            "`{image}` is from a template: render the file first, or use `rehearse job test --render COMMAND`"
         ));
     }
     let is_template = image.contains("${") || image.contains("[[");

@@ -53,7 +53,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Your jobs",
         "job request",
-        "job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only job-network job-timeout new-version since skip-job request-header request-expect check aim pull",
+        "job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only job-network job-timeout new-version render since skip-job request-header request-expect check aim pull",
     ),
     (
         "From Terraform",

@@ -75,7 +75,7 @@ pub fn text_before_secret<'t>(
         "var" if invocation.chosen_configuration().is_some() => !is_harmless,
         "var" | "set" => is_secret_name(name) || has_password || known.are_in(value),
         "request-header" => !is_public_header(name),
-        "check" | "request" | "request-expect" if known.are_in(text) => return Some(""),
+        "check" | "render" | "request" | "request-expect" if known.are_in(text) => return Some(""),
         _ => return has_password.then_some(""),
     };
     (is_secret && !value.is_empty()).then(|| &text[..text.len() - value.len()])

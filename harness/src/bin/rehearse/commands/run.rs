@@ -74,7 +74,7 @@ pub struct RunArgs {
     /// docker`. This ends ALL containers on it. Without it, such scenarios are skipped.
     #[arg(long, value_name = "COMMAND")]
     restart_engine_with: Option<String>,
-    /// Allow the `check` steps of scenario files to run commands on this machine.
+    /// Allow the `check` steps of scenario files, and `render` in `rehearse.hcl`, to run commands on this machine.
     #[arg(long)]
     allow_commands: bool,
     /// If a run does not pass, stop there and keep the cluster and its jobs.

@@ -1,13 +1,13 @@
 //! The options that name the user's own jobs, for `up` and `run`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use nomad_harness::deploy::launch::JobInputs;
 use nomad_harness::deploy::{JobsToStart, UserJobFiles};
 use nomad_harness::failure::Failure;
 use nomad_harness::job_test::{
-    ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange, SupportingJobs,
+    ChangedOption, JobsUnderTest, OldTree, OptionsBeforeChange, RenderCommand, SupportingJobs,
 };
 use nomad_harness::runs::ScenarioSelection;
 use rehearse_scenario::job::{JobTestMode, ScenarioJobs, UserRequest};
@@ -74,6 +74,10 @@ pub struct WatchArgs {
     /// `meta`].
     #[arg(long, requires = "job_files", value_name = "FILE")]
     new_version: Option<PathBuf>,
+    /// Run this command with `sh` in a copy of your files, and test the jobs that it prints, or else those that it leaves
+    /// there. With `--since`, the old files are rendered, too.
+    #[arg(long, conflicts_with = "new_version", value_name = "COMMAND", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    render: Option<String>,
     /// Leave out this job, e.g. one that cannot be tested here. May be repeated.
     #[arg(long, value_name = "JOB")]
     skip_job: Vec<String>,
@@ -120,7 +124,7 @@ impl WatchArgs {
         if !self.has_jobs() {
             return Ok(None);
         }
-        let mut watched = self.find(self.files.given()?, existing_cluster)?;
+        let mut watched = self.find(self.files.given()?, existing_cluster, context)?;
         watched.mode = mode;
         self.narrow(&mut watched)?;
         if mode.is_app() && !existing_cluster {
@@ -137,7 +141,7 @@ impl WatchArgs {
     ) -> Result<(JobsUnderTest, SupportingJobs, ScenarioSelection), Failure> {
         let (vars, files) = self.variables(Some(variables), &[], context);
         let values = job_variables::values(&vars, &files)?;
-        let mut watched = self.find(self.files.production.inputs(values)?, false)?;
+        let mut watched = self.find(self.files.production.inputs(values)?, false, context)?;
         let values = job_variables::values(&variables.vars, &[])?.arguments;
         let selection = ScenarioSelection::for_job_test(values, &watched)?;
         watched.mode = JobTestMode::JobTest;
@@ -169,7 +173,12 @@ impl WatchArgs {
         )
     }
 
-    fn find(&self, given: JobInputs, existing_cluster: bool) -> Result<JobsUnderTest, Failure> {
+    fn find(
+        &self,
+        given: JobInputs,
+        existing_cluster: bool,
+        context: &Context,
+    ) -> Result<JobsUnderTest, Failure> {
         let mut requests = Vec::new();
         for url in &self.request {
             let request =
@@ -183,6 +192,13 @@ impl WatchArgs {
             aim: self.aim.clone(),
             ..ScenarioJobs::default()
         };
+        if let Some(text) = &self.render {
+            let command = render_command(text, context)?;
+            let (jobs, warnings) =
+                JobsUnderTest::rendered(&command, &self.files.job_files, given, tests)?;
+            output::each_message(&warnings);
+            return Ok(jobs);
+        }
         let new_version = self.new_version.as_deref();
         JobsUnderTest::find(
             &self.files.job_files,
@@ -196,7 +212,9 @@ impl WatchArgs {
     /// Applies `--skip-job`.
     fn narrow(&self, watched: &mut JobsUnderTest) -> Result<(), Failure> {
         let names = &self.files.job_files;
-        output::each_message(&watched.files.left_out(names));
+        if self.render.is_none() {
+            output::each_message(&watched.files.left_out(names));
+        }
         output::each_message(&watched.skip(&self.skip_job));
         if !self.skip_job.is_empty() && watched.profiles().is_empty() {
             return Err(Failure::input("`--skip-job` leaves no job to test"));
@@ -219,7 +237,11 @@ impl WatchArgs {
         let (vars, var_files) = self.variables(of_test, &changed, context);
         // A value that was invalid has set nothing.
         let values = job_variables::values(&vars, &[]).unwrap_or_default();
+        // Jobs that were templates before the setting was added need it, too.
+        let render = before(&changed, "render", self.render.as_slice()).pop();
+        let render = render.or_else(|| self.render.clone());
         let options = OptionsBeforeChange {
+            render: render.and_then(|text| render_command(&text, context).ok()),
             arguments: values.arguments,
             var_files,
             skipped: before(&changed, "skip_job", &self.skip_job),
@@ -228,6 +250,27 @@ impl WatchArgs {
         output::each_message(&watched.compare_with(tree, &options, &self.files.job_files)?);
         Ok(())
     }
+}
+
+/// Like `--check`, a command runs only if the command line says so. That of `rehearse.hcl` runs in the file's directory.
+fn render_command(text: &str, context: &Context) -> Result<RenderCommand, Failure> {
+    let mut directory = Path::new(".");
+    if !context.invocation.is_typed("render") {
+        if !context.invocation.has("allow-commands") {
+            let problem =
+                format!("the setting `render` would run a command on this machine: {text}");
+            return Err(Failure::input_line(&problem).hint("--allow-commands    # if you trust it"));
+        }
+        let current = std::env::current_dir().unwrap_or_default();
+        let of_file = context.settings.file.as_deref().and_then(Path::parent);
+        directory = of_file
+            .filter(|above| current.starts_with(above))
+            .unwrap_or(directory);
+    }
+    Ok(RenderCommand {
+        text: text.to_owned(),
+        directory: Path::new(".").join(directory),
+    })
 }
 
 /// Returns the values that an option had, if it is among the changed ones, or else those of today.

@@ -135,7 +135,9 @@ pub(super) const REFUSED: &[Rule] = &[
     Rule {
         commands: &["up", "run"],
         when: |given| !given.has("job"),
-        options: These(&["nomad-var client-files host-volume acl-policy fact real-only skip-job"]),
+        options: These(&[
+            "nomad-var client-files host-volume acl-policy fact real-only skip-job render",
+        ]),
         why: "without `--job`",
     },
 ];

@@ -53,6 +53,9 @@ pub struct JobTestArgs {
     /// Exit with 31 if a scenario was skipped, the agents were simulated, or a job needs an assumption.
     #[arg(long, value_parser = FalseyValueParser::new())]
     strict: bool,
+    /// Allow `render` in `rehearse.hcl` to run its command on this machine.
+    #[arg(long)]
+    allow_commands: bool,
     /// With `--since`, which jobs count for the exit code.
     #[arg(long, value_enum, default_value_t = FailOn::Worse)]
     fail_on: FailOn,

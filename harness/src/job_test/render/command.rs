@@ -1,0 +1,127 @@
+//! Runs the user's command in a copy of their files.
+
+use std::io::{self, Read};
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Output, Stdio};
+use std::sync::mpsc::{self, Receiver};
+use std::time::{Duration, Instant};
+
+use rehearse_nomad::escape;
+
+use crate::failure::Failure;
+use crate::job_test::tree_copy::TreeCopy;
+
+const WITHIN: Duration = Duration::from_secs(300);
+const OUTPUT_BYTES_MAX: u64 = 100 << 20;
+/// How many of its last lines the error shows.
+const SHOWN_LINES: usize = 10;
+
+/// Runs `$1`. When standard input closes, everything that it has started is killed. That also happens if this program
+/// is killed.
+const GUARD: &str =
+    r#"exec 3<&0 </dev/null; (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & sh -c "$1" 3<&-"#;
+
+/// The value of `--render`.
+#[derive(Clone)]
+pub struct RenderCommand {
+    /// For `sh`.
+    pub text: String,
+    /// It runs in the copy of this directory.
+    pub directory: PathBuf,
+}
+
+impl RenderCommand {
+    /// Returns its standard output.
+    pub(super) fn run_in(&self, copy: &TreeCopy) -> Result<String, Failure> {
+        let directory = copy.find(&self.directory).unwrap_or(copy.root());
+        let output = copy
+            .confine_links()
+            .and_then(|()| self.output(&directory, WITHIN))
+            .map_err(|error| Failure::environment(format!("`--render`: {error}")))?;
+
+        let printed = copy.as_today(&String::from_utf8_lossy(&output.stdout));
+        if output.stdout.len() as u64 == OUTPUT_BYTES_MAX {
+            return Err(Failure::input("`--render` printed more than 100 MiB"));
+        }
+        if output.status.success() {
+            return Ok(printed);
+        }
+
+        let mut reason = copy.as_today(&String::from_utf8_lossy(&output.stderr));
+        // Nomad Pack prints its errors to standard output. A job may contain secrets.
+        if reason.trim().is_empty() && super::printed::split(&printed).is_empty() {
+            reason = printed;
+        }
+        let lines = Vec::from_iter(reason.lines().filter(|line| !line.trim().is_empty()));
+        let mut problem = format!("`--render` ended with {}", output.status);
+        for line in &lines[lines.len().saturating_sub(SHOWN_LINES)..] {
+            problem += &format!("\n  {}", escape::line(line));
+        }
+        Err(Failure::input(problem))
+    }
+
+    fn output(&self, directory: &Path, within: Duration) -> io::Result<Output> {
+        let deadline = Instant::now() + within;
+        let mut child = Command::new("sh")
+            .args(["-c", GUARD, "sh", &self.text])
+            .current_dir(directory)
+            .env("NO_COLOR", "1")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .process_group(0)
+            .spawn()?;
+        let alive = child.stdin.take();
+        let stdout = read_in_thread(child.stdout.take().expect("it is piped"));
+        let stderr = read_in_thread(child.stderr.take().expect("it is piped"));
+
+        let status = result_by(deadline, &in_thread(move || child.wait()))?;
+        drop(alive);
+        Ok(Output {
+            status,
+            stdout: result_by(deadline, &stdout)?,
+            stderr: result_by(deadline, &stderr)?,
+        })
+    }
+}
+
+fn in_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
+    let (sender, receiver) = mpsc::channel();
+    std::thread::spawn(move || sender.send(work()));
+    receiver
+}
+
+fn read_in_thread(pipe: impl Read + Send + 'static) -> Receiver<io::Result<Vec<u8>>> {
+    in_thread(move || {
+        let mut bytes = Vec::new();
+        pipe.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    })
+}
+
+fn result_by<T>(deadline: Instant, receiver: &Receiver<io::Result<T>>) -> io::Result<T> {
+    let result = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now()));
+    result.unwrap_or_else(|_| Err(io::Error::other("the command did not end within 5 minutes")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn output(text: &str, within: Duration) -> io::Result<Output> {
+        let command = RenderCommand {
+            text: text.to_owned(),
+            directory: PathBuf::new(),
+        };
+        command.output(Path::new("/"), within)
+    }
+
+    #[test]
+    fn neither_a_command_that_hangs_nor_its_background_process_is_waited_for() {
+        let error = output("sleep 1000", Duration::ZERO).unwrap_err();
+        assert!(error.to_string().contains("did not end"), "{error}");
+        let ended = output("sleep 1000 & cat; echo done", WITHIN).unwrap();
+        assert_eq!(ended.stdout, b"done\n");
+    }
+}

@@ -1,0 +1,196 @@
+//! `--render`: reads the jobs that the user's command prints, or else those that it leaves in a copy of their files.
+
+mod command;
+mod printed;
+mod template;
+
+use std::path::{Path, PathBuf};
+
+use rehearse_jobspec::jobspec::Values;
+use rehearse_nomad::escape;
+use rehearse_plan::job_check::{JobSourceText, is_job_file};
+use rehearse_plan::lists::quoted;
+use rehearse_scenario::job::ScenarioJobs;
+
+pub use self::command::RenderCommand;
+use self::template::JobTemplate;
+use super::JobsUnderTest;
+use super::tree_copy::TreeCopy;
+use crate::deploy::launch::JobInputs;
+use crate::deploy::{UserJob, UserJobFiles, VariableRecipients};
+use crate::failure::Failure;
+
+/// The name of a printed job that is like no file.
+const WITHOUT_TEMPLATE: &str = "output of --render";
+
+/// Today's files after the command has run. The jobs read files in it until the end.
+pub(crate) struct RenderedTree {
+    pub(crate) copy: TreeCopy,
+    /// Whether the command has printed the jobs.
+    pub(crate) is_printed: bool,
+}
+
+/// What the command has made of a copy.
+#[derive(Default)]
+pub(super) struct Rendering {
+    printed: Vec<String>,
+    templates: Vec<JobTemplate>,
+}
+
+impl Rendering {
+    pub(super) fn of(command: &RenderCommand, copy: &TreeCopy) -> Result<Self, Failure> {
+        let templates = JobTemplate::all_in(copy);
+        let printed = printed::split(&command.run_in(copy)?);
+        Ok(Self { printed, templates })
+    }
+
+    /// Returns the printed jobs, each named after its template. `paths` are those that the user has named.
+    pub(super) fn printed_jobs(&self, paths: &[PathBuf]) -> Vec<JobSourceText> {
+        let mut jobs: Vec<JobSourceText> = Vec::new();
+        for text in &self.printed {
+            let is_unused = |path: &Path| jobs.iter().all(|job| Path::new(&job.name) != path);
+            let is_named = |path: &Path| paths.iter().any(|outer| path.starts_with(outer));
+            let template = self.template_of(text, |path| (is_named(path), is_unused(path)));
+            let name = template.map_or(WITHOUT_TEMPLATE.into(), |found| {
+                found.path.to_string_lossy()
+            });
+            let job = JobSourceText::of_file(&name, text.clone());
+            jobs.push(with_template(job, template));
+        }
+        jobs
+    }
+
+    /// Reads the jobs at a path of the copy.
+    fn written_jobs(&self, path: &Path, given: &JobInputs) -> Result<Vec<JobSourceText>, Failure> {
+        let read = JobSourceText::read_all(path, &given.values, &given.terraform_environment);
+        let mut jobs = Vec::new();
+        for job in read.map_err(Failure::input)? {
+            let file = Path::new(&job.name);
+            let in_place = self.templates.iter().find(|template| template.path == file);
+            let template = match in_place {
+                None if file.is_file() => self.template_of(&job.text, |_| ()),
+                _ => in_place,
+            };
+            jobs.push(with_template(job, template));
+        }
+        Ok(jobs)
+    }
+
+    /// Returns the template that is most like a job. Among equals, it is the first with the highest `rank`.
+    fn template_of<R: Ord>(&self, job: &str, rank: impl Fn(&Path) -> R) -> Option<&JobTemplate> {
+        let templates = self.templates.iter().rev();
+        let similar = templates.filter_map(|template| Some((template, template.likeness(job)?)));
+        let best = similar.max_by_key(|(template, likeness)| (*likeness, rank(&template.path)));
+        best.map(|(template, _)| template)
+    }
+
+    /// Returns the job files at these paths that none of the jobs comes from.
+    fn left_out(&self, paths: &[PathBuf], jobs: &[JobSourceText]) -> Vec<&PathBuf> {
+        let mut files = Vec::from_iter(self.templates.iter().map(|template| &template.path));
+        files.retain(|file| {
+            paths.iter().any(|outer| file.starts_with(outer))
+                && is_job_file(file) == Ok(true)
+                && jobs.iter().all(|job| !job.rendered_from.contains(file))
+        });
+        files
+    }
+
+    fn is_unchanged(&self, job: &JobSourceText) -> bool {
+        self.templates
+            .iter()
+            .any(|template| template.text == job.text)
+    }
+}
+
+fn with_template(job: JobSourceText, template: Option<&JobTemplate>) -> JobSourceText {
+    let Some(template) = template else {
+        return job;
+    };
+    let lines = template.lines_of(&job.text);
+    job.with_template(&template.path, &lines)
+}
+
+impl JobsUnderTest {
+    /// Like [`Self::find`], after a command has run in a copy of the user's files. Also returns warnings.
+    pub fn rendered(
+        command: &RenderCommand,
+        patterns: &[String],
+        given: JobInputs,
+        tests: ScenarioJobs,
+    ) -> Result<(Self, Vec<String>), Failure> {
+        let copy = TreeCopy::of_working_tree(&command.directory)?;
+        let rendering = Rendering::of(command, &copy)?;
+        let paths = paths_in(&copy, patterns)?;
+
+        let mut sources = rendering.printed_jobs(&paths);
+        let is_printed = !sources.is_empty();
+        if !is_printed {
+            for path in &paths {
+                let jobs = rendering.written_jobs(path, &given);
+                sources.extend(
+                    jobs.map_err(|failure| Failure::input(copy.as_today(&failure.to_string())))?,
+                );
+            }
+        }
+
+        let mut warnings = Vec::new();
+        let left_out = rendering.left_out(&paths, &sources);
+        if is_printed && !left_out.is_empty() {
+            let names = left_out
+                .iter()
+                .map(|path| name_of(path, &copy).display().to_string());
+            let names = quoted(&Vec::from_iter(names));
+            warnings.push(escape::line(&format!(
+                "warning: left out jobs that `--render` did not print: {names}"
+            )));
+        } else if !is_printed && sources.iter().all(|job| rendering.is_unchanged(job)) {
+            warnings.push("warning: `--render` has neither printed nor changed a job: its command must name the files".to_owned());
+        }
+
+        let mut jobs: Vec<UserJob> = Vec::new();
+        for source in sources {
+            let job = parse(source, &given.values, &copy);
+            if !jobs.iter().any(|other| other.is_same(&job)) {
+                jobs.push(job);
+            }
+        }
+        let jobs_under_test = Self {
+            files: UserJobFiles { jobs, given },
+            tests,
+            rendered: Some(RenderedTree { copy, is_printed }),
+            ..Self::default()
+        };
+        Ok((jobs_under_test, warnings))
+    }
+}
+
+fn paths_in(copy: &TreeCopy, patterns: &[String]) -> Result<Vec<PathBuf>, Failure> {
+    let mut paths = Vec::new();
+    for pattern in patterns {
+        let found = copy.matches(pattern);
+        if found.is_empty() {
+            return Err(Failure::input_line(&format!(
+                "there is no `{pattern}` after `--render`, which runs in a copy of `{}` without the files that Git ignores",
+                copy.original.display()
+            )));
+        }
+        paths.extend(found);
+    }
+    Ok(paths)
+}
+
+/// Returns how the user would name a file of the copy.
+fn name_of(path: &Path, copy: &TreeCopy) -> PathBuf {
+    let name = copy.name_today(path, &copy.outermost_paths());
+    name.unwrap_or_else(|| path.to_owned())
+}
+
+/// Parses a job of the copy. It reads its files there, and names those of the user.
+fn parse(mut source: JobSourceText, values: &Values, copy: &TreeCopy) -> UserJob {
+    source.text = copy.as_today(&source.text);
+    let folders = copy.folders_for(Path::new(&source.name));
+    let values = values.clone().with_folders(&folders);
+    let mut job = UserJob::of(source, &values, VariableRecipients::SeveralJobs);
+    job.source.rename_files(&|path| name_of(path, copy));
+    job
+}
