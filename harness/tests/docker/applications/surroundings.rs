@@ -187,6 +187,17 @@ async fn the_closed_network_excuses_only_a_task_that_it_has_blocked() {
             "{id}: {text}"
         );
     }
+
+    // Docker cannot forward a query to this server. curl exits with 6 for an unknown name, and with 28 at its limit.
+    let config = config.replace("127.0.0.1", &subnet.gateway().to_string());
+    let groups = group("g", "docker", [&config, ""], "curl -s -m 4 db.shop.test");
+    let job = batch_job(&sandbox, "unanswered", &groups);
+    let (_, out, err) = sandbox.run(&["job", "run", &job, "--cluster=egress"]).await;
+    let text = out + &err;
+    assert!(text.contains("exited with 6,"), "{text}");
+    assert!(text.contains("`db.shop.test` did not resolve"), "{text}");
+    assert!(!text.contains("refused a connection"), "{text}");
+
     sandbox.run_ok(&["down", "egress"]).await;
     sandbox.assert_nothing_left("egress").await;
 }
