@@ -3,6 +3,7 @@
 
 pub mod adapt;
 pub(crate) mod endpoint;
+mod forced_replacement;
 pub(crate) mod http_check;
 mod locations;
 mod name;
@@ -202,9 +203,13 @@ pub struct ScenarioJob {
 impl ScenarioJob {
     /// Reads the details of a job in the API's format. `stand_ins` are the tasks that are replaced by the
     /// built-in workload. `next` is the version that a rollout uses; by default, only the job's metadata
-    /// changes.
+    /// changes. A group whose `update` or checks differ in `next` gets new allocations.
     #[must_use]
-    pub fn new(job: Value, next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
+    pub fn new(job: Value, mut next: Option<Value>, stand_ins: &[String], clients: usize) -> Self {
+        if let Some(next) = &mut next {
+            forced_replacement::replace_changed_groups(&job, next);
+        }
+
         let kind = match text(&job, "Type") {
             _ if !job["ParameterizedJob"].is_null() => JobKind::Parameterized,
             _ if job["Periodic"]["Enabled"] == false => JobKind::Parameterized,

@@ -22,6 +22,8 @@ pub struct ClusterFeatures {
     pub(super) volumes: BTreeSet<String>,
     /// Host volumes whose replacement has the same data on all clients.
     pub(super) shared_volumes: BTreeSet<String>,
+    /// The groups that have one instance and no canary in some version, by the ID of their job and their name.
+    pub(super) single_groups: BTreeSet<[String; 2]>,
     /// Programs that its clients do not have.
     pub missing: BTreeSet<String>,
     /// Why clients cannot run containers, if this is known.

@@ -1065,6 +1065,22 @@ fn a_made_up_host_volume_leaves_a_node_for_each_instance() {
 }
 
 #[test]
+fn a_new_canary_does_not_put_a_host_volume_on_more_clients() {
+    let version = |canaries: u64| {
+        let volumes = json!({ "a": { "Type": "host", "Source": "a" } });
+        let group = json!({ "Name": "g", "Volumes": volumes, "Update": { "Canary": canaries } });
+        json!({ "ID": "j", "TaskGroups": [group] })
+    };
+    let mut features = features_with_containers();
+    features.share_volumes_of(&version(0));
+    features.share_volumes_of(&version(1));
+
+    let group = &fit(version(1), Changes::default(), &features).job["TaskGroups"][0];
+    let bound = Vec::from_iter(json::field_texts(group, "Constraints", "RTarget"));
+    assert_eq!(bound, ["client-3"]);
+}
+
+#[test]
 fn a_fact_has_spaces_around_an_operator_that_is_a_word() {
     for (operator, value, expected) in [
         ("set_contains_any", "edge", "meta.a set_contains_any edge"),

@@ -80,7 +80,6 @@ fn note_missing(
 ) {
     let setting_path = JobSettingPath::new(text(group, "Name"), "volume").join(name);
     let count = count(group);
-    let has_canary = group["Update"]["Canary"].as_u64() > Some(0);
     let source = text(volume, "Source").to_owned();
     let fact = match text(volume, "Type") {
         "host" => Assumption::HostVolume(source.clone()),
@@ -100,7 +99,9 @@ fn note_missing(
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
             changes.mistake(setting_path.join("access_mode"), format!("only one of the {count} instances can claim the volume `{source}`: use `per_alloc`"));
         }
-        if volume["AccessMode"] == "single-node-writer" && has_canary && volume["ReadOnly"] != true
+        if volume["AccessMode"] == "single-node-writer"
+            && has_canary(group)
+            && volume["ReadOnly"] != true
         {
             changes.mistake(setting_path.join("access_mode"), format!("a `canary` cannot claim the volume `{source}` while the old instance has it, so no rollout ends"));
         }
@@ -128,7 +129,7 @@ pub(super) fn bind_to_clients(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let needs_other_clients = has_several_instances(group)
+    let needs_other_clients = features.has_several_instances(job, group)
         || text(job, "Type").starts_with("sys")
         || is_distinct(job) && list(job, "TaskGroups").len() > 1;
     let volume_clients = &features.production.volume_clients;
@@ -160,8 +161,12 @@ pub(super) fn bind_to_clients(
     }
 }
 
-fn has_several_instances(group: &Value) -> bool {
-    count(group) > 1 || group["Update"]["Canary"].as_u64() > Some(0)
+fn group_key(job: &Value, group: &Value) -> [String; 2] {
+    [text(job, "ID"), text(group, "Name")].map(str::to_owned)
+}
+
+fn has_canary(group: &Value) -> bool {
+    group["Update"]["Canary"].as_u64() > Some(0)
 }
 
 fn is_distinct(job_or_group: &Value) -> bool {
@@ -169,13 +174,26 @@ fn is_distinct(job_or_group: &Value) -> bool {
 }
 
 impl ClusterFeatures {
+    /// A canary does not count if another version of the group has none: a change does not move a host volume.
+    fn has_several_instances(&self, job: &Value, group: &Value) -> bool {
+        count(group) > 1
+            || has_canary(group) && !self.single_groups.contains(&group_key(job, group))
+    }
+
     /// Notes the host volumes to which several instances of a job may write on one client. These then have the same
-    /// data on all clients and for all jobs, like a network file system.
+    /// data on all clients and for all jobs, like a network file system. Call it for the old version of a job first.
     #[doc(hidden)]
     pub fn share_volumes_of(&mut self, job: &Value) {
         for group in list(job, "TaskGroups") {
+            if count(group) == 1 && !has_canary(group) {
+                self.single_groups.insert(group_key(job, group));
+            }
+
             let is_apart = is_distinct(job) || is_distinct(group) || has_static_port(group);
-            if !has_several_instances(group) || is_apart || text(job, "Type").starts_with("sys") {
+            if !self.has_several_instances(job, group)
+                || is_apart
+                || text(job, "Type").starts_with("sys")
+            {
                 continue;
             }
             for (_, volume) in group["Volumes"].as_object().into_iter().flatten() {

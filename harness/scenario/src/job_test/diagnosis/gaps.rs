@@ -338,9 +338,13 @@ pub(super) fn unplaced(seen: &RunObservations) -> impl Iterator<Item = Diagnosis
             "Nomad finds no node for another instance of `{}.{group}` (",
             job.id
         );
-        let finding = limiting_settings(job, group, &why)
+        let mut finding = limiting_settings(job, group, &why)
             .after(start)
             .followed_by(format!("): {why}"));
+        if job.has_canary(group) && job.last().lines.has(group, &GroupSetting::HostVolume) {
+            let remedy = "If more clients have its host volume, name them with `--host-volume`";
+            finding = finding.with_remedy(". ", remedy);
+        }
         Some(Diagnosis::new(&job.id, finding, true).showing(JobSymptom::Unplaced))
     })
 }
