@@ -61,6 +61,15 @@ pub(crate) const STARTED: &str = "Started";
 const TERMINATED: &str = "Terminated";
 const RESTART_SIGNALED: &str = "Restart Signaled";
 
+/// What has made Nomad restart a task that was running.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RestartReason {
+    User,
+    Template,
+    CheckRestart,
+    Other,
+}
+
 /// One start of a task's program.
 #[derive(Clone, Copy)]
 pub(crate) struct TaskAttempt<'t> {
@@ -93,6 +102,20 @@ impl ReportedTaskEvent {
 
     pub(crate) fn is_restart(&self) -> bool {
         self.kind == RESTART_SIGNALED
+    }
+
+    pub(crate) fn restart_reason(&self) -> Option<RestartReason> {
+        if !self.is_restart() {
+            return None;
+        }
+
+        // Nomad tells the reason only as a text.
+        Some(match self.message.split([' ', ':']).next() {
+            Some("User") => RestartReason::User,
+            Some("Template") => RestartReason::Template,
+            Some("healthcheck") => RestartReason::CheckRestart,
+            _ => RestartReason::Other,
+        })
     }
 }
 

@@ -2,13 +2,14 @@
 
 use super::assert_line;
 use super::folders::{NO_RESTART, add};
-use super::mistakes::{Change, MORE, SINGLE};
+use super::mistakes::{ARGS, Change, MORE, SINGLE};
 use super::results::{SIMULATED, UPDATE, commit, job_test, template};
 use crate::Sandbox;
 use crate::needs::find;
 
 crate::tests! {
     a_changed_line_is_tested_only_if_it_has_run: [Agents],
+    a_check_that_keeps_failing_is_named_before_its_deadline: [Agents],
     nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network: [Docker, Nomad, Nightly],
 }
 
@@ -91,6 +92,61 @@ async fn a_changed_line_is_tested_only_if_it_has_run() {
         assert_line(&text, line);
     }
     assert_eq!(text.matches("::warning").count(), 4, "{text}");
+}
+
+async fn a_check_that_keeps_failing_is_named_before_its_deadline() {
+    let sandbox = Sandbox::without_docker().await;
+    let deadline = (
+        "update {",
+        "update {\n healthy_deadline = \"20s\"\n progress_deadline = \"21s\"",
+    );
+    let system = ("update {", "type = \"system\"\n update {");
+    let no_spread = (
+        "spread {\n      attribute = \"${node.unique.id}\"\n    }",
+        "",
+    );
+    let wrong_path = ("/health", "/helth");
+    let silent = (ARGS, r#"["workload", "-start-delay", "900s"]"#);
+    let jobs: [(&str, Version<'_>, Change); 3] = [
+        ("service", &[SINGLE, deadline], wrong_path),
+        ("system", &[SINGLE, deadline, system, no_spread], wrong_path),
+        ("silent", &[SINGLE, deadline, system, no_spread], silent),
+    ];
+    for (name, old, _) in jobs {
+        add(&sandbox, name, old);
+    }
+    commit(&sandbox);
+    for (name, old, change) in jobs {
+        add(&sandbox, name, &[old, &[change]].concat());
+    }
+
+    // Instances are inspected by this machine's clock, so the deadline must pass by that, too.
+    let options = [
+        "--engine=simulator",
+        "--job-network=open",
+        "--var=requests=10",
+        "--since=HEAD",
+    ];
+    let (code, text) = job_test(&sandbox, &options).await;
+    assert_eq!(code, 30, "{text}");
+    for line in [
+        &[
+            "suspected: ",
+            "`GET /helth`",
+            "HTTP 404",
+            "service.nomad:22",
+        ][..],
+        &["suspected: ", "`GET /helth`", "HTTP 404", "system.nomad:21"],
+        &[
+            "suspected: ",
+            "`GET /health`",
+            "cannot connect",
+            "silent.nomad:19",
+        ],
+        &["jobs: 0 passed, 3 failed"],
+    ] {
+        assert_line(&text, line);
+    }
 }
 
 async fn nomad_itself_runs_poststop_tasks_and_dispatches_only_in_a_closed_network() {

@@ -259,6 +259,7 @@ fn a_substitute_excuses_only_a_job_that_has_never_worked() {
             "wrong-answer",
             "never-healthy",
             "wrong-checks",
+            "restarted-too-early",
             "rescheduled"
         ]
     );

@@ -182,6 +182,31 @@ pub const CASES: &[Case] = &[
         expected: Expected::Fails,
         lines: &[&["the program listens on", ":8099", "port.nomad.hcl:14"], &["its `timeout`", "late.nomad.hcl:24"], &["`interval`", "rare.nomad.hcl:23"], &["`min_healthy_time`", "hurried.nomad.hcl:5"]],
     },
+    Case {
+        name: "restarted-too-early",
+        arguments: "job-start --servers=1",
+        jobs: &[("web", &[SINGLE, GIVES_UP_SOON, RESTARTS, (ARGS, r#"["workload", "-start-delay", "8s"]"#), ("\"/health\"", "\"/health\"\n check_restart {\n limit = 2\n grace = \"1s\"\n }")])],
+        next: None,
+        expected: Expected::FailsIfCalm,
+        lines: &[&["`check_restart` ended `web.g[0]`", "raise `grace`", "web.nomad.hcl:25"]],
+    },
+    // Nomad would apply both changes in place.
+    Case {
+        name: "new-check-path",
+        arguments: "job-rollout --servers=1",
+        jobs: &[("web", &[GIVES_UP_SOON])],
+        next: Some(&[GIVES_UP_SOON, ("/health", "/none")]),
+        expected: Expected::Fails,
+        lines: &[&["fails its check `GET /none`", "HTTP 404", "next.hcl:22"]],
+    },
+    Case {
+        name: "new-canary",
+        arguments: "job-rollout --servers=1 --clients=1",
+        jobs: &[("web", &[SINGLE, STATIC_PORT])],
+        next: Some(&[SINGLE, STATIC_PORT, ("update {", "update {\n canary = 1\n auto_promote = true")]),
+        expected: Expected::Fails,
+        lines: &[&["finds no node for another instance of `web.g`", "`static`, next.hcl:14", "`canary`, next.hcl:3"]],
+    },
     // The healthy job keeps the run going until Nomad has rescheduled the others.
     Case {
         name: "rescheduled",
@@ -270,13 +295,14 @@ pub const CASES: &[Case] = &[
     Case {
         name: "no-node-left",
         arguments: "job-rollout --clients=3",
-        jobs: &[("web", &[GIVES_UP_SOON, ("count          = 2", "count = 3"), ("update {", "update {\n canary = 1\n auto_promote = true"), ("port \"http\" {}", "port \"http\" { static = 8080 }")])],
+        jobs: &[("web", &[GIVES_UP_SOON, ("count          = 2", "count = 3"), ("update {", "update {\n canary = 1\n auto_promote = true"), STATIC_PORT])],
         next: None,
         expected: Expected::Fails,
         lines: &[&["finds no node for another instance of `web.g`", "web.nomad.hcl:10"]],
     },
 ];
 
+const STATIC_PORT: Change = ("port \"http\" {}", "port \"http\" { static = 8080 }");
 const VOLUME: Change = (
     "network {",
     "volume \"data\" {\n type = \"host\"\n source = \"data\"\n }\n network {",

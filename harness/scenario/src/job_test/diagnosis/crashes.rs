@@ -11,7 +11,9 @@ use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::{JobSettingPath, NETWORK_TASK, queries};
 use crate::job::observed::JobSymptom;
 use crate::job::{DEFAULT_KILL_TIMEOUT_NANOS, GroupSetting, is_poststop};
-use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent, TaskAttempt};
+use crate::report::allocations::{
+    ReportedAllocation, ReportedTaskEvent, RestartReason, TaskAttempt,
+};
 
 /// Restarts that begin within this time of each other count as one event.
 const TOGETHER_MS: f64 = 10_000.0;
@@ -60,7 +62,9 @@ pub(super) fn incidents(seen: &RunObservations, group: &Group<'_>) -> Vec<Incide
                     .with_details(instance.details(false)),
             );
         } else if let Some(request) = life.request.filter(|request| {
-            request.is_restart() && !request.message.starts_with("User requested")
+            request
+                .restart_reason()
+                .is_some_and(|reason| reason != RestartReason::User)
         }) {
             let (restart, weight) = describe_restart(&instance, task, request);
             found.push(Incident::new(
@@ -257,7 +261,7 @@ fn describe_restart(
     task: &str,
     request: &ReportedTaskEvent,
 ) -> (RunFinding, Weight) {
-    let Instance { group, alloc, .. } = instance;
+    let Instance { seen, group, alloc } = instance;
     let restarted = group
         .iter()
         .filter(|other| was_restarted_near(other, request.at_ms))
@@ -268,22 +272,24 @@ fn describe_restart(
     } else {
         group.task_title(alloc, task)
     };
-    // Nomad tells the reason only as a text.
-    if request.message.starts_with("Template") {
+    if request.restart_reason() == Some(RestartReason::Template) {
         let place = group.place(alloc, &GroupSetting::Template(task.to_owned()));
         let text = format!("a template ({place}) changed and restarted {which}");
         let remedy = "reload with `change_mode = \"signal\"`, or give it a long `splay`";
         let weight = if is_all { Weight::Warns } else { Weight::None };
         return (problem(text).at(place).with_remedy(": ", remedy), weight);
     }
-    let outline = &group.version(alloc).lines.outline;
-    let mut checks = crate::job::adapt::json::services(group.written(alloc))
-        .flat_map(|(setting_path, _)| outline.search(&setting_path.with_text("check_restart")));
-    let place = checks
-        .next()
-        .unwrap_or(group.place(alloc, &GroupSetting::Service));
+
+    let place = instance.check_restart_place();
     let text = format!("Nomad restarted {which} ({place}): {}", request.message);
-    (problem(text).at(place), Weight::Warns)
+    let is_reported_as_cause =
+        seen.has_waited_for(&group.job.id) && instance.restarted_while_starting().is_some();
+    let weight = if is_reported_as_cause {
+        Weight::None
+    } else {
+        Weight::Warns
+    };
+    (problem(text).at(place), weight)
 }
 
 /// Returns a warning if a task has ignored its signal to end.

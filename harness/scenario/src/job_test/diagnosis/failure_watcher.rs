@@ -21,10 +21,10 @@ use crate::step::{Step, StepContext, StepError, StepPosition};
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long the scheduler and templates may take to react to a change.
 const REACTS_WITHIN: Duration = Duration::from_secs(10);
-/// An instance that is not ready at this age is inspected, and again whenever its age has doubled. Nomad may end it
-/// before the run does.
+/// An instance that is not ready at this age is inspected, because Nomad may end it before the run does.
 const INSPECT_AFTER_MS: f64 = 6_000.0;
-const INSPECT_AT_LEAST_EVERY_MS: f64 = 15_000.0;
+/// With this interval, a check that keeps failing is named within 15 s.
+const INSPECT_EVERY_MS: f64 = 8_000.0;
 /// How long no allocation must have become healthy before the rest count as stragglers. Twice this time must be left
 /// until their deadline, so that another cluster pays off.
 const STRAGGLES_AFTER: Duration = Duration::from_secs(30);
@@ -260,7 +260,7 @@ impl FailureWatcher {
         let (seen, now) = (&self.seen, self.seen.end_ms);
         let groups = seen.groups();
         for group in &groups {
-            let Some(alloc) = group.unready(now).next() else {
+            let Some(alloc) = awaited(seen, group).next() else {
                 self.suspicions.remove(&group.title());
                 continue;
             };
@@ -309,7 +309,7 @@ impl FailureWatcher {
         let settled_ms = ready.fold(0.0, f64::max);
         let (mut stuck, mut is_starting) = (Vec::new(), false);
         for group in &groups {
-            for alloc in group.unready(now) {
+            for alloc in awaited(&self.seen, group) {
                 if is_beyond_help(alloc) {
                     return vec![alloc.job.clone()];
                 }
@@ -325,7 +325,13 @@ impl FailureWatcher {
                             && other.status == "failed"
                             && !group.runs_main_tasks(alloc)
                 });
+                // After the deployment of a system job has failed, Nomad still goes on to its next client.
+                let has_failed_elsewhere = group.job.is_system()
+                    && group
+                        .iter()
+                        .any(|other| other.version == alloc.version && other.is_unhealthy);
                 if is_overdue
+                    || has_failed_elsewhere
                     || attempts.any(|alloc| is_stuck(group, alloc, (settled_ms, now), patience_ms))
                 {
                     stuck.push(alloc.job.clone());
@@ -338,26 +344,39 @@ impl FailureWatcher {
     }
 
     async fn inspect_late_instances(&mut self, context: &StepContext<'_>) {
-        let (seen, mut inspections) = (&self.seen, Vec::new());
+        let seen = &self.seen;
+        let mut inspections = Vec::new();
         for group in seen.groups() {
-            for alloc in Vec::from_iter(group.unready(seen.end_ms).take(1)) {
-                let last = seen
-                    .inspections
-                    .get(&alloc.id)
-                    .map_or(0.0, |last| last.at_ms - alloc.created_ms);
-                if seen.end_ms - alloc.created_ms
-                    > last + last.clamp(INSPECT_AFTER_MS, INSPECT_AT_LEAST_EVERY_MS)
-                    && group.runs_main_tasks(alloc)
-                {
-                    inspections.push((
-                        alloc.id.clone(),
-                        inspect(context, alloc, group.written(alloc)).await,
-                    ));
-                }
+            let Some(alloc) = awaited(seen, &group).next() else {
+                continue;
+            };
+            let due_ms = match seen.inspections.get(&alloc.id) {
+                Some(last) => last.at_ms + INSPECT_EVERY_MS,
+                None => alloc.created_ms + INSPECT_AFTER_MS,
+            };
+            if seen.end_ms > due_ms && group.runs_main_tasks(alloc) {
+                let inspection = inspect(context, alloc, group.written(alloc)).await;
+                inspections.push((alloc.id.clone(), inspection));
             }
         }
         self.seen.inspections.extend(inspections);
     }
+}
+
+/// Returns the instances of a group for which a step may still wait. Without a deployment, Nomad judges none. Such an
+/// instance counts as ready once it keeps running, but the step also waits for its checks.
+fn awaited<'s>(
+    seen: &RunObservations,
+    group: &Group<'s>,
+) -> impl Iterator<Item = &'s ReportedAllocation> {
+    let failing = group.iter().filter(|alloc| {
+        let inspection = seen.inspections.get(&alloc.id);
+        alloc.healthy_ms.is_none()
+            && alloc.stop_ms.is_none()
+            && group.ready_ms(alloc, seen.end_ms).is_some()
+            && inspection.is_some_and(|last| last.first_failed_check().is_some())
+    });
+    group.unready(seen.end_ms).chain(failing)
 }
 
 fn may_replace_containers(step: &Step) -> bool {

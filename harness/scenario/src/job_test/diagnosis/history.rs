@@ -17,7 +17,9 @@ use tokio::task::JoinSet;
 
 use super::data;
 use crate::job::{JobsAtStart, ScenarioJob};
-use crate::report::allocations::{DETAILS, ReportedAllocation, ReportedTaskEvent, STARTED};
+use crate::report::allocations::{
+    DETAILS, ReportedAllocation, ReportedTask, ReportedTaskEvent, STARTED,
+};
 use crate::step::StepContext;
 use crate::step::inputs::StepInputs;
 
@@ -25,6 +27,8 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// How often the folders of allocations are listed. They cannot be read after their client is lost.
 const FILES_INTERVAL: Duration = Duration::from_secs(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+/// For this long after a task has failed, an empty output is read again. Nomad collects it beside the task's events.
+const OUTPUT_ARRIVES_WITHIN_MS: f64 = 3_000.0;
 /// More allocations than this are not recorded.
 const MOST: usize = 1000;
 /// How many launches are read of a periodic or parameterized job that is not the user's.
@@ -295,7 +299,8 @@ impl Reader {
                     });
                 }
             }
-            if task.output.is_none() && (state.failed || task.has_crashed()) {
+            let now_ms = millis(self.recorder.elapsed() + self.head_start);
+            if may_have_unread_output(task, now_ms) && (state.failed || task.has_crashed()) {
                 failed.push((stub.id.clone(), name.clone()));
             }
         }
@@ -329,6 +334,14 @@ impl Reader {
     }
 }
 
+fn may_have_unread_output(task: &ReportedTask, now_ms: f64) -> bool {
+    let Some(output) = &task.output else {
+        return true;
+    };
+    let end = task.last_life().and_then(|attempt| attempt.end);
+    output.is_empty() && end.is_some_and(|end| now_ms < end.at_ms + OUTPUT_ARRIVES_WITHIN_MS)
+}
+
 /// Returns when the client judged an allocation's health, in nanoseconds since 1970.
 fn health_time(stub: &AllocStub) -> Option<i64> {
     let time = OffsetDateTime::parse(&stub.deployment_status.as_ref()?.timestamp, &Rfc3339).ok()?;
@@ -342,4 +355,26 @@ fn stop_time(stub: &AllocStub) -> Option<i64> {
         ["Killing", "Waiting for shutdown delay"].contains(&event.event_type.as_str())
     });
     stops.map(|event| event.time).min()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_empty_output_is_read_again_only_soon_after_the_end() {
+        let event = |kind: &str| ReportedTaskEvent {
+            kind: kind.to_owned(),
+            ..ReportedTaskEvent::default()
+        };
+        let mut task = ReportedTask {
+            events: vec![event(STARTED), event("Terminated")],
+            output: Some(Vec::new()),
+        };
+        assert!(may_have_unread_output(&task, 250.0));
+        assert!(!may_have_unread_output(&task, 60_000.0));
+
+        task.output = Some(vec!["no such file".to_owned()]);
+        assert!(!may_have_unread_output(&task, 250.0));
+    }
 }

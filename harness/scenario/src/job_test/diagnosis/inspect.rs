@@ -40,6 +40,15 @@ impl Inspection {
     pub(super) fn first_refused(&self) -> Option<&CheckResponse> {
         self.answers.iter().find(|answer| answer.refusal.is_some())
     }
+
+    /// Like [`Self::first_refused`], without the services that have no check.
+    pub(super) fn first_failed_check(&self) -> Option<&CheckResponse> {
+        let mut checks = self
+            .answers
+            .iter()
+            .filter(|answer| answer.limits_ms.is_some());
+        checks.find(|answer| answer.refusal.is_some())
+    }
 }
 
 /// The answer to a check, or to a connection to the port of a service.
@@ -59,6 +68,17 @@ pub(super) struct CheckResponse {
     /// Whether nothing says that the port must accept TCP.
     #[serde(default)]
     pub(super) is_optional: bool,
+}
+
+impl CheckResponse {
+    /// Returns the response for a message. A page of HTML says no more than its status.
+    pub(super) fn summary(&self) -> String {
+        let Some(refusal) = &self.refusal else {
+            return "it responds".to_owned();
+        };
+        let whole = refusal.to_string();
+        whole.split(": <").next().unwrap_or_default().to_owned()
+    }
 }
 
 pub(super) async fn inspect(

@@ -120,10 +120,7 @@ impl<'s> Instance<'s> {
             return facts;
         };
         for answer in &inspection.answers {
-            let result = answer
-                .refusal
-                .as_ref()
-                .map_or("it responds".to_owned(), ToString::to_string);
+            let result = answer.summary();
             facts.push(format!(
                 "{}, at port {} (`{}`): {result}",
                 answer.subject, answer.ports.1, answer.label

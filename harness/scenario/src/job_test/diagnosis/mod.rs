@@ -4,6 +4,7 @@
 //! `history`, `failure_watcher`, `inspect` and `observe` ask the cluster. [`diagnose`] is a pure function of what they have
 //! seen.
 
+mod check_restart;
 mod clues;
 mod comparable;
 mod crashes;

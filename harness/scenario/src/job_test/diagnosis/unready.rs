@@ -8,14 +8,17 @@ use rehearse_nomad::timeline::millis;
 use serde_json::Value;
 
 use super::inspect::{CheckResponse, Inspection};
-use super::instance::Instance;
+use super::instance::{Instance, InstanceTask};
+use super::untested::has_unknown_port;
 use super::{Diagnosis, Group, ReportedAllocation, RunObservations, problem, seconds};
 use crate::failure_kind::StepFailureKind;
 use crate::job::adapt::json::{blocks, list, services, strings, text};
 use crate::job::adapt::{JobSettingPath, has_word, queries};
 use crate::job::healthy_deadline;
 use crate::job::observed::JobSymptom;
+use crate::job::stage::TaskStage;
 use crate::probe::http::{GetError, HttpProbeFailure};
+use crate::report::allocations::ReportedTaskEvent;
 
 /// The ports of Nomad, Consul and its name server, which are open on every client.
 const AGENT_PORTS: [u16; 13] = [
@@ -108,6 +111,8 @@ impl Instance<'_> {
     /// Returns what seems to keep it from becoming healthy.
     pub(super) fn suspicion(&self, patience_ms: f64) -> Option<RunFinding> {
         const PRESTART_MS: f64 = 20_000.0;
+        /// How long a program may take to open its port, before its check is named.
+        const LISTENS_WITHIN_MS: f64 = 5_000.0;
         let age_ms = self.seen.end_ms - self.alloc.created_ms;
         // On a busy machine, a template also waits a moment for what exists.
         let mut waits = self.tasks().filter_map(|task| task.seen.missing_data());
@@ -118,6 +123,7 @@ impl Instance<'_> {
             .or(self
                 .waits_for_prestart()
                 .filter(|_| age_ms > PRESTART_MS.max(patience_ms)))
+            .or_else(|| self.restarted_while_starting())
         {
             return Some(why);
         }
@@ -125,39 +131,67 @@ impl Instance<'_> {
         if let Some((why, _)) = self.first_wrong_answer() {
             return Some(why);
         }
+        let running_ms = inspection.at_ms - self.alloc.started_ms()?;
+        if let Some(answer) = inspection.first_failed_check() {
+            return (running_ms > LISTENS_WITHIN_MS).then(|| self.failed_check(answer));
+        }
+
+        // Only Consul knows the result of the other types.
         let mut checks = services(written).flat_map(|(_, service)| list(service, "Checks"));
-        let script = checks.find(|check| check["Type"] == "script")?;
-        let has_run = inspection.at_ms
-            > self.alloc.started_ms()? + script["Interval"].as_f64()? / 1e6 + 1_000.0;
+        let other = checks.find(|check| !matches!(text(check, "Type"), "http" | "tcp"))?;
+        let has_run = running_ms > other["Interval"].as_f64()? / 1e6 + 1_000.0;
         let (why, _) = self.given_up().filter(|_| has_run)?;
         Some(why)
+    }
+
+    fn failed_check(&self, answer: &CheckResponse) -> RunFinding {
+        let text = format!(
+            "`{}` fails {}: {}",
+            self.alloc.name,
+            answer.subject,
+            answer.summary()
+        );
+        problem(text).naming(self.place(&answer.spot))
     }
 
     fn start_error(&self) -> Option<RunFinding> {
         self.tasks().find_map(|task| {
             let event = task.seen.start_error()?;
-            let setting = match event.kind.as_str() {
-                "Failed Artifact Download" => "artifact",
-                "Driver Failure" | "Failed Validation" => "config",
-                // Nomad names the part that has failed only in its text.
-                _ if event.message.to_lowercase().contains("template") => "template",
-                _ if event.message.to_lowercase().contains("vault") => "vault",
-                _ => "",
-            };
-            let mut places = match self.line_named_in(&event.message, &task.spot) {
-                Some((_, places)) => places,
-                None => vec![self.place(&task.spot.join(setting))],
-            };
-            if let Some(place) = self.template_line(&task, &event.message, false) {
-                places = vec![place];
-            }
-            let (title, why) = (
-                self.title(&task),
-                rehearse_nomad::escape::words(&event.message),
-            );
+            let places = self.places_of_start_error(&task, event);
+            let title = self.title(&task);
+            let why = rehearse_nomad::escape::words(&event.message);
             let text = format!("{title} cannot start ({}): {why}", places.join(", "));
             Some(problem(text).at_all(places))
         })
+    }
+
+    fn places_of_start_error(
+        &self,
+        task: &InstanceTask<'_>,
+        event: &ReportedTaskEvent,
+    ) -> Vec<&str> {
+        // The driver's message also names the image.
+        if task.stage() == TaskStage::Prepared
+            && has_unknown_port(self.group.written(self.alloc), task.written)
+        {
+            return vec![self.place(&task.spot.join("config.ports"))];
+        }
+        if let Some(place) = self.template_line(task, &event.message, false) {
+            return vec![place];
+        }
+        if let Some((_, places)) = self.line_named_in(&event.message, &task.spot) {
+            return places;
+        }
+
+        let setting = match event.kind.as_str() {
+            "Failed Artifact Download" => "artifact",
+            "Driver Failure" | "Failed Validation" => "config",
+            // Nomad names the part that has failed only in its text.
+            _ if event.message.to_lowercase().contains("template") => "template",
+            _ if event.message.to_lowercase().contains("vault") => "vault",
+            _ => "",
+        };
+        vec![self.place(&task.spot.join(setting))]
     }
 
     fn missing_data(&self) -> Option<RunFinding> {
@@ -168,6 +202,7 @@ impl Instance<'_> {
         let asked = all.filter(|query| {
             query.call.function != "nomadVarExists"
                 && query.block.owner == task.spot.owner
+                && !query.path().is_empty()
                 && has_word(&event.message, query.path())
         });
         let title = self.title(&task);
@@ -236,18 +271,20 @@ impl Instance<'_> {
         if let Some(why) = self.waits_for_prestart() {
             return (why, StepFailureKind::CannotRun);
         }
+        if let Some(why) = self.restarted_while_starting() {
+            return (why, StepFailureKind::GivenUp);
+        }
         if let Some(explained) = self.first_wrong_answer().or_else(|| self.given_up()) {
             return explained;
         }
         let why = match self.inspection().and_then(Inspection::first_refused) {
-            Some(answer) => problem(format!("`{name}` fails {}", answer.subject))
-                .naming(self.place(&answer.spot)),
+            Some(answer) => self.failed_check(answer),
             None => problem(format!("`{name}` did not become healthy")),
         };
         (why, StepFailureKind::TooLate)
     }
 
-    fn first_wrong_answer(&self) -> Option<(RunFinding, StepFailureKind)> {
+    pub(super) fn first_wrong_answer(&self) -> Option<(RunFinding, StepFailureKind)> {
         self.inspection()?.answers.iter().find_map(|answer| {
             let (why, kind) = self.wrong_answer(answer)?;
             let start = format!("`{}` fails {}: ", self.alloc.name, answer.subject);
@@ -270,9 +307,7 @@ impl Instance<'_> {
                 StepFailureKind::TooLate,
             ));
         };
-        // A page of HTML says no more than its status.
-        let answered = refusal.to_string();
-        let refused = problem(answered.split(": <").next()?);
+        let refused = problem(answer.summary());
         Some(match (refusal, refusal.status()) {
             (_, Some(500..)) => (refused.naming(place("path")), StepFailureKind::NoAnswer),
             (_, Some(_)) => (refused.naming(place("path")), StepFailureKind::WrongAnswer),

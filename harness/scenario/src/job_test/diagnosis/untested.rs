@@ -177,7 +177,7 @@ fn failure_of(task: &InstanceTask<'_>) -> TaskFailure {
 }
 
 /// Returns whether a task's `config.ports` has a label that its group does not define.
-fn has_unknown_port(group: &Value, task: &Value) -> bool {
+pub(super) fn has_unknown_port(group: &Value, task: &Value) -> bool {
     let labels = Vec::from_iter(ports(group).map(|port| text(port, "Label")));
     let published = strings(&task["Config"], "ports");
     published
