@@ -1,5 +1,7 @@
 //! Requests to Vault.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value, json};
 use tokio::sync::Mutex;
 
@@ -13,7 +15,7 @@ pub const ROLE: &str = "nomad-workloads";
 /// For whom the identities of tasks are made.
 pub const AUDIENCE: &str = "vault.io";
 
-/// Jobs are prepared at the same time, and may need the same secret.
+/// Jobs are prepared at the same time, and may need the same secret or role.
 static WRITING: Mutex<()> = Mutex::const_new(());
 
 /// The version of a key/value store in Vault.
@@ -120,6 +122,13 @@ impl Companion {
     /// Lets every task log in with this role, unless the role exists.
     #[doc(hidden)]
     pub async fn add_role(&self, name: &str) -> Result<(), ApiError> {
+        self.accept_audiences(name, &[]).await
+    }
+
+    /// Lets tasks log in with a role if their identity has one of these audiences. A missing role is created.
+    #[doc(hidden)]
+    pub async fn accept_audiences(&self, name: &str, audiences: &[&str]) -> Result<(), ApiError> {
+        let _alone = WRITING.lock().await;
         let path = format!("auth/{AUTH_PATH}/role/{}", segment(name));
         let role = json!({
             "role_type": "jwt",
@@ -130,6 +139,17 @@ impl Companion {
         });
         if self.get(&path).await?.is_null() {
             self.put(&path, &role).await?;
+        }
+
+        let role = self.get(&path).await?;
+        let bound = role["data"]["bound_audiences"].as_array();
+        let bound = BTreeSet::from_iter(bound.into_iter().flatten().filter_map(Value::as_str));
+        let mut wanted = bound.clone();
+        wanted.extend(audiences);
+        if wanted != bound {
+            // Vault keeps the other fields, but resets a type that is left out.
+            let change = json!({ "role_type": "jwt", "bound_audiences": wanted });
+            self.put(&path, &change).await?;
         }
         Ok(())
     }

@@ -21,6 +21,11 @@ job "reader" {
       vault {
         role = "shop"
       }
+      identity {
+        name = "vault_default"
+        aud  = ["our-vault"]
+        ttl  = "1h"
+      }
       template {
         destination = "secrets/version"
         data        = <<-END

@@ -28,7 +28,7 @@ impl LocalCluster {
             self.set_up(Product::Vault, &path, body).await?;
         }
         if let Some(vault) = self.first(Product::Vault) {
-            self.until_done("Vault has a role", || vault.add_role(ROLE))
+            self.until_done("Vault has a role", || vault.accept_audiences(ROLE, &[]))
                 .await?;
         }
         let checks = json!({ "JWTValidationPubKeys": keys, "BoundAudiences": ["consul.io"] });

@@ -132,7 +132,7 @@ impl Assumption {
             Self::Consul => ("production has Consul, which this needs".into(), Option("--consul".into())),
             Self::ConsulToken => ("clients have `template.use_client_consul_token`, or give this task a Consul identity: from Nomad 2.0.4 on, its template cannot read a Consul with ACLs otherwise".into(), Confirm("consul-token".into())),
             Self::Vault => ("production has Vault, with the secrets of this task".into(), Option("--vault".into())),
-            Self::VaultRole(name) => (format!("Vault has the role `{name}`, which may read the secrets of this task"), Confirm(format!("vault-role={name}"))),
+            Self::VaultRole(name) => (format!("Vault has the role `{name}`, with which this task may log in and read its secrets"), Confirm(format!("vault-role={name}"))),
             Self::VaultEngine(path) => (format!("Vault responds to a request to `{path}`"), Confirm(format!("vault-path={path}"))),
             Self::NotSimulated(what) => (format!("the job also works with {what}"), Option("--engine binary --nomad-binary PATH".into())),
             Self::JobVariable(name, _) => (format!("the variable `{name}` gets a value"), Option(option("job-var", &format!("{name}=VALUE")))),

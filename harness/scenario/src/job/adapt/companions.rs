@@ -2,14 +2,17 @@
 
 use rehearse_nomad::agent_config::{CLIENT_CONSUL_TOKEN, TEMPLATES_RESTRICTED};
 use rehearse_nomad::client::ApiError;
-use rehearse_nomad::companion::{Companion, Product, SecretError, Store};
+use rehearse_nomad::companion::{AUDIENCE, Companion, Product, ROLE, SecretError, Store};
 use serde_json::Value;
 
 use super::items::Items;
-use super::json::{all_tasks, list, text};
+use super::json::{all_tasks, list, strings, text, text_or};
 use super::queries::{self, TemplateQuery};
 use super::template_data::made_up_key;
-use super::{Assumption, Changes, ClusterFeatures, FittedJob, NomadVariables, ProductionFacts};
+use super::{
+    Assumption, Changes, ClusterFeatures, FittedJob, JobSettingPath, NomadVariables,
+    ProductionFacts,
+};
 
 /// Adds an assumption for each template that can read Consul only because of a setting that we gave the clients.
 pub(super) fn assume_consul_token(job: &Value, features: &ClusterFeatures, changes: &mut Changes) {
@@ -68,16 +71,10 @@ pub async fn fill_companions(
             .find(|companion| companion.product == product)
     });
     for (setting_path, task) in Vec::from_iter(all_tasks(job)) {
-        let role = text(&task["Vault"], "Role");
         if let Some(vault) = vault
-            && !role.is_empty()
+            && !task["Vault"].is_null()
         {
-            vault.add_role(role).await?;
-            changes.assume(
-                setting_path.join("vault.role"),
-                Assumption::VaultRole(role.to_owned()),
-                "",
-            );
+            allow_login(vault, task, &setting_path, changes).await?;
         }
     }
     let all = queries::in_namespace(job, queries::namespace(job));
@@ -106,6 +103,32 @@ pub async fn fill_companions(
             }
             _ => {}
         }
+    }
+    Ok(())
+}
+
+/// Lets a task log in to Vault with the role and the audiences that it names.
+async fn allow_login(
+    vault: &Companion,
+    task: &Value,
+    task_path: &JobSettingPath,
+    changes: &mut Changes,
+) -> Result<(), ApiError> {
+    let role = text_or(&task["Vault"], "Role", ROLE);
+    let identity_name = format!("vault_{}", text_or(&task["Vault"], "Cluster", "default"));
+    let mut identities = list(task, "Identities").iter();
+    let identity = identities.find(|identity| identity["Name"] == identity_name);
+    let audiences = strings(identity.unwrap_or(&Value::Null), "Audience");
+    vault.accept_audiences(role, &audiences).await?;
+
+    let fact = Assumption::VaultRole(role.to_owned());
+    if let Some(own) = audiences.first()
+        && !audiences.contains(&AUDIENCE)
+    {
+        let what = format!("Vault's role `{role}` accepts the audience `{own}`");
+        changes.assume(task_path.with_text(own), fact, what);
+    } else if !text(&task["Vault"], "Role").is_empty() {
+        changes.assume(task_path.join("vault.role"), fact, "");
     }
     Ok(())
 }
