@@ -37,9 +37,7 @@ pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<TemplateQ
             for (block, written) in blocks(task, &setting_path, "Templates", "template") {
                 let template: Arc<Template> =
                     Arc::new(serde_json::from_value(written.clone()).unwrap_or_default());
-                for call in
-                    template::survey(&template, &|name| env.get(name).cloned()).unwrap_or_default()
-                {
+                for call in calls_of(&template, &env) {
                     queries.push(TemplateQuery {
                         call,
                         template: Arc::clone(&template),
@@ -52,6 +50,39 @@ pub(super) fn in_namespace<'j>(job: &'j Value, namespace: &str) -> Vec<TemplateQ
         }
     }
     queries
+}
+
+/// Returns the calls of a template. An argument that depends on where the task runs is empty.
+fn calls_of(template: &Template, env: &BTreeMap<String, String>) -> Vec<Call> {
+    /// The beginnings of the variables that have a value only once a client has the allocation.
+    const SET_BY_CLIENT: [&str; 8] = [
+        "node.unique.",
+        "node.datacenter",
+        "attr.unique.hostname",
+        "attr.unique.network.",
+        "NOMAD_ALLOC_ID",
+        "NOMAD_ALLOC_NAME",
+        "NOMAD_SHORT_ALLOC_ID",
+        "NOMAD_DC",
+    ];
+    let known = |name: &str| env.get(name).cloned();
+    let on_some_client = |name: &str| {
+        let is_set = SET_BY_CLIENT.iter().any(|start| name.starts_with(start));
+        known(name).or(is_set.then(|| "1".to_owned()))
+    };
+
+    let mut calls = template::survey(template, &known).unwrap_or_default();
+    for other in template::survey(template, &on_some_client).unwrap_or_default() {
+        let Some(call) = calls.iter_mut().find(|call| call.span == other.span) else {
+            continue;
+        };
+        for (argument, on_client) in call.arguments.iter_mut().zip(other.arguments) {
+            if *argument != on_client {
+                argument.clear();
+            }
+        }
+    }
+    calls
 }
 
 /// Returns the keys that templates read from the variable or the secret that an assumption is about.
@@ -434,6 +465,28 @@ fn warn_of_other_namespaces(job: &mut FittedJob, catalog: &BTreeMap<String, BTre
                 "the service `{name}` is in another namespace, where it is found only with `--consul`"
             );
             job.changes.warn(setting_path, why);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_path_that_depends_on_the_client_is_unknown() {
+        for (variable, path) in [
+            ("node.unique.id", ""),
+            ("NOMAD_ALLOC_ID", ""),
+            ("NOMAD_TASK_NAME", "certs/t/pem"),
+            ("UNSET", "certs//pem"),
+        ] {
+            let data = format!(r#"{{{{ key (env "{variable}" | printf "certs/%s/pem") }}}}"#);
+            let task = json!({ "Name": "t", "Templates": [{ "EmbeddedTmpl": data }] });
+            let job = json!({ "TaskGroups": [{ "Name": "g", "Tasks": [task] }] });
+            assert_eq!(of_job(&job)[0].path(), path, "{variable}");
         }
     }
 }
