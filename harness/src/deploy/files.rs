@@ -193,9 +193,9 @@ impl UserJobFiles {
             &offer.production.variables,
         )
         .await?;
-        for result in &mut results {
+        for (result, job) in results.iter_mut().zip(&files) {
             if let Ok(fitted_job) = result
-                && let Err(failure) = Box::pin(self.provide(site, fitted_job, &offer)).await
+                && let Err(failure) = Box::pin(self.provide(site, job, fitted_job, &offer)).await
             {
                 *result = Err(failure);
             }
@@ -216,14 +216,13 @@ impl UserJobFiles {
     async fn provide(
         &self,
         site: &JobCluster<'_>,
+        job: &UserJob,
         fitted_job: &mut FittedUserJob,
         offer: &ClusterFeatures,
     ) -> Result<(), Failure> {
         launch::provide(site, &mut fitted_job.fitted, offer).await?;
         fitted_job.check(&self.given)?;
-        if offer.is_closed {
-            launch::provide_artifacts(site, &mut fitted_job.fitted).await;
-        }
+        super::artifacts::provide(site, job, &mut fitted_job.fitted).await?;
         fitted_job.collect_substitutes();
         // A job with a mistake is never registered, so nothing would remove its policies.
         if fitted_job.mistakes().is_empty() {

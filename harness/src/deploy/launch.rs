@@ -262,6 +262,9 @@ pub(super) async fn fitted(
     } else {
         offer.no_containers = site.target.record().no_containers.clone();
     }
+    if super::artifacts::are_all_tracked(user_job, site.target) {
+        offer.no_downloads = false;
+    }
     let images = draft.images();
     let mut fitted = draft.fitted(&offer);
     let is_named = offer.production.has_client_arch;
@@ -359,26 +362,6 @@ pub(super) async fn provide_files(
         }
     }
     Ok(())
-}
-
-/// Downloads the artifacts of a job on a closed cluster. One that stays as it is needs `--allow-host`.
-pub(super) async fn provide_artifacts(site: &JobCluster<'_>, fitted: &mut FittedJob) {
-    let mut failures = Vec::new();
-    for (setting_path, source, setting) in fitted.artifacts_mut() {
-        let source = site.offer.with_attributes(&source);
-        match site.target.provide_artifact(&source).await {
-            Ok(Some(inside)) => *setting = inside.into(),
-            Ok(None) => {}
-            Err(error) => failures.push((
-                setting_path,
-                rehearse_nomad::causes::with_causes(error.as_ref()),
-            )),
-        }
-    }
-    for (setting_path, why) in failures {
-        let why = format!("this artifact was not downloaded: {why}");
-        fitted.changes.warn(setting_path, why);
-    }
 }
 
 /// If a job was moved, its own namespace and the one in which it runs change places in its policy.

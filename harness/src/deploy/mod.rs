@@ -4,6 +4,7 @@
 //! lists a cluster's jobs for `JobName::find`, which reads `ID@NAMESPACE`.
 
 pub(crate) mod allocations;
+pub(crate) mod artifacts;
 pub(crate) mod files;
 mod fitted_job;
 mod follow;

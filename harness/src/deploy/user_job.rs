@@ -26,6 +26,8 @@ pub struct UserJob {
     pub(crate) file: ParsedJobFile,
     /// The programs that a test has built, by the names of their tasks.
     pub(crate) programs: BTreeMap<String, PathBuf>,
+    /// The files of the user's tree that it gets as artifacts, by their sources.
+    pub(crate) tracked_artifacts: BTreeMap<String, PathBuf>,
     /// The ID of the job that its file had before the change of `--since`.
     pub(crate) former_id: Option<String>,
 }
@@ -74,6 +76,7 @@ impl UserJob {
             source,
             file,
             programs: BTreeMap::new(),
+            tracked_artifacts: BTreeMap::new(),
             former_id: None,
         }
     }
@@ -82,6 +85,7 @@ impl UserJob {
     pub(crate) fn with_values_in(&self, source: JobSourceText) -> Self {
         let mut job = Self::of(source, &Values::default(), VariableRecipients::SeveralJobs);
         job.file.inherit_changes(&self.file);
+        job.tracked_artifacts.clone_from(&self.tracked_artifacts);
         job
     }
 

@@ -2,7 +2,8 @@
 //! versions before a change. The module `job_test` of `rehearse_scenario` judges each run.
 //!
 //! - `render/` reads the jobs that `--render` makes of a copy of the files (`tree_copy.rs`).
-//! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files.
+//! - `since.rs` selects the jobs that a change has touched, and `unfollowed.rs` sorts the other changed files, with
+//!   the help of `inputs.rs`. `tracked_artifacts.rs` finds the artifacts that come from the tree.
 //! - `outcomes.rs` creates each job's result before any cluster exists.
 //! - `plan.rs` plans the runs, and `run_queue.rs` decides which comes next.
 //! - `kept_jobs.rs` keeps the jobs between runs, and `stragglers.rs` moves some to a second cluster.
@@ -10,6 +11,7 @@
 //! - `supporting_jobs.rs` starts what the jobs need, such as a database.
 
 pub(crate) mod before;
+mod inputs;
 mod jobs_under_test;
 pub(crate) mod kept_jobs;
 mod old_jobs;
@@ -21,6 +23,7 @@ pub(crate) mod run_queue;
 mod since;
 pub(crate) mod stragglers;
 mod supporting_jobs;
+mod tracked_artifacts;
 mod tree_copy;
 mod unfollowed;
 mod written;

@@ -151,6 +151,7 @@ impl OldTree {
         {
             job.source.name = name.display().to_string();
         }
+        self.use_tracked_artifacts(&mut job);
         OldJob {
             profile: job.profile(),
             job,

@@ -77,6 +77,21 @@ fn pair(jobs: &[(&UserJob, JobSettings)], before: &[OldJob]) -> Vec<Option<usize
     partners
 }
 
+/// Adds the artifacts whose tracked file has changed. Each version of the job gets its own.
+fn add_changed_artifacts(
+    diff: &mut JobDiff,
+    tree: &OldTree,
+    job: &UserJob,
+    settings: &JobSettings,
+) {
+    for (source, file) in &job.tracked_artifacts {
+        if tree.has_changed(file) {
+            let digest = checksum(&read_in_any_encoding(file).unwrap_or_default());
+            diff.add_readers_of(source, &format!("{digest:?}"), settings);
+        }
+    }
+}
+
 /// Returns these IDs, and those of the jobs that they need.
 fn with_needed(mut ids: Vec<String>, all: &[JobProfile]) -> Vec<String> {
     let own = all.iter().filter(|job| ids.contains(&job.id));
@@ -179,6 +194,7 @@ impl JobsUnderTest {
             let mut diff = JobDiff::between(old.and_then(|old| old.settings.as_ref()), settings);
             let has_same_inputs =
                 !self.add_changed_inputs(&mut diff, &tree, &client_files, job, settings);
+            add_changed_artifacts(&mut diff, &tree, job, settings);
             if let Some(old) = old.filter(|_| index < profiles.len()) {
                 unread.add_overridden_defaults(job, &old.overridden_defaults);
             }

@@ -53,8 +53,8 @@ impl TreeCopy {
     /// Copies the repository that contains a directory, without what Git ignores. Without one, copies the directory.
     pub(crate) fn of_working_tree(directory: &Path) -> Result<Self, Failure> {
         let directory = resolved(directory);
-        let repository = directory.ancestors().find(|path| is_repository(path));
-        let original = repository.unwrap_or(&directory);
+        let repository = repository_of(&directory);
+        let original = repository.as_ref().unwrap_or(&directory);
         let failed = |error: io::Error| {
             let original = original.display();
             Failure::environment(format!("`--render` cannot copy `{original}`: {error}"))
@@ -70,7 +70,7 @@ impl TreeCopy {
             )));
         }
 
-        let copy = Self::empty(original.to_owned()).map_err(failed)?;
+        let copy = Self::empty(original.clone()).map_err(failed)?;
         for path in paths {
             copy.add(&path).map_err(failed)?;
         }
@@ -195,6 +195,14 @@ impl TreeCopy {
 fn search_path() -> String {
     let own = std::env::var("PATH").unwrap_or_default();
     format!("/usr/bin:/bin:{own}")
+}
+
+/// Returns the top directory of the repository that contains a path.
+pub(super) fn repository_of(path: &Path) -> Option<PathBuf> {
+    let path = resolved(path);
+    path.ancestors()
+        .find(|outer| is_repository(outer))
+        .map(Path::to_owned)
 }
 
 fn is_repository(directory: &Path) -> bool {

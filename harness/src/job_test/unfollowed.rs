@@ -12,6 +12,7 @@ use rehearse_plan::job_check::{is_job_file, read_in_any_encoding};
 use rehearse_scenario::job::adapt::{JobSettingPath, UntestedChange};
 use serde_json::Value;
 
+use super::inputs::{ChangedFile, InputUsers};
 use super::old_tree::OldTree;
 use super::tree_copy::resolved;
 use super::{ChangedOption, JobsUnderTest};
@@ -31,7 +32,7 @@ pub(crate) struct UnreadFiles {
 }
 
 impl UnreadFiles {
-    /// Sorts the changed files in the directories among `patterns`. `known` are the old jobs' files.
+    /// Sorts the changed files. Only those in the directories among `patterns` are named. `known` are the old jobs' files.
     pub(crate) fn find(
         tree: &OldTree,
         patterns: &[String],
@@ -49,6 +50,7 @@ impl UnreadFiles {
             known.insert(resolved(Path::new(job.name())));
             let inputs = job.file.read_files().chain(&*job.source.rendered_from);
             known.extend(inputs.map(today));
+            known.extend(job.tracked_artifacts.values().map(today));
         }
         let var_files = given.values.files.iter().map(|file| &file.name);
         let policies = given.production.policies.iter().map(|[_, file, _]| file);
@@ -58,17 +60,18 @@ impl UnreadFiles {
                 .map(|name| resolved(Path::new(name))),
         );
         known.extend(given.production.files.values().map(|path| resolved(path)));
+
+        let users = InputUsers::find(jobs, patterns, &known);
         let mut files = Self::default();
-        for (name, top) in changed_below(tree, patterns) {
-            if resolved(&name).ancestors().any(|path| known.contains(path)) {
-                continue;
-            }
-            let text = name.is_file().then(|| read_in_any_encoding(&name).ok());
-            let text = text.flatten().unwrap_or_default();
-            let shown = name.display().to_string();
-            match why_unread(&name, &text, &top, &known, copy.is_some()) {
-                Some(why) => files.add(&shown, &shown, &why, &text),
-                None => files.others.push(shown),
+        for file in changed_files(tree, patterns, &known) {
+            let shown = file.name.display().to_string();
+            match users
+                .why_input(&file)
+                .or_else(|| why_unread_source(&file, copy.is_some()))
+            {
+                Some(why) => files.add(&shown, &shown, &why, &file.text),
+                None if file.top.is_some() => files.others.push(shown),
+                None => {}
             }
         }
         files
@@ -151,8 +154,12 @@ impl UnreadFiles {
     }
 }
 
-/// Returns each changed file in the directories among the patterns, or in one that they link to, with that directory.
-fn changed_below(tree: &OldTree, patterns: &[String]) -> BTreeMap<PathBuf, PathBuf> {
+/// Returns the changed files that are not `known`. The directories among the patterns include those that they link to.
+fn changed_files(
+    tree: &OldTree,
+    patterns: &[String],
+    known: &BTreeSet<PathBuf>,
+) -> Vec<ChangedFile> {
     let mut directories = Vec::new();
     for top in patterns
         .iter()
@@ -163,55 +170,69 @@ fn changed_below(tree: &OldTree, patterns: &[String]) -> BTreeMap<PathBuf, PathB
         directories.extend(links.into_iter().filter(|path| path.is_dir()));
         directories.push(top);
     }
-    let mut files = BTreeMap::new();
-    for top in directories {
-        let absolute = resolved(&top);
-        for path in &tree.changed {
-            if let Ok(rest) = path.strip_prefix(&absolute)
-                && !rest.iter().any(|part| listing::is_ignored(Path::new(part)))
-            {
-                files.insert(top.join(rest), top.clone());
-            }
+    let directories = Vec::from_iter(directories.iter().map(|top| (top, resolved(top))));
+    let current = resolved(Path::new("."));
+
+    let mut files = Vec::new();
+    for path in &tree.changed {
+        if resolved(path)
+            .ancestors()
+            .any(|outer| known.contains(outer))
+        {
+            continue;
         }
+        let below = directories.iter().rev().find_map(|(top, absolute)| {
+            let rest = path.strip_prefix(absolute).ok()?;
+            let is_hidden = rest.iter().any(|part| listing::is_ignored(Path::new(part)));
+            (!is_hidden).then_some((*top, rest))
+        });
+        let name = match below {
+            Some((top, rest)) => top.join(rest),
+            None => path.strip_prefix(&current).unwrap_or(path).to_owned(),
+        };
+        let text = path.is_file().then(|| read_in_any_encoding(path).ok());
+        files.push(ChangedFile {
+            name,
+            absolute: path.clone(),
+            top: below.map(|(top, _)| top.clone()),
+            text: text.flatten().unwrap_or_default(),
+            old: tree.find(path),
+        });
     }
     files
 }
 
-/// If a file below `top` is a source or an input of a job, returns why no job has read it.
-fn why_unread(
-    file: &Path,
-    text: &str,
-    top: &Path,
-    known: &BTreeSet<PathBuf>,
-    is_rendered: bool,
-) -> Option<String> {
-    let (name, exists) = (file.file_name()?.to_string_lossy(), file.is_file());
+/// If a file among the jobs is the source of another one, returns why that was not read.
+fn why_unread_source(file: &ChangedFile, is_rendered: bool) -> Option<String> {
+    let top = file.top.as_deref()?;
+    let name = file.name.file_name()?.to_string_lossy();
+    let exists = file.name.is_file();
     let ends_with = |endings: &[&str]| endings.iter().any(|end| name.ends_with(end));
-    let directories = file.ancestors().skip(1);
-    for directory in directories.take_while(|directory| directory.starts_with(top)) {
-        let shown = directory.display();
+
+    if !is_rendered && ends_with(&[".tpl", "variables.hcl"]) {
+        let directories = file.name.ancestors().skip(1);
+        let mut directories = directories.take_while(|directory| directory.starts_with(top));
         // A pack that is named has been rendered without its deleted files.
-        let is_pack = directory.join("metadata.hcl").is_file() && (exists || directory != top);
-        if is_pack && !is_rendered && ends_with(&[".tpl", "variables.hcl"]) {
-            return Some(format!("it belongs to a pack. To test it, name `{shown}`"));
-        }
-        let resources = unread_job_resources(directory, known);
-        let is_terraform = Some(directory) == file.parent() && ends_with(&[".tf", ".tfvars"]);
-        if !resources.is_empty() && (is_terraform || resources.contains(&*name)) {
+        let is_pack = |directory: &&Path| {
+            directory.join("metadata.hcl").is_file() && (exists || *directory != top)
+        };
+        if let Some(pack) = directories.find(is_pack) {
             return Some(format!(
-                "Terraform makes jobs of it. To test it, name `{shown}`"
+                "it belongs to a pack. To test it, name `{}`",
+                pack.display()
             ));
         }
     }
+
     let may_be_job =
         name.contains(".nomad") || ends_with(&[".hcl", ".job", ".j2", ".tftpl", ".tmpl", ".tpl"]);
-    let has_task = regex!(r#"(?m)^\s*task\s+[^\s={].*\{"#).is_match(text);
-    let has_job = regex!(r#"(?m)^\s*job\s+[^\s={].*\{"#).is_match(text);
+    let has_task = regex!(r#"(?m)^\s*task\s+[^\s={].*\{"#).is_match(&file.text);
+    let has_job = regex!(r#"(?m)^\s*job\s+[^\s={].*\{"#).is_match(&file.text);
     let why = if !exists {
         return None;
     } else if is_rendered && may_be_job && has_job {
         "`--render` has made no job of it"
-    } else if is_job_file(file) == Ok(true) {
+    } else if is_job_file(&file.name) == Ok(true) {
         "it is left out of its directory. To test it, name the file"
     } else if !is_rendered && may_be_job && has_task {
         "it has a task, but is not read as a job. To check it, name the file, or render it with `--render COMMAND`"
@@ -219,19 +240,4 @@ fn why_unread(
         return None;
     };
     Some(why.to_owned())
-}
-
-/// Returns the text of the directory's files that have a `nomad_job` resource, unless they were read.
-fn unread_job_resources(directory: &Path, known: &BTreeSet<PathBuf>) -> String {
-    let mut texts = String::new();
-    for path in listing::files(directory, ListingDepth::Top).unwrap_or_default() {
-        if path.extension().is_some_and(|ending| ending == "tf")
-            && !known.contains(&resolved(&path))
-            && let Ok(text) = read_in_any_encoding(&path)
-            && regex!(r#"(?m)^\s*resource\s+"?nomad_job\b"#).is_match(&text)
-        {
-            texts += &text;
-        }
-    }
-    texts
 }

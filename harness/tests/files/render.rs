@@ -63,7 +63,7 @@ fn the_users_files_stay_as_they_are_and_no_copy_is_left() {
 echo same >../outside; echo same >inside; ln -s "$PWD/../outside" a; ln -s "$PWD/inside" b; ln -s "$PWD" c
 git add -A; git commit -qm a; mkdir ../tmp; export TMPDIR=$PWD/../tmp
 rehearse job test jobs --since HEAD --report ../reports --render 'sed s/.N/5/ jobs/*; rm jobs/api.nomad; echo x | tee a b c/inside >&2'
-git status --short; cat ../outside; ls ../tmp"#
+git status --short; cat ../outside; ls -A ../tmp"#
     );
     let (_, text) = shell(&[], &script);
     assert_eq!(

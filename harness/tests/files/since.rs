@@ -7,6 +7,9 @@ crate::tests! {
     each_side_has_its_own_files_and_values: [],
     a_changed_input_that_no_job_reads_is_not_tested: [],
     a_value_that_no_job_gets_and_a_deleted_template_are_not_tested: [],
+    a_file_that_a_job_names_or_that_sets_its_variable_is_an_input: [],
+    a_file_that_only_resembles_an_input_is_none: [],
+    a_changed_artifact_of_the_repository_changes_its_job: [],
     a_file_that_is_no_job_any_more_is_rejected: [],
     a_skipped_job_is_checked_but_does_not_count: [],
     a_job_in_json_is_rejected_as_by_the_check: [],
@@ -145,6 +148,78 @@ fn a_value_that_no_job_gets_and_a_deleted_template_are_not_tested() {
             &format!("jobs --fail-on untested {options}"),
         );
         assert!(code == Some(31) && text.contains(why), "{change}: {text}");
+    }
+}
+
+/// Returns a script that writes the job `web` with an artifact, and a file.
+fn with_artifact(url: &str, file: &str) -> String {
+    format!(
+        r#"job web 1 'artifact {{\n source = "{url}"\n }}' >jobs/web.nomad.hcl; mkdir -p conf; echo 111 >{file}"#
+    )
+}
+
+fn a_file_that_a_job_names_or_that_sets_its_variable_is_an_input() {
+    let named = |path: &str, file: &str| {
+        format!("job web '\"{path}\"' >jobs/web.nomad.hcl; mkdir conf; echo 111 >{file}")
+    };
+    let module = format!(
+        r#"{WITH_VARIABLE}; echo 111 >jobs/n.conf; printf 'module "a" {{\n source = "git::https://a.test/b"\n file = "web.nomad.hcl"\n n = file("n.conf")\n m = 111\n}}\n' >jobs/main.tf"#
+    );
+    let values = |file: &str| format!("{WITH_VARIABLE}; echo 'n = 111' >{file}");
+    let artifact = with_artifact("https://a.test/main/conf/a", "conf/a");
+    #[rustfmt::skip]
+    let cases = [
+        (named("/etc/site.conf", "jobs/site.conf"), "edit jobs/site.conf", "the job `web` names it"),
+        (named("/srv/infra/conf/a", "conf/a"), "edit conf/a", "`conf/a` did not run: the job `web` names it"),
+        (artifact, "rm conf/a", "the job `web` names it"),
+        (module.clone(), "edit jobs/n.conf", "the Terraform in `jobs` may give it"),
+        (module, "edit jobs/main.tf", "the Terraform in `jobs` may give it"),
+        (values("jobs/prod.hcl"), "echo 'typo = 1' >>jobs/prod.hcl", "add `--job-var-file jobs/prod.hcl`"),
+        (values("jobs/prod.hcl"), "echo 'n = \"' >jobs/prod.hcl", "it sets `n`"),
+        (values("prod.vars"), "edit prod.vars", "add `--job-var-file prod.vars`"),
+    ];
+    for (before, change, why) in cases {
+        let (code, text) = since(&before, change, "jobs --fail-on untested");
+        assert!(code == Some(31) && text.contains(why), "{change}: {text}");
+    }
+}
+
+fn a_file_that_only_resembles_an_input_is_none() {
+    let names =
+        r#"job web '"local/app.yml", "my-site.conf"' '# see README.md' "$N" >jobs/web.nomad.hcl"#;
+    let other_terraform = format!(r#"{WEB}; echo 'a = file("boot.sh")' >jobs/main.tf"#);
+    let foreign = with_artifact("https://a.test/tool/install.sh", "install.sh");
+    for (before, change) in [
+        (
+            names,
+            "echo x >jobs/README.md; echo x >jobs/web; echo x >jobs/site.conf",
+        ),
+        (names, "echo x >app.yml; mkdir src; echo x >src/app.yml"),
+        (
+            names,
+            r#"echo '{ "n": 1, "name": "a" }' >jobs/package.json"#,
+        ),
+        (names, r"printf 'n = 1\nami = 2\n' >aws.tfvars"),
+        (&other_terraform, "echo x >jobs/boot.sh"),
+        (&foreign, "edit install.sh"),
+    ] {
+        let (code, text) = since(before, change, "jobs --fail-on untested");
+        assert_eq!(code, Some(0), "{change}: {text}");
+        assert!(text.contains("no job has changed"), "{change}: {text}");
+    }
+}
+
+fn a_changed_artifact_of_the_repository_changes_its_job() {
+    for (url, file) in [
+        ("https://a.test/raw/main/conf/a?checksum=md5:0", "conf/a"),
+        ("https://a.test/repository/${meta.commit}/a", "a"),
+    ] {
+        let (code, text) = since(&with_artifact(url, file), &format!("edit {file}"), "jobs");
+        assert_eq!(code, Some(10), "{url}: {text}");
+        assert!(
+            text.starts_with("changed: web\n") && !text.contains("not read"),
+            "{url}: {text}"
+        );
     }
 }
 

@@ -26,13 +26,17 @@ const OPTIONS: [&str; 3] = ["archive", "checksum", "filename"];
 /// Returns the address of the file, and Nomad's options. Returns `None` unless it is a plain download from outside of the
 /// cluster.
 fn parse(source: &str) -> Option<(Url, Vec<(String, String)>)> {
-    let mut url = Url::parse(source).ok()?;
+    let url = Url::parse(source).ok()?;
     let host = url.host_str()?;
     let is_inside = host == "localhost" || host.starts_with("127.") || host.ends_with(".consul");
     let is_plain = !source.contains("${") && !url.path().contains("//");
     if !["http", "https"].contains(&url.scheme()) || is_inside || !is_plain {
         return None;
     }
+    Some(split_options(url))
+}
+
+fn split_options(mut url: Url) -> (Url, Vec<(String, String)>) {
     let (options, others): (Vec<_>, Vec<_>) = url
         .query_pairs()
         .into_owned()
@@ -41,7 +45,7 @@ fn parse(source: &str) -> Option<(Url, Vec<(String, String)>)> {
     if !options.is_empty() {
         set_query(&mut url, &others);
     }
-    Some((url, options))
+    (url, options)
 }
 
 fn set_query(url: &mut Url, pairs: &[(String, String)]) {
@@ -56,23 +60,40 @@ impl LocalCluster {
     /// source that only Nomad can get.
     #[doc(hidden)]
     pub async fn provide_artifact(&self, source: &str) -> Result<Option<String>, Error> {
-        let Some((url, options)) = parse(source) else {
+        let Some((url, _)) = parse(source) else {
             return Ok(None);
         };
         let fetcher =
             ReleaseClient::with_redirects(ANSWERS_WITHIN, ANSWERS_WITHIN, Policy::default)?;
         let content = fetcher.get_small(url.as_str(), BYTES_MAX).await?;
-        // Other users of this machine can reach the server, but cannot guess this.
-        let key = hex::encode(Sha256::digest(format!("{} {url}", self.record.run)));
+        self.serve_artifact(source, &content).await.map(Some)
+    }
+
+    /// Returns whether [`Self::serve_artifact`] works on this cluster.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn can_serve_artifacts(&self) -> bool {
+        let has_containers = self.docker.processes().is_none();
+        has_containers && self.record.tools.is_some() && self.record.spec.adoption.is_none()
+    }
+
+    /// Serves this content in place of the URL `source`, and returns the source at which clients find it.
+    #[doc(hidden)]
+    pub async fn serve_artifact(&self, source: &str, content: &[u8]) -> Result<String, Error> {
+        let (url, options) = split_options(Url::parse(source)?);
+        // Other users of this machine can reach the server, but cannot guess this. Two versions of a job may get
+        // different content for one URL.
+        let digest = Sha256::new_with_prefix(format!("{} {url} ", self.record.run));
+        let key = hex::encode(digest.chain_update(content).finalize());
         let server = self.start_artifact_server().await?;
         let path = format!("{FOLDER}/{key}");
-        let tar = archive::of_files(AGENT_USER, 0o600, [(path.as_str(), &content[..])]);
+        let tar = archive::of_files(AGENT_USER, 0o600, [(path.as_str(), content)]);
         self.docker.upload(&server, tar).await?;
         let name = url.path().rsplit('/').next().unwrap_or_default();
         let address = self.record.subnet.responder();
         let mut inside = Url::parse(&format!("http://{address}:{PORT}/{key}/{name}"))?;
         set_query(&mut inside, &options);
-        Ok(Some(inside.into()))
+        Ok(inside.into())
     }
 
     /// Returns the name of its container. It has the address of the one that simulates AWS: such clusters download nothing.

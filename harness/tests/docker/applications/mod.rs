@@ -5,6 +5,7 @@ pub mod folders;
 pub mod hints;
 pub mod judged;
 mod mistakes;
+pub mod rendered;
 pub mod results;
 mod rules;
 pub mod supporting;

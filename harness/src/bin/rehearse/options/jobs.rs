@@ -209,11 +209,14 @@ impl WatchArgs {
         )
     }
 
-    /// Applies `--skip-job`.
+    /// Applies `--skip-job`, and finds the artifacts that come from the user's tree.
     fn narrow(&self, watched: &mut JobsUnderTest) -> Result<(), Failure> {
         let names = &self.files.job_files;
         if self.render.is_none() {
             output::each_message(&watched.files.left_out(names));
+        }
+        if watched.mode.is_app() {
+            watched.use_tracked_artifacts();
         }
         output::each_message(&watched.skip(&self.skip_job));
         if !self.skip_job.is_empty() && watched.profiles().is_empty() {
