@@ -19,7 +19,7 @@ use rehearse_scenario::mutex::lock;
 use serde_json::json;
 
 use super::JobsUnderTest;
-use super::old_tree::resolved;
+use super::tree_copy::resolved;
 use crate::deploy::launch::{JobCluster, JobInputs};
 use crate::deploy::{FittedUserJob, JobsToStart, UserJob, UserJobFiles, VariableRecipients};
 use crate::failure::Failure;
@@ -259,7 +259,7 @@ fn own_client(spec: &ClusterSpec) -> AgentName {
     AgentName::new(Role::Client, spec.clients)
 }
 
-/// Binds a job to a client. Refuses it if its hostnames would lead to a port that it has lost.
+/// Binds a job to a client, and gives it one chance. Refuses it if its hostnames would lead to a port that it has lost.
 fn pinned(
     mut job: FittedUserJob,
     block: &SupportingJobBlock,
@@ -279,6 +279,14 @@ fn pinned(
     constraints
         .push(json!({ "LTarget": "${node.unique.name}", "Operand": "=", "RTarget": client }));
     job.fitted.job["Constraints"] = constraints.into();
+
+    // The first failed allocation then fails the deployment, instead of being replaced for minutes.
+    let groups = job.fitted.job["TaskGroups"].as_array_mut();
+    for group in groups.into_iter().flatten() {
+        if let Some(update) = group["Update"].as_object_mut() {
+            update.insert("ProgressDeadline".to_owned(), 0.into());
+        }
+    }
     Ok(job)
 }
 

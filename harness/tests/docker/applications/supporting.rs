@@ -37,7 +37,7 @@ async fn both_versions_reach_the_supporting_job_that_a_change_adds() {
     let web = [SINGLE, NO_RESTART, BASH, NEEDS_DB];
     add(&sandbox, "web", &web);
     commit(&sandbox);
-    let finds_db = template("{{ (index (nomadService `db`) 0).Port }}");
+    let finds_db = template("{{ range nomadService `db` }}{{ .Port }}{{ end }}");
     add(&sandbox, "web", &[&web[..], &[(MORE, &finds_db)]].concat());
     add(&sandbox, "db", &[SINGLE, STATIC_PORT]);
 
@@ -124,10 +124,9 @@ async fn a_supporting_job_that_fails_is_not_blamed_on_the_others() {
     let exits = r#"["-c", "echo no password >&2; exit 3"]"#;
     let missing = ("/usr/local/bin/rehearse-agent", "/no/such/program");
     #[rustfmt::skip]
-    let cases: [(&[(&str, &str)], [&str; 2]); 4] = [
+    let cases: [(&[(&str, &str)], [&str; 2]); 3] = [
         (&[SINGLE, BASH, (ARGS, exits)], ["a supporting job did not start", "no password"]),
         (&[SINGLE, missing], ["a supporting job did not start", "gets no stand-in"]),
-        (&[SINGLE, ("5432", "4646")], ["a supporting job did not start", "cannot have the static port 4646"]),
         (&[SINGLE, BASH, (ARGS, until_called)], ["`db` did not keep running", "Exit Code: 7"]),
     ];
     for (changes, expected) in cases {
@@ -170,7 +169,7 @@ const POSTGRES: &str = r#"job "postgres" {
         image   = "IMAGE"
         ports   = ["db"]
         command = "sh"
-        args    = ["-ec", "initdb -N /tmp/db; echo host all all all trust >>/tmp/db/pg_hba.conf; exec postgres -D /tmp/db -h '*'"]
+        args    = ["-ec", "initdb -N /tmp/db; echo host all all all trust >>/tmp/db/pg_hba.conf; exec postgres -D /tmp/db -k /tmp -h '*'"]
       }
     }
   }
@@ -213,4 +212,15 @@ async fn a_program_that_needs_postgresql_is_rolled_out_on_nomad_itself() {
     let (code, text) = test_with(&sandbox, block, &options).await;
     assert_eq!(code, 30, "{text}");
     assert_line(&text, &["relation \"odrers\" does not exist"]);
+
+    // A container would get another port, which the hostname does not lead to.
+    let postgres = POSTGRES.replace("IMAGE", find::POSTGRES);
+    write(
+        &sandbox,
+        "postgres.nomad",
+        &postgres.replace("5432", "4646"),
+    );
+    let (code, text) = test_with(&sandbox, block, &options).await;
+    assert_eq!(code, 2, "{text}");
+    assert_line(&text, &["cannot have the static port 4646"]);
 }
