@@ -94,7 +94,7 @@ pub(crate) async fn check_steps(cluster: &LocalCluster, steps: &[Step], request:
                         Some(Mismatch::Assumption(fact)) => {
                             let assumed =
                                 RunFindingKind::Assumed.with(fact.statement()).of_job(name);
-                            let remedy = "To test it, pull the image with `--platform`";
+                            let remedy = "To test it, get the image with `docker pull --platform`";
                             request.findings.push(assumed.with_remedy(". ", remedy));
                         }
                         None => {}

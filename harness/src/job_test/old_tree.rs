@@ -6,8 +6,7 @@ use std::process::Command;
 
 use rehearse_nomad::escape;
 
-pub(super) use super::tree_copy::resolved;
-use super::tree_copy::{TreeCopy, git};
+use super::tree_copy::{TreeCopy, git, resolved};
 use crate::failure::Failure;
 
 /// The files of a commit, in a temporary folder.

@@ -69,7 +69,7 @@ fn each_option_in_the_response_to_a_bad_job_exists() {
 
 fn each_option_in_the_messages_of_job_test_exists() {
     const DIRECTORIES: &str =
-        "src/job_test scenario/src/job_test scenario/src/job plan/src/job_check";
+        "src/deploy src/job_test scenario/src/job_test scenario/src/job plan/src/job_check";
     /// The options in messages that `job test` never prints, each with its file and a command that does.
     const OF_OTHER_COMMANDS: &[(&str, &str, &str)] = &[("--job", "jobs_under_test.rs", "run")];
 
