@@ -100,25 +100,30 @@ async fn a_check_that_keeps_failing_is_named_before_its_deadline() {
         "update {",
         "update {\n healthy_deadline = \"20s\"\n progress_deadline = \"21s\"",
     );
-    let system = ("update {", "type = \"system\"\n update {");
+    // Without a deployment, Nomad never calls an instance unhealthy.
+    let system = (
+        "update {",
+        "type = \"system\"\n update {\n max_parallel = 0",
+    );
     let no_spread = (
         "spread {\n      attribute = \"${node.unique.id}\"\n    }",
         "",
     );
     let wrong_path = ("/health", "/helth");
+    let slow = (ARGS, r#"["workload", "-start-delay", "11s"]"#);
     let silent = (ARGS, r#"["workload", "-start-delay", "900s"]"#);
-    let jobs: [(&str, Version<'_>, Change); 3] = [
-        ("service", &[SINGLE, deadline], wrong_path),
-        ("system", &[SINGLE, deadline, system, no_spread], wrong_path),
-        ("silent", &[SINGLE, deadline, system, no_spread], silent),
-    ];
-    for (name, old, _) in jobs {
-        add(&sandbox, name, old);
-    }
+    let system_job = [SINGLE, deadline, system, no_spread];
+    add(&sandbox, "service", &[SINGLE, deadline]);
+    add(&sandbox, "system", &system_job);
+    add(&sandbox, "silent", &[SINGLE, deadline]);
     commit(&sandbox);
-    for (name, old, change) in jobs {
-        add(&sandbox, name, &[old, &[change]].concat());
-    }
+    add(&sandbox, "service", &[SINGLE, deadline, wrong_path]);
+    add(&sandbox, "silent", &[SINGLE, deadline, silent]);
+    add(
+        &sandbox,
+        "system",
+        &[&system_job[..], &[slow, wrong_path]].concat(),
+    );
 
     // Instances are inspected by this machine's clock, so the deadline must pass by that, too.
     let options = [
@@ -136,12 +141,12 @@ async fn a_check_that_keeps_failing_is_named_before_its_deadline() {
             "HTTP 404",
             "service.nomad:22",
         ][..],
-        &["suspected: ", "`GET /helth`", "HTTP 404", "system.nomad:21"],
+        &["suspected: ", "`GET /helth`", "HTTP 404", "system.nomad:22"],
         &[
             "suspected: ",
             "`GET /health`",
             "cannot connect",
-            "silent.nomad:19",
+            "silent.nomad:20",
         ],
         &["jobs: 0 passed, 3 failed"],
     ] {

@@ -77,7 +77,8 @@ impl CheckResponse {
             return "it responds".to_owned();
         };
         let whole = refusal.to_string();
-        whole.split(": <").next().unwrap_or_default().to_owned()
+        let start = whole.split(": <").next().unwrap_or_default();
+        start.trim_end_matches([':', ' ']).to_owned()
     }
 }
 
