@@ -3,7 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use rehearse_nomad::advisories;
 use rehearse_nomad::spec::AgentName;
+use semver::Version;
 
 pub use crate::compat::in_progress::*;
 
@@ -56,7 +58,10 @@ pub enum ProgressEvent {
 
 /// Passes progress events to a listener.
 #[derive(Clone)]
-pub struct ProgressReporter(Arc<dyn Fn(ProgressEvent) + Send + Sync>);
+pub struct ProgressReporter {
+    listener: Arc<dyn Fn(ProgressEvent) + Send + Sync>,
+    wants_advisories: bool,
+}
 
 impl std::fmt::Debug for ProgressReporter {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -68,7 +73,20 @@ impl ProgressReporter {
     /// Calls `listener` for each event.
     #[must_use]
     pub fn new(listener: impl Fn(ProgressEvent) + Send + Sync + 'static) -> Self {
-        Self(Arc::new(listener))
+        Self {
+            listener: Arc::new(listener),
+            wants_advisories: true,
+        }
+    }
+
+    /// Chooses whether the known bugs and vulnerabilities of Nomad's version are reported.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_advisories(self, wants_advisories: bool) -> Self {
+        Self {
+            wants_advisories,
+            ..self
+        }
     }
 
     /// Ignores all events.
@@ -79,7 +97,17 @@ impl ProgressReporter {
 
     /// Reports an event to the listener.
     pub fn report(&self, event: ProgressEvent) {
-        (self.0)(event);
+        (self.listener)(event);
+    }
+
+    pub(crate) fn advisories(&self, version: &Version) {
+        if !self.wants_advisories {
+            return;
+        }
+
+        for caution in advisories::cautions(version) {
+            self.note(caution);
+        }
     }
 
     pub(crate) fn note(&self, text: impl ToString) {

@@ -376,7 +376,7 @@ impl<'a> ProgramProvider<'a> {
             reason: program.reason.clone(),
         });
         match &request.version {
-            Some(version) if program.info.simulated => report_cautions(version, progress),
+            Some(version) if program.info.simulated => progress.advisories(version),
             None if program.info.simulated => {}
             // For a release that the user has named, this was reported before the download.
             Some(_) if program.info.kind == EngineKind::Release.to_string() => {}
@@ -441,13 +441,7 @@ fn report_version(version: &Version, progress: &ProgressReporter) {
     if !TESTED.contains(version) {
         progress.note(tested_text(version));
     }
-    report_cautions(version, progress);
-}
-
-fn report_cautions(version: &Version, progress: &ProgressReporter) {
-    for caution in rehearse_nomad::advisories::cautions(version) {
-        progress.note(caution);
-    }
+    progress.advisories(version);
 }
 
 /// Provides the requested program for several architectures. All must have the same kind and version,

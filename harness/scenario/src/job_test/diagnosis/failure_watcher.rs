@@ -279,7 +279,10 @@ impl FailureWatcher {
                 patience_ms / 2.0
             };
             let instance = Instance { seen, group, alloc };
-            let suspicion = crashes::first_crash(&instance).or_else(|| {
+            let crash = crashes::first_crash(&instance);
+            // The crash of an old version ends its wait soon, and is no news about the change.
+            let is_old_crash = crash.is_some() && group.job.is_baseline && !seen.were_running;
+            let suspicion = crash.or_else(|| {
                 instance
                     .suspicion(wait_ms)
                     .filter(|_| now > alloc.created_ms + INSPECT_AFTER_MS)
@@ -293,7 +296,7 @@ impl FailureWatcher {
             )];
             let finding = finding.after(SUSPECTED);
             let old = self.suspicions.get(&group.title());
-            if old.is_none_or(|old| old.places != finding.places) {
+            if !is_old_crash && old.is_none_or(|old| old.places != finding.places) {
                 context
                     .recorder
                     .record(TimelineEventKind::Note, None, &finding.text);

@@ -319,7 +319,10 @@ impl<'r> JobTestTable<'r> {
             .reports
             .iter()
             .find(|run| run.verdict > Verdict::Skipped);
-        lines.extend(failed.and_then(|run| Some(format!("rerun: {}", run.again.as_ref()?))));
+        let counts = self.outcomes.worst() > Some(Verdict::Skipped);
+        if counts || !is_brief {
+            lines.extend(failed.and_then(|run| Some(format!("rerun: {}", run.again.as_ref()?))));
+        }
         let runs = if all.is_empty() {
             "none".to_owned()
         } else {

@@ -22,7 +22,8 @@ impl ProgressView {
         Self::with_details(true)
     }
 
-    /// Without details, a log gets neither the conditions that a new cluster has met, nor its removal.
+    /// Without details, there are no advisories, and a log gets neither the conditions that a new cluster has met
+    /// nor its removal.
     pub fn with_details(has_details: bool) -> Self {
         let bar = output::live_line();
         let shown = bar.clone();
@@ -32,6 +33,7 @@ impl ProgressView {
             None if has_details || !is_detail(&event) => plain(&download, &event),
             None => {}
         });
+        let progress = progress.with_advisories(has_details);
         Self { bar, progress }
     }
 }
