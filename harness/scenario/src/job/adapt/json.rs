@@ -103,6 +103,13 @@ pub fn ports(group: &Value) -> impl Iterator<Item = &Value> {
     list(group, "Networks").iter().flat_map(network_ports)
 }
 
+/// Returns a label in a task's `config.ports` that its group does not define.
+pub(crate) fn unknown_port<'t>(group: &Value, task: &'t Value) -> Option<&'t str> {
+    let labels = Vec::from_iter(ports(group).map(|port| text(port, "Label")));
+    let mut published = strings(&task["Config"], "ports").into_iter();
+    published.find(|label| !label.contains("${") && !labels.contains(label))
+}
+
 pub(crate) fn network_ports(network: &Value) -> impl Iterator<Item = &Value> {
     list(network, "ReservedPorts")
         .iter()

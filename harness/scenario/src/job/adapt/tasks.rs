@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::json::{
     all_tasks, blocks, field_texts, list, list_mut, network_ports, remove_fields, services,
-    strings, text,
+    strings, text, unknown_port,
 };
 use super::volumes::exists_on_client;
 use super::{
@@ -83,6 +83,27 @@ fn check_task(
     }
     if driver == "exec" {
         exec::check(task, setting_path, changes);
+    }
+}
+
+/// Records a port label with which a container would not start. Its stand-in would.
+fn check_published_ports(
+    task: &Value,
+    group: &Value,
+    setting_path: &JobSettingPath,
+    changes: &mut Changes,
+) {
+    let is_container = [DOCKER, "podman"].contains(&text(task, "Driver"));
+    // The driver ignores `ports` if the group has none, or a network namespace of its own.
+    let network = &group["Networks"][0];
+    let is_published_by_driver =
+        matches!(text(network, "Mode"), "" | "host") && network_ports(network).next().is_some();
+    if is_container
+        && is_published_by_driver
+        && let Some(label) = unknown_port(group, task)
+    {
+        let why = format!("its group has no port `{label}`, so the container cannot start");
+        changes.mistake(setting_path.join("config.ports"), why);
     }
 }
 
@@ -194,6 +215,7 @@ pub(super) fn replace_unavailable_tasks(
             remove_unavailable_files(task, &setting_path, &written, features, changes);
             continue;
         };
+        check_published_ports(task, &written, &setting_path, changes);
         let why = format!("{}: {why}", program_name(task));
         let what = format!("{why}, so the built-in web server replaces it");
         changes.replace_within(

@@ -913,6 +913,22 @@ fn a_mistake_is_not_mended_and_has_its_line() {
 }
 
 #[test]
+fn a_stand_in_does_not_hide_an_unknown_port_label() {
+    for (mode, label, expected) in [
+        ("host", "http", false),
+        ("host", "web", true),
+        ("bridge", "web", false),
+    ] {
+        let network = format!("network {{\nmode = \"{mode}\"\nport \"http\" {{}}\n}}");
+        let task =
+            format!("driver = \"podman\"\nconfig {{\nimage = \"a\"\nports = [\"{label}\"]\n}}");
+        let changes = typed_changes(["", &network, &task]);
+        let has_mistake = changes.iter().any(|(kind, _)| *kind == ChangeKind::Mistake);
+        assert_eq!(has_mistake, expected, "{mode}, {label}: {changes:?}");
+    }
+}
+
+#[test]
 fn an_assumption_has_its_line_and_only_its_own_fact_confirms_it() {
     let fact = Assumption::Datacenter("paris".to_owned());
     assert!(fact.is_confirmed_by(&["datacenter=paris".to_owned()]));

@@ -9,10 +9,9 @@ use serde_json::Value;
 
 use super::inspect::{CheckResponse, Inspection};
 use super::instance::{Instance, InstanceTask};
-use super::untested::has_unknown_port;
 use super::{Diagnosis, Group, ReportedAllocation, RunObservations, problem, seconds};
 use crate::failure_kind::StepFailureKind;
-use crate::job::adapt::json::{blocks, list, services, strings, text};
+use crate::job::adapt::json::{blocks, list, services, strings, text, unknown_port};
 use crate::job::adapt::{JobSettingPath, has_word, queries};
 use crate::job::healthy_deadline;
 use crate::job::observed::JobSymptom;
@@ -172,7 +171,7 @@ impl Instance<'_> {
     ) -> Vec<&str> {
         // The driver's message also names the image.
         if task.stage() == TaskStage::Prepared
-            && has_unknown_port(self.group.written(self.alloc), task.written)
+            && unknown_port(self.group.written(self.alloc), task.written).is_some()
         {
             return vec![self.place(&task.spot.join("config.ports"))];
         }

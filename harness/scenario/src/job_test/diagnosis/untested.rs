@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::instance::{Instance, InstanceTask};
 use super::{Diagnosis, Group, RunObservations, crashes, gaps};
 use crate::job::ScenarioJob;
-use crate::job::adapt::json::{list, ports, strings, text, texts};
+use crate::job::adapt::json::{list, text, texts, unknown_port};
 use crate::job::adapt::{Substitute, TaskFailure, queries, runs_in_client_network};
 use crate::job::stage::TaskStage;
 use crate::report::allocations::{ReportedAllocation, ReportedTaskEvent};
@@ -89,9 +89,10 @@ pub(super) fn suspected_substitutes(seen: &RunObservations, job: &ScenarioJob) -
 fn untried_substitutes(instance: &Instance<'_>) -> Vec<Substitute> {
     let Instance { seen, group, alloc } = instance;
     let job = group.job;
-    let mut substitutes = group.version(alloc).lines.substitutes.clone();
+    // A short result shows only the first ones, so those that the run has seen lead.
+    let mut substitutes = blocked_egress(instance);
     substitutes.extend(missing_jobs(seen, job).map(|other| Substitute::missing_job(&other.id)));
-    substitutes.extend(blocked_egress(instance));
+    substitutes.extend_from_slice(&group.version(alloc).lines.substitutes);
     if group.is_updated(alloc) && job.has_next() && job.first.stand_ins() <= job.last().stand_ins()
     {
         let tried = BTreeSet::from_iter(job.first.substitute_keys().chain(&job.worked_with));
@@ -144,7 +145,7 @@ fn suspects_of_task<'s>(
 ) -> Option<Vec<&'s Substitute>> {
     let is_mistake_in_file = match task.stage() {
         TaskStage::Placed => !queries::syntax_errors(task.written, &task.spot).is_empty(),
-        TaskStage::Prepared => has_unknown_port(group, task.written),
+        TaskStage::Prepared => unknown_port(group, task.written).is_some(),
         _ => false,
     };
     if is_mistake_in_file {
@@ -174,15 +175,6 @@ fn failure_of(task: &InstanceTask<'_>) -> TaskFailure {
         _ if has_failed_download || is_held_up_by_another => TaskFailure::At(TaskStage::Started),
         stage => TaskFailure::At(stage),
     }
-}
-
-/// Returns whether a task's `config.ports` has a label that its group does not define.
-pub(super) fn has_unknown_port(group: &Value, task: &Value) -> bool {
-    let labels = Vec::from_iter(ports(group).map(|port| text(port, "Label")));
-    let published = strings(&task["Config"], "ports");
-    published
-        .iter()
-        .any(|label| !label.contains("${") && !labels.contains(label))
 }
 
 /// Returns whether a template may be the program of a task, or set a variable that its `config` uses.
