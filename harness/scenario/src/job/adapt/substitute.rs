@@ -15,6 +15,8 @@ enum Effect {
     Settings,
     /// Its templates read other values.
     TemplateData,
+    /// One of its volumes is empty.
+    VolumeData,
     /// It can stop at this stage, or at any later one.
     From(TaskStage),
 }
@@ -23,7 +25,7 @@ enum Effect {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskFailure {
     OutOfMemory,
-    /// Its driver has refused a `config` that takes no value from a template.
+    /// Its driver has refused a `config` that takes nothing from a template or a volume.
     Config,
     At(TaskStage),
 }
@@ -93,7 +95,9 @@ impl Substitute {
         let fits = match (self.effect, failure) {
             (Effect::Settings, _) => true,
             (_, TaskFailure::OutOfMemory) => false,
-            (Effect::TemplateData, _) => failure != TaskFailure::Config,
+            (Effect::TemplateData | Effect::VolumeData, TaskFailure::Config) => false,
+            (Effect::TemplateData, TaskFailure::At(_)) => true,
+            (Effect::VolumeData, TaskFailure::At(stage)) => stage >= TaskStage::Prepared,
             (Effect::From(first), TaskFailure::Config) => first <= TaskStage::Prepared,
             (Effect::From(first), TaskFailure::At(stage)) => first <= stage,
         };
@@ -134,7 +138,7 @@ impl JobChange {
     ) -> Option<Substitute> {
         let (effect, option) = match &self.kind {
             ChangeKind::Assumption(fact) => (effect_of(fact, self)?, fact.option()),
-            ChangeKind::EmptyVolume(option) => (Effect::From(TaskStage::Prepared), option.clone()),
+            ChangeKind::EmptyVolume(option) => (Effect::VolumeData, option.clone()),
             ChangeKind::Harmless | ChangeKind::Warning | ChangeKind::Mistake => return None,
         };
         let text = match &self.kind {

@@ -2,6 +2,7 @@
 //! unless the cause is surely another one. Nor is a job tested whose programs have not run.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use rehearse_nomad::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use serde_json::Value;
@@ -170,11 +171,29 @@ fn failure_of(task: &InstanceTask<'_>) -> TaskFailure {
     let has_failed_download =
         start_error.is_some_and(|event| event.kind == "Failed Artifact Download");
     let is_held_up_by_another = start_error.or(task.seen.missing_data()).is_none();
+    let depends_on_data =
+        config_depends_on_templates(task.written) || is_program_in_volume(task.written);
     match task.stage() {
-        TaskStage::Prepared if !config_depends_on_templates(task.written) => TaskFailure::Config,
+        TaskStage::Prepared if !depends_on_data => TaskFailure::Config,
         _ if has_failed_download || is_held_up_by_another => TaskFailure::At(TaskStage::Started),
         stage => TaskFailure::At(stage),
     }
+}
+
+fn is_program_in_volume(task: &Value) -> bool {
+    let config = &task["Config"];
+    let programs = [
+        &config["entrypoint"][0],
+        &config["command"],
+        &config["args"][0],
+    ];
+    let Some(program) = programs.into_iter().find_map(Value::as_str) else {
+        return false;
+    };
+
+    let path = Path::new(text(config, "work_dir")).join(program);
+    let mut mounts = list(config, "mount").iter();
+    mounts.any(|mount| path.starts_with(text(mount, "target")))
 }
 
 /// Returns whether a template may be the program of a task, or set a variable that its `config` uses.
@@ -247,5 +266,27 @@ fn why_unproven(job: &ScenarioJob, allocations: &[&ReportedAllocation]) -> Optio
         Some("it had not ended when the run did")
     } else {
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn an_empty_volume_can_lack_only_a_program_that_is_in_it() {
+        for (mut config, expected) in [
+            (json!({ "command": "/srv/app" }), true),
+            (json!({ "command": "./app", "work_dir": "/srv" }), true),
+            (json!({ "args": ["/srv/app"] }), true),
+            (json!({ "command": "/srv2/app" }), false),
+            (json!({ "command": "app", "args": ["/srv/data"] }), false),
+        ] {
+            config["mount"] = json!([{ "target": "/srv/" }]);
+            let task = json!({ "Config": config });
+            assert_eq!(is_program_in_volume(&task), expected, "{task}");
+        }
     }
 }

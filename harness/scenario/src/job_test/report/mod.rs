@@ -66,14 +66,15 @@ impl<'r> JobTestTable<'r> {
                 remarks.push(format!("{}: {}: {reason}", run.verdict, run.scenario));
             }
         }
-        for finding in [
+        let kinds = [
             RunFindingKind::Doubt,
             RunFindingKind::Warning,
             RunFindingKind::NotTested,
-        ]
-        .map(|kind| distinct(kind, reports.clone()))
-        .concat()
-        {
+        ];
+        let mut findings = kinds.map(|kind| distinct(kind, reports.clone())).concat();
+        // A short result shows only the first remarks, and a mistake matters more than an assumption.
+        findings.sort_by_key(|finding| assumptions::topic(finding).is_some());
+        for finding in findings {
             // Each run finds the same mistake in another instance.
             let is_same = |other: &&RunFinding| {
                 *other == finding
