@@ -145,6 +145,33 @@ pub fn password_in(text: &str) -> Option<&str> {
     Some(authority.rsplit_once('@')?.0.split_once(':')?.1)
 }
 
+/// Returns whether a text looks as if it held a secret, whatever its own name is.
+pub(crate) fn may_contain_secret(text: &str) -> bool {
+    let lower_case = text.to_lowercase();
+    lower_case.contains("bearer ")
+        || lower_case.contains("private key")
+        || text.split_whitespace().any(may_be_address_with_login)
+        || names_secret_part(text)
+}
+
+fn may_be_address_with_login(word: &str) -> bool {
+    match word.split_once('@') {
+        Some((before, after)) => before.contains(':') && !after.starts_with("sha256:"),
+        None => word.contains("://") && word.contains('?'),
+    }
+}
+
+/// Returns whether a text has a part such as `--token`, `password=` or `"api_key":`.
+fn names_secret_part(text: &str) -> bool {
+    let ends_name = |letter: char| !letter.is_alphanumeric() && !"_-.".contains(letter);
+    let options = text.split(ends_name).filter(|word| word.starts_with('-'));
+    let assigned = text.split_inclusive(['=', ':']).filter_map(|piece| {
+        let before = piece.strip_suffix(['=', ':'])?;
+        before.trim_end_matches(ends_name).rsplit(ends_name).next()
+    });
+    options.chain(assigned).any(is_secret_name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -29,6 +29,7 @@ use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::interrupt::Interrupt;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::spec::AgentName;
 use rehearse_nomad::target::{ControlError, Target};
 use rehearse_scenario::guard::{
@@ -194,7 +195,7 @@ impl<'a> LiveSession<'a> {
             has_variables: Lease::is_possible(&discovered.api)
                 .await
                 .map_err(AttachError::from)?,
-            inventory: Box::pin(Inventory::read(&readable)).await,
+            inventory: Box::pin(Inventory::read(&readable, ValueStorage::Checksums)).await,
             existing_jobs: ExistingJobs::default(),
             problems: health.problems(&old_nodes),
             old_nodes,

@@ -10,6 +10,7 @@ crate::tests! {
     on_aws_it_only_describes_and_calls_only_the_attached_machines: [],
     what_is_not_read_is_counted_and_a_stranger_gets_no_token: [],
     without_the_lists_of_agents_or_beyond_the_limit_there_is_no_inventory: [],
+    values_are_plain_only_on_request_and_secrets_never: [],
 }
 
 struct Outcome {
@@ -20,10 +21,11 @@ struct Outcome {
 }
 
 /// Runs the command, which must send only GET, and write nothing but its report.
-async fn inventory(nomad: &FakeNomad, source: &str) -> Outcome {
+async fn inventory(nomad: &FakeNomad, options: &str) -> Outcome {
     let folder = tempfile::tempdir().unwrap();
     let output = rehearse(folder.path())
-        .args(["inventory", source, "--report", "live"])
+        .args(["inventory", "--report", "live"])
+        .args(options.split(' '))
         .env("NOMAD_ADDR", nomad.address())
         .env("NOMAD_TOKEN", TOKEN)
         .env("AWS_ENDPOINT_URL", nomad.address())
@@ -148,5 +150,29 @@ async fn without_the_lists_of_agents_or_beyond_the_limit_there_is_no_inventory()
         let outcome = inventory(&nomad, "--target=nomad").await;
         outcome.expect(code, &[expected]);
         assert_eq!(outcome.file, Value::Null);
+    }
+}
+
+async fn values_are_plain_only_on_request_and_secrets_never() {
+    let nomad = FakeNomad::start(1).await;
+    nomad.world().nodes[0]["Meta"] = json!({
+        "zone": "eu-west-1a", "db_password": "hunter2", "db": "host=db password=hunter2", "reader": TOKEN,
+    });
+    let namespaces =
+        json!([{ "Name": "web", "Description": "shopfront", "Meta": { "reader": TOKEN } }]);
+    nomad.replace(0, "namespaces", 200, namespaces);
+    for (options, is_plain) in [
+        ("--target=nomad", false),
+        ("--target=nomad --plain-values", true),
+    ] {
+        let outcome = inventory(&nomad, options).await;
+        outcome.expect(0, &["complete"]);
+        let all = outcome.file.to_string() + &outcome.printed;
+        assert_eq!(
+            [all.contains("eu-west-1a"), all.contains("shopfront")],
+            [is_plain; 2],
+            "{all}"
+        );
+        assert!(!all.contains(TOKEN) && !all.contains("hunter2"), "{all}");
     }
 }

@@ -10,7 +10,7 @@ use super::reported::is_reported;
 use crate::companion::Product;
 use crate::finding::{RunFinding, RunFindingKind, RunFindingSubject};
 use crate::setting::expected::ExpectedDifferenceScope;
-use crate::setting::{REDACTED, SettingPath, UNKNOWN};
+use crate::setting::{REDACTED, SettingPath, UNKNOWN, ValueStorage};
 use crate::spec::{Adopted, PLACEHOLDER, PLACEHOLDER_ADDRESS, PLACEHOLDER_INSTANCE, Role};
 
 /// Parts of the values that only AWS knows.
@@ -101,7 +101,7 @@ fn stored(key: &str, text: &str, agents: &[Adopted]) -> Option<Value> {
     } else if is_reported(key) {
         Some(value)
     } else {
-        Some(SettingPath::parse(key).stored_value(&value))
+        Some(SettingPath::parse(key).stored_value(&value, ValueStorage::Checksums))
     }
 }
 

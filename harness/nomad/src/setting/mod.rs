@@ -7,12 +7,15 @@ mod names;
 use serde_json::{Value, json};
 
 use self::expected::{ExpectedDifference, ExpectedDifferenceScope};
-use crate::secrets::{is_secret_name, password_in};
+use crate::secrets::{MASK, is_secret_name, may_contain_secret, password_in};
 
 /// Is stored in place of a secret.
 pub const REDACTED: &str = "set";
 /// Is stored in place of a value that `--from` could not find out.
 pub const UNKNOWN: &str = "(unknown)";
+
+/// Is stored before the four digits of a checksum.
+const CHECKSUM_PREFIX: &str = "a value with checksum ";
 
 /// Stands in a shape for a part that the user has named.
 const NAME: &str = "NAME";
@@ -48,7 +51,7 @@ const MAPS: &[&str] = &[
     "http_api_response_headers",
 ];
 
-/// Users may write anything here, so a text is stored as a checksum.
+/// Users may write anything here, so by default a text is stored as a checksum.
 const FREE_FORM: &[&str] = &[
     "*.Description",
     "*.Meta",
@@ -62,6 +65,22 @@ const FREE_FORM: &[&str] = &[
     "http_api_response_headers",
     "server.license_path",
 ];
+
+/// The free-form settings whose usual values give access to something.
+const NEVER_PLAIN: &[&str] = &[
+    "keyring",
+    "server.license_path",
+    "telemetry.circonus_submission_url",
+];
+
+/// How the values of free-form settings are stored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ValueStorage {
+    #[default]
+    Checksums,
+    /// As they are, unless they look like secrets.
+    Plain,
+}
 
 /// What the next part of a path is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -207,22 +226,57 @@ impl SettingPath {
 
     /// Returns what a report stores of a value.
     #[must_use]
-    pub fn stored_value(&self, value: &Value) -> Value {
+    pub fn stored_value(&self, value: &Value, storage: ValueStorage) -> Value {
         if value.is_boolean() || value.is_number() && !self.is_free_form() && !self.is_secret {
             return value.clone();
         }
-        let text = value
-            .as_str()
-            .map_or_else(|| value.to_string(), str::to_owned);
-        let may_have_login = self.name.ends_with(".address") && text.contains(['@', '?']);
+        let text = as_text(value);
         if self.is_secret || password_in(&text).is_some() {
             json!(REDACTED)
-        } else if self.is_free_form() || may_have_login {
-            json!(format!("a value with checksum {:04x}", checksum(&text)))
+        } else if self.needs_checksum(&text, storage) {
+            json!(as_checksum(&text))
         } else {
             value.clone()
         }
     }
+
+    fn needs_checksum(&self, text: &str, storage: ValueStorage) -> bool {
+        if self.name.ends_with(".address") && text.contains(['@', '?']) {
+            return true;
+        }
+        if !self.is_free_form() {
+            return false;
+        }
+        storage == ValueStorage::Checksums
+            || self.is_in_any(NEVER_PLAIN)
+            || may_contain_secret(text)
+            || looks_like_substitute(text)
+    }
+}
+
+/// Returns whether a reader would take a text for one that is stored in place of a value.
+fn looks_like_substitute(text: &str) -> bool {
+    [REDACTED, UNKNOWN].contains(&text) || text.contains(MASK) || is_checksum(text)
+}
+
+/// Returns the text from which the checksum of a value is made.
+#[must_use]
+pub fn as_text(value: &Value) -> String {
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// Returns what is stored in place of a text that may hold a secret.
+#[must_use]
+pub fn as_checksum(text: &str) -> String {
+    format!("{CHECKSUM_PREFIX}{:04x}", checksum(text))
+}
+
+/// Returns whether a stored text comes from [`as_checksum`].
+#[must_use]
+pub fn is_checksum(text: &str) -> bool {
+    text.starts_with(CHECKSUM_PREFIX)
 }
 
 /// Returns a dotted key, and then the blocks that contain it, from the inside out.
@@ -268,6 +322,72 @@ mod tests {
                 ],
                 [file; 2]
             );
+        }
+    }
+
+    #[test]
+    fn ordinary_values_are_plain_only_on_request() {
+        for (key, value) in [
+            ("node.Meta.role", json!("auth")),
+            ("node.Meta.owner", json!("team@example.org")),
+            (
+                "node.Meta.image",
+                json!("example.org:5000/envoy:v1@sha256:00ff"),
+            ),
+            ("node.Meta.wiki", json!("https://example.org/nomad")),
+            (
+                "client.options.env.denylist",
+                json!("CONSUL_TOKEN,VAULT_TOKEN"),
+            ),
+            ("namespace.web.Description", json!("The shop: all of it")),
+            ("plugin.docker.config.allow_caps", json!(["kill", "chown"])),
+            ("plugin.docker.config.pids_limit", json!(100)),
+            (
+                "plugin.own.args",
+                json!(["--level=debug", "--token-file=/a"]),
+            ),
+        ] {
+            let path = SettingPath::parse(key);
+            assert_eq!(path.stored_value(&value, ValueStorage::Plain), value);
+            let by_default = path.stored_value(&value, ValueStorage::default());
+            assert!(is_checksum(&as_text(&by_default)), "{key}");
+        }
+    }
+
+    #[test]
+    fn what_looks_like_a_secret_is_never_plain() {
+        for (key, value) in [
+            ("node.Meta.db_password", json!("hunter2")),
+            ("node.Meta.db", json!("postgres://app:hunter2@db/shop")),
+            ("node.Meta.db", json!("http://a http://app:hunter2@b")),
+            ("node.Meta.db", json!("app:hunter2@tcp(db)/shop")),
+            ("node.Meta.db", json!("host=db password = hunter2")),
+            ("node.Meta.db", json!(r#"{"apiKey": "hunter2"}"#)),
+            ("node.Meta.repository", json!("https://hunter2@example.org")),
+            (
+                "node.Meta.download",
+                json!("https://example.org/a?sig=hunter2"),
+            ),
+            ("node.Meta.header", json!("Bearer hunter2")),
+            (
+                "node.Meta.pem",
+                json!("-----BEGIN EC PRIVATE KEY-----\nhunter2"),
+            ),
+            ("plugin.own.args", json!(["-token", "hunter2"])),
+            ("plugin.own.config.env", json!(["DB_PASS=hunter2"])),
+            ("plugin.own.config.auth.pin", json!("hunter2")),
+            ("keyring.pkcs11.config.pin", json!("hunter2")),
+            ("server.license_path", json!("hunter2")),
+            (
+                "agent.Telemetry.CirconusCheckSubmissionURL",
+                json!("https://example.org/hunter2"),
+            ),
+            ("vault.address", json!("hunter2@example.org")),
+        ] {
+            let path = SettingPath::parse(key);
+            let plain = path.stored_value(&value, ValueStorage::Plain);
+            assert!(!plain.to_string().contains("hunter2"), "{value}");
+            assert_eq!(plain, path.stored_value(&value, ValueStorage::Checksums));
         }
     }
 

@@ -1,7 +1,7 @@
 //! Turns responses into dotted keys, without secrets.
 
 use rehearse_nomad::agent_config;
-use rehearse_nomad::setting::SettingPath;
+use rehearse_nomad::setting::{SettingPath, ValueStorage};
 use serde_json::{Value, json};
 
 use super::Settings;
@@ -10,7 +10,7 @@ use super::Settings;
 pub(crate) const PRESENT: &str = "present";
 
 /// Returns the settings of an agent's `config` and its node, without those that a `Configuration` has.
-pub(crate) fn of_machine(mut config: Value, mut node: Value) -> Settings {
+pub(crate) fn of_machine(mut config: Value, mut node: Value, storage: ValueStorage) -> Settings {
     let mut version = config["Version"]["Version"].clone();
     if version.is_null() {
         version = node["Attributes"]["nomad.version"].clone();
@@ -30,17 +30,22 @@ pub(crate) fn of_machine(mut config: Value, mut node: Value) -> Settings {
     // The node has it too, with what was set through the API.
     config.pointer_mut("/Client/Meta").map(Value::take);
     agent_config::remove_reported(&mut config);
-    flatten(&Value::from_iter([
-        ("version", version),
-        ("agent", config),
-        ("node", node),
-    ]))
+    flatten(
+        &Value::from_iter([("version", version), ("agent", config), ("node", node)]),
+        storage,
+    )
 }
 
-pub(crate) fn flatten(parts: &Value) -> Settings {
+pub(crate) fn flatten(parts: &Value, storage: ValueStorage) -> Settings {
     let mut settings = Settings::new();
     for (name, part) in parts.as_object().into_iter().flatten() {
-        add(name.clone(), &SettingPath::parse(name), part, &mut settings);
+        add(
+            name.clone(),
+            &SettingPath::parse(name),
+            part,
+            storage,
+            &mut settings,
+        );
     }
     settings
 }
@@ -50,14 +55,20 @@ fn is_unset(value: &Value) -> bool {
 }
 
 /// `key` has the API's names, under which an inventory stores the setting.
-fn add(key: String, path: &SettingPath, value: &Value, settings: &mut Settings) {
+fn add(
+    key: String,
+    path: &SettingPath,
+    value: &Value,
+    storage: ValueStorage,
+    settings: &mut Settings,
+) {
     if is_unset(value) || !path.is_stored() {
         return;
     }
     match value {
         Value::Object(fields) => {
             for (name, field) in fields.iter().filter(|(_, field)| !is_unset(field)) {
-                add_part(&key, path, name, field, settings);
+                add_part(&key, path, name, field, storage, settings);
             }
         }
         Value::Array(items) if items.iter().any(Value::is_object) => {
@@ -71,11 +82,12 @@ fn add(key: String, path: &SettingPath, value: &Value, settings: &mut Settings) 
                     path,
                     label.unwrap_or(&index.to_string()),
                     item,
+                    storage,
                     settings,
                 );
             }
         }
-        leaf => drop(settings.insert(key, path.stored_value(leaf))),
+        leaf => drop(settings.insert(key, path.stored_value(leaf, storage))),
     }
 }
 
@@ -84,6 +96,7 @@ fn add_part(
     parent: &SettingPath,
     name: &str,
     value: &Value,
+    storage: ValueStorage,
     settings: &mut Settings,
 ) {
     let key = format!("{parent_key}.{name}");
@@ -91,5 +104,5 @@ fn add_part(
     if parent.has_labels() && !key.starts_with("agent.") {
         settings.insert(key.clone(), json!(PRESENT));
     }
-    add(key, &parent.child(name), value, settings);
+    add(key, &parent.child(name), value, storage, settings);
 }

@@ -6,6 +6,7 @@ use rehearse_nomad::agent_config;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ReadOnlyApi, segment};
 use rehearse_nomad::readable::{AGENTS_AT_ONCE, ListedAgent, NodeId, ReadOnlyCluster};
+use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::Target;
 use serde_json::{Value, json};
 use tokio::sync::Semaphore;
@@ -54,16 +55,16 @@ const PARTS: [Part; 4] = [
 ];
 
 impl Inventory {
-    pub async fn take(target: &dyn Target) -> Self {
-        Self::read(&ReadableTarget::list(target).await).await
+    pub async fn take(target: &dyn Target, storage: ValueStorage) -> Self {
+        Self::read(&ReadableTarget::list(target).await, storage).await
     }
 
     /// What does not respond is recorded as not read.
-    pub async fn read(cluster: &dyn ReadOnlyCluster) -> Self {
+    pub async fn read(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> Self {
         let outline = cluster.outline().clone();
         let servers = &Semaphore::new(ReadOnlyApi::AT_ONCE);
         let mut answers: Vec<_> = stream::iter(0..outline.agents.len())
-            .map(|index| async move { (index, read_agent(cluster, index, servers).await) })
+            .map(|index| async move { (index, read_agent(cluster, index, servers, storage).await) })
             .buffer_unordered(AGENTS_AT_ONCE)
             .collect()
             .await;
@@ -74,7 +75,7 @@ impl Inventory {
             details = Some(InventoryDetails {
                 machines: by_agent(&outline.agents, rest),
                 down: outline.down.clone(),
-                ..read_parts(cluster).await
+                ..read_parts(cluster, storage).await
             });
         }
         Self {
@@ -98,6 +99,7 @@ async fn read_agent(
     cluster: &dyn ReadOnlyCluster,
     index: usize,
     servers: &Semaphore,
+    storage: ValueStorage,
 ) -> (Answer, Answer) {
     let own = cluster.agent_self(index).await;
     let known = known_keys(&own);
@@ -113,7 +115,7 @@ async fn read_agent(
     let node = read_node(cluster, &cluster.outline().agents[index]).await;
     (
         known,
-        node.map(|node| (of_machine(config, node), Vec::new())),
+        node.map(|node| (of_machine(config, node, storage), Vec::new())),
     )
 }
 
@@ -136,9 +138,9 @@ async fn read_node(cluster: &dyn ReadOnlyCluster, agent: &ListedAgent) -> Result
     }
 }
 
-async fn read_parts(cluster: &dyn ReadOnlyCluster) -> InventoryDetails {
+async fn read_parts(cluster: &dyn ReadOnlyCluster, storage: ValueStorage) -> InventoryDetails {
     let mut details = InventoryDetails::default();
-    let responses = join_all(PARTS.map(|part| read_part(cluster, part))).await;
+    let responses = join_all(PARTS.map(|part| read_part(cluster, part, storage))).await;
     for (part, response) in PARTS.iter().zip(responses) {
         match response {
             Ok(settings) => details.cluster.extend(settings),
@@ -148,7 +150,11 @@ async fn read_parts(cluster: &dyn ReadOnlyCluster) -> InventoryDetails {
     details
 }
 
-async fn read_part(cluster: &dyn ReadOnlyCluster, part: Part) -> Result<Settings, String> {
+async fn read_part(
+    cluster: &dyn ReadOnlyCluster,
+    part: Part,
+    storage: ValueStorage,
+) -> Result<Settings, String> {
     let name = part.name;
     let response = match cluster.get(None, part.path).await {
         // Before 1.6, there are no node pools.
@@ -170,6 +176,6 @@ async fn read_part(cluster: &dyn ReadOnlyCluster, part: Part) -> Result<Settings
     }
     match response.pointer(part.pointer) {
         None | Some(Value::Null) => Err("the response is empty".to_owned()),
-        Some(content) => Ok(flatten(&json!({ name: content }))),
+        Some(content) => Ok(flatten(&json!({ name: content }), storage)),
     }
 }

@@ -71,6 +71,9 @@ pub(super) fn in_report(secrets: &RunSecrets, full: &mut FullReport) {
     }
     if let Some(details) = inventory {
         in_configuration(secrets, &mut details.machines);
+        for value in details.cluster.values_mut() {
+            in_value(secrets, value);
+        }
         for why in details.not_read.values_mut() {
             secrets.hide(why);
         }

@@ -38,6 +38,7 @@ use futures::FutureExt as _;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::journal::JournalError;
 use rehearse_nomad::secrets::RunSecrets;
+use rehearse_nomad::setting::ValueStorage;
 use rehearse_nomad::target::{Capability, Target};
 use rehearse_nomad::timeline::{TimelineEventKind, TimelineListener, TimelineRecorder, millis};
 use rehearse_nomad::{finding, spent};
@@ -187,7 +188,7 @@ pub async fn store_inventory(
 async fn add_inventory(report: &mut FullReport, taken: Option<Inventory>, target: &dyn Target) {
     let inventory = match taken {
         Some(inventory) => inventory,
-        None => Box::pin(Inventory::take(target)).await,
+        None => Box::pin(Inventory::take(target, ValueStorage::Checksums)).await,
     };
     inventory.add_to(report);
 }

@@ -7,7 +7,7 @@ use rehearse_hcl::duration;
 use rehearse_nomad::agent_config::{format_duration, is_reported};
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
 use rehearse_nomad::secrets::MASK;
-use rehearse_nomad::setting::{REDACTED, SettingPath, UNKNOWN};
+use rehearse_nomad::setting::{REDACTED, SettingPath, UNKNOWN, as_text};
 use rehearse_nomad::spec::Role;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ const BLOCKS: &[&str] = &["client.host_network", "client.host_volume"];
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Reading {
     Unset,
-    /// In one spelling for all that Nomad reads alike.
+    /// In one spelling for all that Nomad reads alike. A free-form value keeps its own, as its checksum does.
     Value(Rc<str>),
     /// It is set to a secret.
     Redacted,
@@ -52,6 +52,7 @@ impl Reading {
             Value::String(text) if text == REDACTED && !is_reported(path.name()) => {
                 return Self::Redacted;
             }
+            _ if path.is_free_form() => as_text(value),
             Value::String(text) if text == "0" => text.clone(),
             Value::String(text) => {
                 duration::parse(text).map_or_else(|_| text.clone(), format_duration)
@@ -62,7 +63,7 @@ impl Reading {
                 None => number.as_f64().unwrap_or_default().to_string(),
             },
             Value::Array(items) => {
-                // Nomad's lists are sets, apart from a plugin's arguments, which are stored as a checksum.
+                // Nomad's own lists are sets.
                 let mut items = items.clone();
                 items.sort_by_key(Value::to_string);
                 Value::Array(items).to_string()
@@ -232,8 +233,9 @@ impl<'a> ComparedCluster<'a> {
     fn add(&mut self, key: &str, values: &[(usize, &Value)]) {
         let path = SettingPath::parse(key);
         let is_in_raft = matches!(values, [(0, _)]);
-        let is_object =
-            values.iter().all(|(_, value)| *value == PRESENT) && !is_reported(path.name());
+        let is_object = values.iter().all(|(_, value)| *value == PRESENT)
+            && !is_reported(path.name())
+            && !path.is_free_form();
         if !is_object && !path.is_stored() {
             return;
         }

@@ -1,6 +1,7 @@
 //! Compares the configurations that the agents of two sides reported at the start of their runs, and the
 //! times that follow from their timers.
 
+mod checksums;
 mod cluster;
 mod column;
 mod entries;
@@ -104,7 +105,8 @@ impl ComparisonOutcome {
         };
         keys.restored
             .extend(here.restored.union(&there.restored).cloned());
-        let clusters = &[here, there];
+        let clusters = &mut [here, there];
+        checksums::resolve(clusters);
         Pair {
             clusters,
             labels,

@@ -8,6 +8,7 @@ use nomad_harness::failure::Failure;
 use rehearse_live::attach::ReadableCluster;
 use rehearse_nomad::directory::{AgentDirectory, MaybeStale};
 use rehearse_nomad::exit::Exit;
+use rehearse_nomad::setting::ValueStorage;
 use rehearse_scenario::inventory::Inventory;
 use rehearse_scenario::runner;
 
@@ -34,6 +35,20 @@ pub struct InventoryArgs {
     /// Directory for `inventory.json`.
     #[arg(long, value_name = "DIR", default_value = "target/rehearsals")]
     report: PathBuf,
+    /// Store metadata, options and the texts of plugins as they are instead of as checksums, unless they look like
+    /// secrets. A secret with an innocent name is then stored, too.
+    #[arg(long)]
+    plain_values: bool,
+}
+
+impl InventoryArgs {
+    fn storage(&self) -> ValueStorage {
+        if self.plain_values {
+            ValueStorage::Plain
+        } else {
+            ValueStorage::Checksums
+        }
+    }
 }
 
 /// Runs the command.
@@ -42,9 +57,13 @@ pub async fn run(args: InventoryArgs, context: &Context) -> Result<ExitCode, Fai
     let inventory = match target(&args, context) {
         Where::Aws => {
             let search = args.machines.search(false)?;
-            Inventory::read(&ReadableCluster::on_aws(&search, &operator).await?).await
+            let cluster = ReadableCluster::on_aws(&search, &operator).await?;
+            Inventory::read(&cluster, args.storage()).await
         }
-        Where::Nomad => Inventory::read(&ReadableCluster::of_address(&operator).await?).await,
+        Where::Nomad => {
+            let cluster = ReadableCluster::of_address(&operator).await?;
+            Inventory::read(&cluster, args.storage()).await
+        }
         Where::Docker | Where::Process => read_local(&args, context).await?,
     };
     let summary = runner::store_inventory(inventory, &args.report, context.secrets())
@@ -74,7 +93,7 @@ async fn read_local(args: &InventoryArgs, context: &Context) -> Result<Inventory
     match context.open(&name).await {
         Ok(cluster) => {
             wait_for_failover(&AgentDirectory::of(&cluster)).await;
-            Ok(Inventory::take(&cluster).await)
+            Ok(Inventory::take(&cluster, args.storage()).await)
         }
         Err(failure)
             if variable("NOMAD_ADDR").is_some() && !context.root().cluster(&name).exists() =>

@@ -10,7 +10,7 @@ use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::agent_config::{originals, parse_agent_self};
 use rehearse_nomad::exit::Exit;
 use rehearse_nomad::finding::{self, RunFindingSubject};
-use rehearse_nomad::setting::SettingPath;
+use rehearse_nomad::setting::{SettingPath, ValueStorage};
 use rehearse_nomad::spec::{Adopted, AgentName, Role, Substitution};
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ use crate::inventory::flatten::{flatten, of_machine};
 use crate::report::inventory::{InventoryDetails, InventoryFormat};
 use crate::report::{Configuration, Verdict};
 
-const LIVE: &str = "aws";
+pub(super) const LIVE: &str = "aws";
 const LOCAL: &str = "binary";
 
 /// Responses of Nomad 1.11.3, from an agent that is both server and client.
@@ -31,7 +31,7 @@ static RECORDED: LazyLock<Value> = LazyLock::new(|| {
 });
 
 /// Returns the few parts of these responses that most tests need, with changes by their JSON pointers.
-fn client(changes: &[(&str, Value)]) -> Value {
+pub(super) fn client(changes: &[(&str, Value)]) -> Value {
     let mut responses = json!({
         "agent": { "Client": { "Enabled": true, "CNIPath": "/opt/cni/bin" }, "Version": { "Version": "1.11.3" } },
         "node": { "Drivers": RECORDED["node"]["Drivers"], "Attributes": { "kernel.version": "6", "nomad.version": "1.11.3" }, "NodePool": "default" },
@@ -51,7 +51,11 @@ fn set(responses: &mut Value, pointer: &str, value: Value) {
 }
 
 /// Returns the inventory of clients that gave these responses. The first also has those about the cluster.
-fn inventory(kind: &str, clients: &[Value]) -> Run {
+pub(super) fn inventory(kind: &str, clients: &[Value]) -> Run {
+    stored_as(ValueStorage::Checksums, kind, clients)
+}
+
+pub(super) fn stored_as(storage: ValueStorage, kind: &str, clients: &[Value]) -> Run {
     let (mut main, mut rest, mut findings) = (Vec::new(), Vec::new(), Vec::new());
     for (number, responses) in (1..).zip(clients) {
         let name = AgentName::new(Role::Client, number);
@@ -62,7 +66,11 @@ fn inventory(kind: &str, clients: &[Value]) -> Run {
             Role::Client,
             known.map(|known| (known.settings, Vec::new())),
         ));
-        let settings = of_machine(responses["agent"].clone(), responses["node"].clone());
+        let settings = of_machine(
+            responses["agent"].clone(),
+            responses["node"].clone(),
+            storage,
+        );
         rest.push((name.clone(), Role::Client, Ok((settings, Vec::new()))));
         if let Some(node) = responses["machine"].as_str() {
             let machine = finding::RunFindingKind::Machine
@@ -76,9 +84,10 @@ fn inventory(kind: &str, clients: &[Value]) -> Run {
     report.engine.kind = kind.to_owned();
     report.configuration = Some(Configuration::of(main));
     let details = InventoryDetails {
-        cluster: flatten(&Value::from_iter(
-            parts.map(|part| (part, clients[0][part].clone())),
-        )),
+        cluster: flatten(
+            &Value::from_iter(parts.map(|part| (part, clients[0][part].clone()))),
+            storage,
+        ),
         machines: Configuration::of(rest),
         ..InventoryDetails::default()
     };
@@ -100,7 +109,7 @@ fn replaced(clients: &[Value]) -> Vec<Value> {
     clients
 }
 
-fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> ComparisonOutcome {
+pub(super) fn outcome(runs: [&Run; 2], added: &[&str], gate: Option<Gate>) -> ComparisonOutcome {
     let mut tolerances = Tolerances::default();
     for text in added {
         tolerances.add(text).unwrap();
@@ -125,7 +134,7 @@ fn subjects(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
     outcome.all(kind).map(Row::subject).collect()
 }
 
-fn keys(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
+pub(super) fn keys(outcome: &ComparisonOutcome, kind: Kind) -> Vec<String> {
     outcome.all(kind).flat_map(|row| row.keys.clone()).collect()
 }
 
@@ -521,7 +530,7 @@ fn missing_cni_plugins_are_one_entry_or_listed_as_not_compared() {
 }
 
 /// The `settings` that `--from` drops, and the responses of the recorded agent when it has them. Each secret is `hunter2`.
-fn with_dropped_settings() -> Value {
+pub(super) fn with_dropped_settings() -> Value {
     let mut responses = RECORDED.clone();
     let changed: BTreeMap<String, Value> =
         serde_json::from_str(include_str!("dropped.json")).unwrap();
@@ -573,7 +582,11 @@ fn a_local_copy_has_the_settings_that_it_has_dropped() {
 
 #[test]
 fn settings_have_their_names_from_configuration_files() {
-    let stored = of_machine(with_dropped_settings()["agent"].take(), Value::Null);
+    let stored = of_machine(
+        with_dropped_settings()["agent"].take(),
+        Value::Null,
+        ValueStorage::Checksums,
+    );
     let mut names = Vec::from_iter(
         stored
             .keys()
@@ -603,7 +616,7 @@ fn no_secret_is_stored() {
     let node = json!({ "SecretID": "hunter2", "Meta": { "db": "hunter2" } });
     for config in [config, with_dropped_settings()["agent"].take()] {
         assert!(config.to_string().contains("hunter2"));
-        let stored = of_machine(config, node.clone());
+        let stored = of_machine(config, node.clone(), ValueStorage::Checksums);
         assert!(
             stored.len() >= 19 && !json!(stored).to_string().contains("hunter2"),
             "{stored:?}"

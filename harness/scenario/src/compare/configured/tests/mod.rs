@@ -1,6 +1,7 @@
 //! Tests of the comparison of reported configurations.
 
 mod inventories;
+mod plain_values;
 
 use rehearse_nomad::agent_config::{self, ServerSecrets};
 use rehearse_nomad::spec::{Adopted, AgentName, Arch, ClusterSpec, Substitution};
