@@ -1,6 +1,7 @@
 //! A cluster as an inventory sees it. Unlike a [`crate::target::Target`], it offers no way to change anything.
 
 use async_trait::async_trait;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::client::ApiError;
@@ -31,12 +32,33 @@ pub struct ClusterOutline {
     pub engine: EngineInfo,
     /// The servers come first.
     pub agents: Vec<ListedAgent>,
-    /// Nomad's names of the nodes that are down. They are not among the agents.
-    pub down: Vec<String>,
+    /// They are not among the agents.
+    pub down: Vec<DownNode>,
+    /// `None` unless the machines were listed.
+    pub without_agent: Option<Vec<MachinesWithoutAgent>>,
     /// What `compare` must know: the machines' names, and the original settings.
     pub findings: Vec<RunFinding>,
     /// The tokens with which it is read.
     pub secrets: RunSecrets,
+}
+
+#[derive(Clone)]
+pub struct DownNode {
+    pub name: String,
+    pub pool: String,
+    pub class: String,
+    /// Whether its machine is known to be stopped or terminated.
+    pub is_gone: bool,
+}
+
+/// The machines of one group that have had the time to start an agent, and run without one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MachinesWithoutAgent {
+    /// Their autoscaling group, or else their tag `Name`, or else the only one's ID.
+    pub group: String,
+    pub instances: Vec<String>,
+    /// Whether the group is known to be for Nomad. A Terraform state also has other machines, such as a bastion host.
+    pub is_for_nomad: bool,
 }
 
 #[derive(Clone)]

@@ -19,11 +19,20 @@ pub struct Request {
     pub has_token: bool,
 }
 
+#[derive(Clone, Copy, Default)]
+pub struct Machine {
+    pub group: &'static str,
+    pub address: &'static str,
+    pub launched: &'static str,
+}
+
 #[derive(Default)]
 pub struct World {
     pub nodes: Vec<Value>,
     /// How many of the agents have an instance.
     pub instances: usize,
+    /// By the number of the instance. Further ones have no agent.
+    pub machines: BTreeMap<usize, Machine>,
     /// Status and body, by agent and path.
     pub replaced: BTreeMap<(usize, &'static str), (u16, Value)>,
     pub requests: Vec<Request>,
@@ -129,9 +138,16 @@ impl World {
             .push(request.split('&').next().unwrap().to_owned());
         let mut items = String::new();
         for number in 0..self.instances {
+            let Machine {
+                group,
+                address,
+                launched,
+            } = self.machines.get(&number).copied().unwrap_or_default();
             items += &format!(
                 "<item><instanceId>i-0{number}</instanceId><instanceState><name>running</name></instanceState>\
-                 <tagSet><item><key>env</key><value>prod</value></item></tagSet></item>"
+                 <privateIpAddress>{address}</privateIpAddress><launchTime>{launched}</launchTime>\
+                 <tagSet><item><key>env</key><value>prod</value></item>\
+                 <item><key>aws:autoscaling:groupName</key><value>{group}</value></item></tagSet></item>"
             );
         }
         format!(

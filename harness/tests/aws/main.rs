@@ -8,6 +8,7 @@ mod inventory;
 mod moto;
 #[path = "../needs/mod.rs"]
 mod needs;
+mod nightly_check;
 mod slow_ec2;
 #[path = "../../../images/tools/src/test_ports.rs"]
 mod test_ports;
@@ -46,7 +47,12 @@ const SOON: Duration = Duration::from_secs(30);
 const TICK: Duration = Duration::from_millis(50);
 
 fn main() {
-    needs::run([tests(), discovery::tests(), inventory::tests()])
+    needs::run([
+        tests(),
+        discovery::tests(),
+        inventory::tests(),
+        nightly_check::tests(),
+    ])
 }
 
 async fn without_yes_the_actions_are_shown_and_nothing_is_changed() {

@@ -66,6 +66,9 @@ pub(super) struct NodeFacts {
     pub(super) id: String,
     pub(super) datacenter: String,
     pub(super) pool: String,
+    /// Only an inventory uses it.
+    #[serde(skip)]
+    pub(super) class: String,
     /// The drivers that are healthy.
     pub(super) drivers: BTreeSet<String>,
     pub(super) http_port: Option<u16>,

@@ -161,6 +161,7 @@ impl LiveAgentInfo {
             id: node.id.clone(),
             datacenter: node.datacenter.clone(),
             pool: node.node_pool.clone(),
+            class: node.node_class.clone(),
             drivers: drivers.map(|(name, _)| name.clone()).collect(),
             http_port: http.map(|http| http.port()),
             dynamic_ports: match (ports.min_dynamic_port, ports.max_dynamic_port) {
@@ -190,6 +191,7 @@ impl LiveAgentInfo {
         let facts = NodeFacts {
             id: node.id.clone(),
             pool: node.node_pool,
+            class: node.node_class,
             ..NodeFacts::default()
         };
         Self {

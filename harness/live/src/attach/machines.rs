@@ -324,7 +324,7 @@ fn folder_named(
 pub(super) struct Found {
     /// It has no agents yet.
     pub(super) attachment: AwsClusterDescription,
-    aws: AwsClient,
+    pub(super) aws: AwsClient,
     account: String,
     pub(super) machines: Vec<Ec2Instance>,
 }

@@ -19,6 +19,7 @@ mod sample;
 mod ssh;
 mod state;
 mod tunnel;
+mod without_agent;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,13 +1,13 @@
 //! A live cluster for an inventory: all its agents, whatever their names and states. It stores nothing on this machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use rehearse_nomad::causes::with_causes;
 use rehearse_nomad::client::{ApiError, ReadOnlyApi};
-use rehearse_nomad::readable::{ClusterOutline, ListedAgent, NodeId, ReadOnlyCluster};
+use rehearse_nomad::readable::{ClusterOutline, DownNode, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::spec::{AgentName, Arch};
 use serde_json::Value;
@@ -18,9 +18,9 @@ use super::machines::{Described, search};
 use super::route::Route;
 use super::{
     ApiCredentials, AttachError, DiscoveredCluster, Intent, MachineSearch, NomadCluster,
-    OperatorAccess, Ssh, ask, by_address,
+    OperatorAccess, Ssh, ask, by_address, without_agent,
 };
-use crate::aws::Ec2Instance;
+use crate::aws::{Ec2Instance, InstanceState};
 use crate::cluster::ApiCredentialFiles;
 use crate::cluster::discovery::{instances, mismatch};
 
@@ -59,33 +59,36 @@ impl ReadableCluster {
         operator: &OperatorAccess,
     ) -> Result<Self, AttachError> {
         let ssh = operator.ssh_for_reading()?;
-        let (attachment, machines, operator) = match source.described()? {
+        let (attachment, machines, aws, operator) = match source.described()? {
             Described::Outputs(attachment) => {
                 let aws = operator.aws(&attachment.aws_region)?;
                 let mut machines =
                     Vec::from_iter(instances(&attachment, &aws).await?.into_values());
                 machines.retain(|machine| mismatch(machine, &attachment).is_none());
-                (*attachment, machines, operator.without_address())
+                (*attachment, machines, aws, operator.without_address())
             }
             Described::State(state) => {
                 let found = search(source, &state, operator, Intent::Read).await?;
-                (found.attachment, found.machines, operator.clone())
+                (
+                    found.attachment,
+                    found.machines,
+                    found.aws,
+                    operator.clone(),
+                )
             }
         };
         let keys = ApiCredentials::read(&attachment.access, &operator.variables)?;
         let (api, entrance) = enter(&machines, &keys, ssh.as_ref(), Intent::Read).await?;
-        let agents = attachment.agents.into_iter();
+        let agents = attachment.agents.iter();
         let names = agents
-            .map(|agent| (agent.instance_id, agent.name))
+            .map(|agent| (agent.instance_id.clone(), agent.name.clone()))
             .collect();
-        let cluster = Self::list(
-            attachment.name,
-            api.read_only(),
-            keys,
-            Some(&machines),
-            names,
-        )
-        .await?;
+        let name = attachment.name.clone();
+        let mut cluster = Self::list(name, api.read_only(), keys, Some(&machines), names).await?;
+
+        let declared = attachment.instance_ids();
+        let without_agent = without_agent::find(&cluster.roster, &machines, &declared, &aws).await;
+        cluster.outline.without_agent = Some(without_agent);
         Ok(Self {
             ssh,
             _entrance: entrance,
@@ -120,16 +123,13 @@ impl ReadableCluster {
         names: Names,
     ) -> Result<Self, AttachError> {
         let mut live_agents = ask(&api, &mut keys, Intent::Read).await?;
-        let down_nodes = live_agents
-            .down
-            .drain(..)
-            .filter(|agent| agent.node.is_some());
-        let mut down = Vec::from_iter(down_nodes.map(|agent| agent.nomad_name));
-        down.sort();
+        let all_down = live_agents.down.clone();
         if let Some(machines) = machines {
             let elsewhere = live_agents.match_with(machines)?;
             live_agents.agents.extend(elsewhere);
         }
+        let running = machines.map(|machines| on_running_machines(&live_agents.down, machines));
+        let down = down_nodes(all_down, running.as_ref());
         live_agents.name_every_agent(names);
         let mut secrets = RunSecrets::default();
         secrets.add(keys.variable("NOMAD_TOKEN").unwrap_or_default());
@@ -140,6 +140,7 @@ impl ReadableCluster {
                 engine: live_agents.engine(super::kind(machines)),
                 agents: agents.map(|agent| listed(agent, usual_arch)).collect(),
                 down,
+                without_agent: None,
                 findings: live_agents
                     .agents
                     .iter()
@@ -179,6 +180,37 @@ impl ReadableCluster {
         }
         Ok(route)
     }
+}
+
+/// Returns the IDs of the agents whose machines run.
+fn on_running_machines(agents: &[LiveAgentInfo], machines: &[Ec2Instance]) -> BTreeSet<String> {
+    let running: BTreeSet<&String> = machines
+        .iter()
+        .filter(|machine| machine.state == InstanceState::Running)
+        .map(|machine| &machine.id)
+        .collect();
+    agents
+        .iter()
+        .filter(|agent| agent.instance_id.iter().any(|id| running.contains(id)))
+        .map(|agent| agent.id.clone())
+        .collect()
+}
+
+/// `running` has the IDs of the agents whose machines run, if the machines are known.
+fn down_nodes(agents: Vec<LiveAgentInfo>, running: Option<&BTreeSet<String>>) -> Vec<DownNode> {
+    let mut nodes = Vec::new();
+    for agent in agents {
+        if let Some(node) = agent.node {
+            nodes.push(DownNode {
+                name: agent.nomad_name,
+                pool: node.pool,
+                class: node.class,
+                is_gone: running.is_some_and(|running| !running.contains(&agent.id)),
+            });
+        }
+    }
+    nodes.sort_by(|left, right| left.name.cmp(&right.name));
+    nodes
 }
 
 fn listed(agent: &LiveAgentInfo, usual_arch: Arch) -> ListedAgent {

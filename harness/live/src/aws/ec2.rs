@@ -5,7 +5,10 @@ use std::fmt;
 use std::net::Ipv4Addr;
 
 use roxmltree::Node;
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
+use super::hazards::properties;
 use super::{AwsClient, AwsError};
 
 /// The tag that AWS gives to the machines of an autoscaling group.
@@ -13,6 +16,9 @@ pub(crate) const GROUP_TAG: &str = "aws:autoscaling:groupName";
 
 /// Marks a machine that we have stopped, so that `heal` finds it from any computer.
 pub(crate) const STOPPED_TAG: &str = "rehearse:stopped";
+
+/// The limit of AWS for the values of a filter.
+const IDS_MAX: usize = 200;
 
 /// The state of a machine, with EC2's names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,13 +98,26 @@ impl AwsClient {
         &self,
         ids: &[&str],
     ) -> Result<Vec<Ec2Instance>, AwsError> {
-        /// The limit of AWS for the values of a filter.
-        const IDS_MAX: usize = 200;
         let mut found = Vec::new();
         for ids in ids.chunks(IDS_MAX) {
             found.extend(self.describe(filter("instance-id", ids)).await?);
         }
         Ok(found)
+    }
+
+    /// Returns when each of these machines was last started, if EC2 says so.
+    pub(crate) async fn launch_times(&self, ids: &[&str]) -> BTreeMap<String, OffsetDateTime> {
+        let mut times = BTreeMap::new();
+        for ids in ids.chunks(IDS_MAX) {
+            let wanted = numbered("InstanceId", ids.iter().copied());
+            let pages = self.pages("DescribeInstances", wanted).await;
+            for (id, text) in properties(pages, "instanceId", "launchTime") {
+                if let Ok(time) = OffsetDateTime::parse(&text, &Rfc3339) {
+                    times.insert(id, time);
+                }
+            }
+        }
+        times
     }
 
     /// Gives a machine [`STOPPED_TAG`] with this value.

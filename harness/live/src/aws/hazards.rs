@@ -69,7 +69,7 @@ impl AwsClient {
     }
 
     /// Returns all pages of an answer of EC2, or none if one is missing.
-    async fn pages(&self, action: &str, wanted: Vec<(String, String)>) -> Vec<String> {
+    pub(super) async fn pages(&self, action: &str, wanted: Vec<(String, String)>) -> Vec<String> {
         let (mut pages, mut next) = (Vec::new(), Vec::new());
         loop {
             let Ok(xml) = self.ec2(action, &[&wanted[..], &next].concat()).await else {
@@ -91,7 +91,11 @@ fn next_token(xml: &str) -> Option<String> {
     Some(token.text()?.trim().to_owned()).filter(|token| !token.is_empty())
 }
 
-fn properties(pages: impl IntoIterator<Item = String>, name: &str, property: &str) -> Properties {
+pub(super) fn properties(
+    pages: impl IntoIterator<Item = String>,
+    name: &str,
+    property: &str,
+) -> Properties {
     let mut found = Properties::new();
     for xml in pages {
         let Ok(document) = roxmltree::Document::parse(&xml) else {

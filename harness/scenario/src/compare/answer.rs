@@ -83,6 +83,9 @@ impl ComparisonOutcome {
         if !excused.is_empty() {
             answer += &format!(", {and} {}", excused.join(" and "));
         }
+        for row in self.all(Kind::Unavailable) {
+            answer += &format!("; {}", row.subject());
+        }
         if let outliers @ 1.. = self.all(Kind::Outlier).count() {
             answer += &format!("; {}", counted(outliers, "outlier"));
         }

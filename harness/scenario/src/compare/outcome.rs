@@ -34,6 +34,8 @@ pub(super) enum Kind {
     Chance,
     /// An agent differs from all its peers, on both sides.
     Outlier,
+    /// Nodes that cannot take work, or machines without an agent. Its name is a part of the answer, and fails nothing.
+    Unavailable,
     /// The read has failed.
     NotRead,
     /// It is missing, but a side is simulated or an older report, and so has no whole inventory to gate on.

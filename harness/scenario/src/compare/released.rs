@@ -16,13 +16,14 @@ const AREAS: [(Area, &str); 5] = [
     (Area::Timers, "timers"),
 ];
 
-const MARKS: [(Kind, &str); 7] = [
+const MARKS: [(Kind, &str); 8] = [
     (Kind::Accepted, "it is accepted: "),
     (Kind::Chance, "it may be chance that "),
     (Kind::NotRead, "it was not read "),
     (Kind::NotRecorded, "it was not read "),
     (Kind::Redacted, "it is redacted: "),
     (Kind::NotComparable, "it is not comparable: "),
+    (Kind::Unavailable, "it is the state of the moment"),
     (Kind::LeftOut, ""),
 ];
 

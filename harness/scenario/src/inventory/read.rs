@@ -15,6 +15,7 @@ use super::flatten::{flatten, of_machine};
 use super::target::ReadableTarget;
 use super::{Inventory, Settings};
 use crate::report::inventory::InventoryDetails;
+use crate::report::node_states::{CountedNode, NodeGroupStates};
 use crate::report::{Answer, Configuration};
 
 /// Something that is stored in Raft.
@@ -69,12 +70,20 @@ impl Inventory {
             .collect()
             .await;
         answers.sort_by_key(|(index, _)| *index);
-        let (known, rest) = answers.into_iter().map(|(_, answers)| answers).unzip();
+        let (known, rest, nodes): (_, _, Vec<_>) =
+            answers.into_iter().map(|(_, answers)| answers).collect();
         let mut details = None;
         if !outline.engine.simulated {
+            let down = outline.down.iter().filter(|node| !node.is_gone);
+            let nodes = nodes
+                .into_iter()
+                .flatten()
+                .chain(down.map(CountedNode::down));
             details = Some(InventoryDetails {
                 machines: by_agent(&outline.agents, rest),
-                down: outline.down.clone(),
+                down: outline.down.iter().map(|node| node.name.clone()).collect(),
+                nodes: NodeGroupStates::count(nodes),
+                without_agent: outline.without_agent.clone(),
                 ..read_parts(cluster, storage).await
             });
         }
@@ -94,17 +103,17 @@ fn by_agent(agents: &[ListedAgent], answers: Vec<Answer>) -> Configuration {
     Configuration::of(named.collect())
 }
 
-/// Returns an agent's settings for [`Inventory::configuration`], and those for [`InventoryDetails::machines`].
+/// Returns an agent's settings for [`Inventory::configuration`], those for [`InventoryDetails::machines`], and its node.
 async fn read_agent(
     cluster: &dyn ReadOnlyCluster,
     index: usize,
     servers: &Semaphore,
     storage: ValueStorage,
-) -> (Answer, Answer) {
+) -> (Answer, Answer, Option<CountedNode>) {
     let own = cluster.agent_self(index).await;
     let known = known_keys(&own);
     if cluster.outline().engine.simulated {
-        return (known, Ok(Default::default()));
+        return (known, Ok(Default::default()), None);
     }
     let config = match own {
         Ok(mut own) if known.is_ok() => own["config"].take(),
@@ -113,10 +122,13 @@ async fn read_agent(
     // The servers know a client's node even if its own API is out of reach.
     let _turn = servers.acquire().await;
     let node = read_node(cluster, &cluster.outline().agents[index]).await;
-    (
-        known,
-        node.map(|node| (of_machine(config, node, storage), Vec::new())),
-    )
+    let counted = node
+        .as_ref()
+        .ok()
+        .filter(|node| node.is_object())
+        .map(CountedNode::of);
+    let rest = node.map(|node| (of_machine(config, node, storage), Vec::new()));
+    (known, rest, counted)
 }
 
 fn known_keys(response: &Result<Value, String>) -> Answer {

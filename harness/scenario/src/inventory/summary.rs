@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use rehearse_nomad::finding::{RunFindingKind, RunFindingSubject};
+use rehearse_nomad::readable::MachinesWithoutAgent;
 use rehearse_nomad::spec::Role;
 use rehearse_nomad::target::EngineInfo;
 use serde::Serialize;
 
+use crate::lists::first_few;
 use crate::plural::counted;
 use crate::report::FullReport;
+use crate::report::node_states::NodeGroupStates;
 
 /// How many entries of a list the text shows.
 const SHOWN_MAX: usize = 10;
@@ -22,6 +25,8 @@ pub struct InventorySummary {
     clients: usize,
     not_read: Vec<Gap>,
     down: Vec<String>,
+    nodes: Vec<NodeGroupStates>,
+    without_agent: Vec<MachinesWithoutAgent>,
     pub file: String,
 }
 
@@ -40,7 +45,10 @@ struct Gap {
 
 impl InventorySummary {
     pub(crate) fn of(report: &FullReport, file: &Path) -> Self {
-        let down = report.inventory.iter().flat_map(|details| &details.down);
+        let details = report.inventory.as_ref();
+        let down = details.iter().flat_map(|details| &details.down);
+        let nodes = details.map(|details| details.nodes.clone());
+        let without_agent = details.and_then(|details| details.without_agent.clone());
         Self {
             cluster: report.cluster.clone(),
             engine: report.engine.clone(),
@@ -48,6 +56,8 @@ impl InventorySummary {
             clients: report.agents_of(Role::Client).count(),
             not_read: gaps(report),
             down: down.cloned().collect(),
+            nodes: nodes.unwrap_or_default(),
+            without_agent: without_agent.unwrap_or_default(),
             file: file.display().to_string(),
         }
     }
@@ -74,6 +84,17 @@ impl InventorySummary {
         ));
         let down = self.down.iter().map(|name| format!("`{name}` is down"));
         lines.extend(shortened("left out", down.collect()));
+        let unavailable = self.nodes.iter().filter(|nodes| !nodes.states.has_ready());
+        let unavailable = unavailable.map(|nodes| format!("`{}` ({})", nodes.group, nodes.states));
+        lines.extend(shortened("cannot take work", unavailable.collect()));
+        let without_agent = self.without_agent.iter().map(|machines| {
+            format!(
+                "`{}` ({})",
+                machines.group,
+                first_few(3, &machines.instances)
+            )
+        });
+        lines.extend(shortened("no agent", without_agent.collect()));
         lines.push(format!("wrote {}", self.file));
         lines
     }

@@ -9,7 +9,7 @@ use rehearse_nomad::client::types::NodeStub;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::directory::AgentDirectory;
 use rehearse_nomad::finding::RunFindingKind;
-use rehearse_nomad::readable::{ClusterOutline, ListedAgent, NodeId, ReadOnlyCluster};
+use rehearse_nomad::readable::{ClusterOutline, DownNode, ListedAgent, NodeId, ReadOnlyCluster};
 use rehearse_nomad::secrets::RunSecrets;
 use rehearse_nomad::target::{AgentInfo, Target};
 use rehearse_nomad::token_wait::TokenWait;
@@ -39,6 +39,7 @@ impl ReadableTarget {
                 engine: target.engine().clone(),
                 agents: Vec::new(),
                 down: Vec::new(),
+                without_agent: None,
                 findings,
                 secrets: RunSecrets::default().with_tokens_of(target),
             },
@@ -64,7 +65,12 @@ impl ReadableTarget {
                     None => NodeId::Unknown("it has no node".to_owned()),
                     // A client that was just started again responds before its node is ready.
                     Some(node) if node.status == "down" && agent_self(&api).await.is_err() => {
-                        cluster.outline.down.push(node.name.clone());
+                        cluster.outline.down.push(DownNode {
+                            name: node.name.clone(),
+                            pool: node.node_pool.clone(),
+                            class: node.node_class.clone(),
+                            is_gone: false,
+                        });
                         continue;
                     }
                     Some(node) => NodeId::Known(node.id.clone()),

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use rehearse_nomad::readable::MachinesWithoutAgent;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::Configuration;
+use super::node_states::NodeGroupStates;
 
 /// The part of an inventory that the released [`Configuration`] has no place for.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -20,6 +22,12 @@ pub(crate) struct InventoryDetails {
     /// The names of the nodes that are down. They are not among the agents.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub down: Vec<String>,
+    /// Earlier releases did not store them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<NodeGroupStates>,
+    /// `None` unless the machines were listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub without_agent: Option<Vec<MachinesWithoutAgent>>,
 }
 
 /// The format version of an inventory. It says which keys the inventory has, so that a key that it never stored does

@@ -13,6 +13,7 @@ pub(crate) mod inventory;
 mod json;
 pub(crate) mod junit;
 pub(crate) mod markdown;
+pub(crate) mod node_states;
 pub(crate) mod notes;
 mod outages;
 pub(crate) mod scheduler;

@@ -1,6 +1,7 @@
 //! Compares the configurations that the agents of two sides reported at the start of their runs, and the
 //! times that follow from their timers.
 
+mod availability;
 mod checksums;
 mod cluster;
 mod column;
@@ -17,6 +18,7 @@ use rehearse_nomad::spec::Role;
 use serde::{Deserialize, Serialize};
 
 use self::cluster::ComparedCluster;
+pub(super) use self::cluster::{BLOCKS, Reading};
 use self::pair::Pair;
 use super::config::{ComparedAgentConfig, ComparedSetting};
 use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};

@@ -30,6 +30,7 @@ pub(super) struct Pair<'a> {
 impl Pair<'_> {
     pub fn compare(mut self) -> Vec<Row> {
         self.list_gaps();
+        self.compare_availability();
         self.compare_sizes();
         self.compare_settings();
         self.compare_timers();
@@ -47,7 +48,7 @@ impl Pair<'_> {
             .all(|cluster| cluster.details.is_some())
     }
 
-    fn kind_of_difference(&self, key: &str) -> Kind {
+    pub fn kind_of_difference(&self, key: &str) -> Kind {
         if self.acceptance.accepts(key) {
             Kind::Accepted
         } else {

@@ -1,0 +1,168 @@
+//! Finds the groups in which no node can take work, and the machines without an agent. A tolerance for sizes accepts
+//! neither, so they have their own keys: `ready.POOL.CLASS` and `no_agent.GROUP`.
+
+use rehearse_nomad::readable::MachinesWithoutAgent;
+
+use super::cluster::ComparedCluster;
+use super::pair::Pair;
+use crate::compare::outcome::{Area, Kind, Row};
+use crate::lists::{first_few, quoted};
+use crate::plural::counted;
+use crate::report::node_states::{NodeGroupStates, NodeStateCounts};
+
+const READY: &str = "ready";
+const NO_AGENT: &str = "no_agent";
+const NOT_KNOWN: &str = "not known";
+
+impl<'a> ComparedCluster<'a> {
+    /// Empty for simulated agents and older inventories.
+    fn node_groups(&self) -> &'a [NodeGroupStates] {
+        self.details.map_or(&[], |details| &details.nodes)
+    }
+
+    /// Returns `None` unless the machines were listed.
+    fn without_agent(&self) -> Option<&'a [MachinesWithoutAgent]> {
+        self.details?.without_agent.as_deref()
+    }
+
+    fn clients(&self) -> usize {
+        self.agents.iter().filter(|agent| agent.is_client).count()
+    }
+}
+
+impl Pair<'_> {
+    pub fn compare_availability(&mut self) {
+        self.keys.seen.extend([READY, NO_AGENT].map(str::to_owned));
+        for side in 0..2 {
+            let cluster = &self.clusters[side];
+            for nodes in cluster.node_groups() {
+                self.keys.seen.insert(format!("{READY}.{}", nodes.group));
+            }
+            for machines in cluster.without_agent().unwrap_or_default() {
+                self.keys
+                    .seen
+                    .insert(format!("{NO_AGENT}.{}", machines.group));
+            }
+
+            // A cluster that has recovered since its baseline has not drifted.
+            if !self.is_baseline(side) {
+                self.check_node_groups(side);
+                self.check_for_any_node(side);
+                self.check_machines(side);
+            }
+        }
+    }
+
+    /// Returns whether the other side is the same cluster at a later time.
+    fn is_baseline(&self, side: usize) -> bool {
+        let own = self.clusters[side].report;
+        let other = self.clusters[1 - side].report;
+        own.cluster == other.cluster && (&own.started_at, side) < (&other.started_at, 1 - side)
+    }
+
+    fn check_node_groups(&mut self, side: usize) {
+        let cluster = &self.clusters[side];
+        let groups = cluster.node_groups();
+        let unavailable = NodeStateCounts::unavailable_in(groups);
+        if unavailable.total() == 0 {
+            return;
+        }
+
+        // A node that was not read may be the one that takes a group's work.
+        let has_all_nodes = cluster
+            .details
+            .is_some_and(|details| details.machines.not_read.is_empty());
+        let mut stalled = Vec::new();
+        for nodes in groups {
+            if has_all_nodes && !nodes.states.has_ready() {
+                self.compare_stalled_group(side, nodes);
+                stalled.push(&nodes.group);
+            }
+        }
+
+        let label = &self.labels[side];
+        let total = groups.iter().map(|nodes| nodes.states.total()).sum();
+        let share = format!("{} of {}", unavailable.total(), counted(total, "node"));
+        let mut text = format!("{share} in {label} cannot take work ({unavailable})");
+        if !stalled.is_empty() && stalled.len() < groups.len() {
+            text += &format!(", including all of {}", quoted(stalled));
+        }
+        self.add_to_answer(text);
+    }
+
+    fn compare_stalled_group(&mut self, side: usize, nodes: &NodeGroupStates) {
+        let others = self.clusters[1 - side].node_groups();
+        let theirs = match others.iter().find(|other| other.group == nodes.group) {
+            Some(other) if !other.states.has_ready() => return,
+            Some(other) => other.states.to_string(),
+            None if others.is_empty() => NOT_KNOWN.to_owned(),
+            None => "no nodes".to_owned(),
+        };
+        let key = format!("{READY}.{}", nodes.group);
+        let values = [nodes.states.to_string(), theirs];
+        self.add_difference(side, key, values, "no node of this group can take work");
+    }
+
+    /// Nomad forgets a node that is down after `node_gc_threshold`. Only the machines can then show that the cluster
+    /// has scaled to zero.
+    fn check_for_any_node(&mut self, side: usize) {
+        let cluster = &self.clusters[side];
+        let expected = self.clusters[1 - side].clients();
+        let has_nodes = cluster.clients() > 0 || !cluster.node_groups().is_empty();
+        if has_nodes || expected == 0 || !cluster.is_live || cluster.without_agent().is_some() {
+            return;
+        }
+
+        let values = ["no nodes".to_owned(), counted(expected, "node")];
+        self.add_difference(side, READY.to_owned(), values, "no node can take work");
+        self.add_to_answer(format!("no node in {} can take work", self.labels[side]));
+    }
+
+    fn check_machines(&mut self, side: usize) {
+        let others = self.clusters[1 - side].without_agent();
+        let mut instances = Vec::new();
+        for machines in self.clusters[side].without_agent().unwrap_or_default() {
+            let count = machines.instances.len();
+            let theirs = others.map(|others| count_in(others, &machines.group));
+            let is_on_both_sides = theirs.is_some_and(|theirs| theirs > 0);
+            if is_on_both_sides && !machines.is_for_nomad {
+                continue;
+            }
+            instances.extend(&machines.instances);
+
+            // If no agent of a group has ever started, only a baseline tells it from machines that need none.
+            let is_new = theirs.is_some() && self.is_baseline(1 - side);
+            if (machines.is_for_nomad || is_new) && count > theirs.unwrap_or(0) {
+                let key = format!("{NO_AGENT}.{}", machines.group);
+                let theirs = theirs.map_or(NOT_KNOWN.to_owned(), |theirs| theirs.to_string());
+                let why = format!("no agent runs on {}", first_few(10, &machines.instances));
+                self.add_difference(side, key, [count.to_string(), theirs], &why);
+            }
+        }
+
+        if !instances.is_empty() {
+            let machines = counted(instances.len(), "machine");
+            let (label, ids) = (&self.labels[side], first_few(3, instances));
+            self.add_to_answer(format!("no agent runs on {machines} in {label} ({ids})"));
+        }
+    }
+
+    /// The first value is that of `side`.
+    fn add_difference(&mut self, side: usize, key: String, mut values: [String; 2], why: &str) {
+        values.swap(0, side);
+        let mut row = Row::new(self.kind_of_difference(&key), Area::Configuration, &key);
+        row.keys.push(key);
+        self.rows
+            .push(row.with_values(self.other, values).because(why));
+    }
+
+    fn add_to_answer(&mut self, text: String) {
+        self.rows
+            .push(Row::new(Kind::Unavailable, Area::Configuration, text));
+    }
+}
+
+fn count_in(all: &[MachinesWithoutAgent], group: &str) -> usize {
+    let found = all.iter().find(|machines| machines.group == group);
+    found.map_or(0, |machines| machines.instances.len())
+}
