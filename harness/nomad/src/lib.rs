@@ -60,3 +60,5 @@ pub mod timeline;
 pub mod tls;
 #[doc(hidden)]
 pub mod token_wait;
+#[doc(hidden)]
+pub mod twin;

@@ -143,6 +143,9 @@ impl SupportingJobs {
     pub(crate) fn add_client(&self, request: &mut ClusterRequest) {
         request.spec.clients = request.spec.clients.saturating_add(1);
         let client = own_client(&request.spec);
+        if let Some(twin) = &mut request.twin {
+            twin.plain_client = Some(client.clone());
+        }
         for host in self.blocks.iter().flat_map(|block| block.hosts.keys()) {
             request.client_aliases.insert(host.clone(), client.clone());
         }

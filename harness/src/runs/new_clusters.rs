@@ -125,11 +125,15 @@ impl NewClusters {
         if self.snapshot.is_some() && scenario.clients == 0 {
             exact.clients = Some(0);
         }
-        let usual = if scenario.servers > 3 {
+        let mut usual = if scenario.servers > 3 {
             5
         } else {
             size.servers
         };
+        if self.request.twin.is_some() {
+            usual = self.request.spec.servers;
+            size.clients = self.request.spec.clients;
+        }
         let servers = exact.servers.map_or(usual, agent_count);
         size.servers = self.request.fixed_count(Role::Server).unwrap_or(servers);
         let fixed = self.request.fixed_count(Role::Client);

@@ -15,6 +15,7 @@ mod proxy;
 mod released;
 mod shrink;
 mod task_api;
+mod twin;
 
 use std::path::PathBuf;
 use std::process::{Output, Stdio};
@@ -49,6 +50,7 @@ fn main() {
             released::tests(),
             shrink::tests(),
             task_api::tests(),
+            twin::tests(),
         ],
     )
 }

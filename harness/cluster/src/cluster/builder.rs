@@ -95,6 +95,13 @@ impl ClusterBuilder {
         self
     }
 
+    /// Makes the cluster a twin of the one that `rehearse inventory` has written to this directory: it gets its version,
+    /// servers, kinds of clients, settings, namespaces and node pools. All other methods win, in any order.
+    pub fn like(mut self, inventory: impl Into<PathBuf>) -> Self {
+        self.choices.like = Some(inventory.into());
+        self
+    }
+
     /// Sets the number of servers in each region: 1, 3 or 5.
     pub fn servers(mut self, servers: u16) -> Self {
         self.setup.request.fix_count(Role::Server, servers);

@@ -11,6 +11,7 @@ use rehearse_nomad::environment::Environment;
 use rehearse_nomad::escape;
 use rehearse_nomad::spec::{Arch, Role};
 use rehearse_nomad::target::{AgentInfo, Target};
+use rehearse_nomad::twin::OriginalCluster;
 
 use super::{Cluster, StartError};
 use crate::docker::{AgentRuntime, ConnectError};
@@ -34,6 +35,7 @@ pub(super) struct Choices {
     pub(super) kind: Option<EngineKind>,
     pub(super) version: Option<String>,
     pub(super) binary: Option<PathBuf>,
+    pub(super) like: Option<PathBuf>,
     /// Whether the code has given an `EngineRequest`.
     pub(super) is_whole_engine: bool,
 }
@@ -63,6 +65,10 @@ impl Choices {
         request.spec.arch = self.arch.or_else(Arch::host).ok_or(StartError::Arch)?;
         if let Some(binary) = self.binary {
             request.engine.binaries.insert(request.spec.arch, binary);
+        }
+        if let Some(inventory) = &self.like {
+            let original = OriginalCluster::read(inventory).map_err(|why| invalid("like", why))?;
+            request.make_like(original);
         }
         request.spec.name = self
             .name

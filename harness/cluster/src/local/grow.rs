@@ -107,7 +107,8 @@ fn plan_one_more(record: &mut ClusterRecord, role: Role) -> Result<(usize, Agent
         return Ok((servers, spec.plan(subnet).remove(servers)));
     }
     record.spec.clients += 1;
-    record.spec.validate()?;
+    // The number of servers was accepted at the start.
+    record.spec.validate_as(true)?;
     let mut all = record.spec.plan(subnet);
     if proxy::addresses(subnet, &all) != proxy::addresses(subnet, &spec.plan(subnet)) {
         return Err("its network has no address left".into());

@@ -6,14 +6,18 @@ use std::sync::Arc;
 
 use rehearse_jobspec::config::keys::Key;
 use rehearse_nomad::owner::OwnerProcess;
-use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, Role, Subnet};
+use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DEFAULT_REGION, Role, Subnet};
+use rehearse_nomad::twin::{OriginalCluster, Twin};
 
 use super::as_written::AdoptedMachines;
 use super::companions::CompanionRequest;
 use super::snapshot::Snapshot;
 use super::{BringUpOptions, JobNetwork, UpError};
-use crate::engine::{DEFAULT_VERSION, EngineRequest, release};
+use crate::engine::{DEFAULT_VERSION, EngineKind, EngineRequest, release};
 use crate::process::RuntimeChoice;
+
+/// The most clients that a scenario for the user's jobs needs.
+const CLIENTS_FOR_JOB_SCENARIOS: u16 = 3;
 
 /// A cluster to start. Unlike the released types in it, it may get more fields.
 #[derive(Clone)]
@@ -36,6 +40,9 @@ pub struct ClusterRequest {
     /// The agents run with the files that these have.
     pub machines: Option<Arc<dyn AdoptedMachines>>,
     pub snapshot: Option<Arc<Snapshot>>,
+    /// The cluster that this one is like.
+    #[doc(hidden)]
+    pub twin: Option<Twin>,
     /// The range from which the cluster's network is taken.
     pub subnet: Option<Subnet>,
     pub options: BringUpOptions,
@@ -63,6 +70,7 @@ impl fmt::Debug for ClusterRequest {
             .field("runtime", &self.runtime)
             .field("companions", &self.companions)
             .field("subnet", &self.subnet)
+            .field("twin", &self.twin)
             .finish_non_exhaustive()
     }
 }
@@ -80,6 +88,7 @@ impl ClusterRequest {
             companions: CompanionRequest::default(),
             machines: None,
             snapshot: None,
+            twin: None,
             subnet: None,
             options: BringUpOptions::default(),
             job_network: JobNetwork::default(),
@@ -139,9 +148,49 @@ impl ClusterRequest {
         self.snapshot = Some(snapshot);
     }
 
+    /// Makes the cluster a twin of another one. What the request has chosen so far wins.
+    #[doc(hidden)]
+    pub fn make_like(&mut self, original: OriginalCluster) {
+        let engine = &mut self.engine;
+        if !engine.names_nomad() && !matches!(engine.kind, EngineKind::Binary | EngineKind::Image) {
+            engine.version.clone_from(&original.version);
+        }
+        if let Some(region) = &original.region
+            && self.spec.regions().eq([DEFAULT_REGION])
+        {
+            self.spec.region.clone_from(region);
+        }
+        if self.fixed_count(Role::Server).is_none() {
+            self.spec.servers = u16::try_from(original.servers).unwrap_or(u16::MAX);
+        }
+
+        let twin = Twin::of(original);
+        if self.fixed_count(Role::Client).is_none() {
+            self.spec.clients = twin.client_count();
+        }
+        self.twin = Some(twin);
+    }
+
+    /// Gives a twin only the clients that [`Twin::need`] has asked for, and those that scenarios need.
+    #[doc(hidden)]
+    pub fn fit_to_twin(&mut self) {
+        if let Some(twin) = self.twin.as_ref().filter(|twin| twin.has_needs())
+            && self.fixed_count(Role::Client).is_none()
+        {
+            let for_scenarios = self.spec.clients.min(CLIENTS_FOR_JOB_SCENARIOS);
+            self.spec.clients = twin.client_count().max(for_scenarios);
+        }
+    }
+
     /// Finds invalid values without asking Docker.
     pub fn validate(&self) -> Result<(), UpError> {
-        Ok(self.whole_spec().validate()?)
+        self.valid_spec().map(drop)
+    }
+
+    pub(super) fn valid_spec(&self) -> Result<ClusterSpec, UpError> {
+        let spec = self.whole_spec();
+        spec.validate_as(spec.adoption.is_some() || self.twin.is_some())?;
+        Ok(spec)
     }
 
     /// Returns why the default release is too old: for the command, or for this cluster's settings or snapshot.
@@ -170,7 +219,11 @@ impl ClusterRequest {
         for made_up in spec.agent_settings.values_mut() {
             made_up.retain(|key, _| !given.contains(key));
         }
-        for (agent, settings) in self.agent_settings.clone() {
+        let copied = self
+            .twin
+            .iter()
+            .flat_map(|twin| twin.agent_settings(&self.spec));
+        for (agent, settings) in copied.chain(self.agent_settings.clone()) {
             spec.agent_settings
                 .entry(agent)
                 .or_default()

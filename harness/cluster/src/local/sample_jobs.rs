@@ -2,24 +2,37 @@
 
 use std::collections::BTreeSet;
 
-use rehearse_nomad::spec::{Adopted, ClusterSpec, Role};
+use rehearse_nomad::spec::{Adopted, ClusterSpec, DEFAULT_DATACENTER, Role};
 use serde_json::{Value, json};
 
+const NODE_POOL: &str = "client.node_pool";
 const DEFAULT_POOL: &str = "default";
 
 /// Gives a job, in the API's format, the datacenters and the pool of the clients.
 pub(super) fn place(job: &mut Value, spec: &ClusterSpec) {
-    let Some(adoption) = &spec.adoption else {
-        job["Datacenters"] = json!([spec.datacenter]);
-        return;
-    };
     let (mut datacenters, mut pools) = (BTreeSet::new(), BTreeSet::new());
-    for agent in &adoption.agents {
-        if agent.role == Role::Client || agent.is_client {
-            datacenters.insert(setting(agent, "datacenter").unwrap_or("dc1"));
-            pools.insert(setting(agent, "client.node_pool").unwrap_or(DEFAULT_POOL));
+    if let Some(adoption) = &spec.adoption {
+        for agent in &adoption.agents {
+            if agent.role == Role::Client || agent.is_client {
+                datacenters.insert(setting(agent, "datacenter").unwrap_or(DEFAULT_DATACENTER));
+                pools.insert(setting(agent, NODE_POOL).unwrap_or(DEFAULT_POOL));
+            }
+        }
+    } else {
+        // A client that is added later is in this one.
+        datacenters.insert(spec.datacenter.as_str());
+        for client in spec.names(Role::Client) {
+            let own = |key| {
+                spec.agent_settings
+                    .get(&client)?
+                    .get(key)
+                    .map(String::as_str)
+            };
+            datacenters.extend(own("datacenter"));
+            pools.extend(own(NODE_POOL));
         }
     }
+
     if !datacenters.is_empty() {
         job["Datacenters"] = json!(datacenters);
     }

@@ -47,6 +47,7 @@ pub use key_fault::{KeyFault, KeyFaultKind, fault};
 pub use reported::{ReportedConfig, parse_agent_self};
 #[doc(hidden)]
 pub use reported::{format_duration, is_reported, remove_reported};
+pub(crate) use unusable::{FEWER_CORES, SMALLER_CLIENTS, plain, volume_folder, why_left_out};
 
 /// Folder of the configuration file in a container. Nomad's packages use the same one.
 pub const CONFIG_DIR: &str = "/etc/nomad.d";
@@ -82,7 +83,7 @@ pub const CLIENT_CONSUL_TOKEN: &str = "client.template.use_client_consul_token";
 #[doc(hidden)]
 pub const DENIED_FINGERPRINTS: &str = "env_aws,env_azure,env_digitalocean,env_gce,consul,vault";
 /// Disk of one client in MiB.
-const CLIENT_DISK_MB: u32 = 20_480;
+pub(crate) const CLIENT_DISK_MB: u32 = 20_480;
 /// From this version on, Nomad ignores `client.disk_free_mb`, and prints a warning about it at each
 /// start.
 const DISK_FREE_IGNORED: Version = Version::new(1, 11, 1);
@@ -316,13 +317,9 @@ fn add_settings(
     for (key, value) in own.into_iter().flatten() {
         // Leave out settings that this version does not support: jobs for this version do not need them either.
         if key == "datacenter" || check_setting(key, version).is_ok() {
-            // A name stays a text even if it looks like a number.
-            let is_name = ["datacenter", "client.node_class", "client.node_pool"]
-                .contains(&key.as_str())
-                || key.starts_with("client.meta.");
             tree.set(
                 key,
-                if is_name {
+                if is_name(key) {
                     quote(value)
                 } else {
                     expression(value)
@@ -333,15 +330,27 @@ fn add_settings(
     Ok(())
 }
 
+/// Returns whether the value of an agent's own setting stays a text even if it looks like a number.
+pub(crate) fn is_name(key: &str) -> bool {
+    ["datacenter", "client.node_class", "client.node_pool"].contains(&key)
+        || key.starts_with("client.meta.")
+}
+
 /// Returns the folders that must exist before an agent's first start: those for its host volumes.
 #[must_use]
 pub fn volume_folders(spec: &ClusterSpec, agent: &AgentPlan) -> Vec<String> {
     let agents = spec.adoption.iter().flat_map(|adoption| &adoption.agents);
-    agents
+    let mut folders: Vec<String> = agents
         .filter(|adopted| adopted.name == agent.name)
         .flat_map(unusable::host_volumes)
         .map(|(_, folder)| folder)
-        .collect()
+        .collect();
+
+    for (key, path) in spec.agent_settings.get(&agent.name).into_iter().flatten() {
+        let folder = unusable::volume_with_path(key).map(volume_folder);
+        folders.extend(folder.filter(|folder| quote(folder) == *path));
+    }
+    folders
 }
 
 /// Returns a line of HCL that clients of this version need in a configuration file that is not created

@@ -15,6 +15,10 @@ const DATA: &str = "the data is in the container's volume";
 const CORES: &str = "this machine has other CPU cores";
 const FILE: &str = "the file is not in the container, and there is no Consul here";
 const METRICS: &str = "there is no service here that collects metrics";
+pub(crate) const FEWER_CORES: &str =
+    "Nomad does not start if this machine has fewer cores; by default it uses one for each";
+pub(crate) const SMALLER_CLIENTS: &str =
+    "too little would be left for jobs, because clients are smaller here";
 
 /// Settings that are left out, with the reason. A dot at the end means a whole block.
 const LEFT_OUT: &[(&str, &str)] = &[
@@ -37,6 +41,14 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ),
 ];
 
+/// Returns why a key cannot work in any local cluster.
+pub(crate) fn why_left_out(key: &str) -> Option<&'static str> {
+    let (_, why) = LEFT_OUT
+        .iter()
+        .find(|(known, _)| key == *known || (known.ends_with('.') && key.starts_with(known)))?;
+    Some(why)
+}
+
 /// From this version on, a server does not start if it has more schedulers than the machine has cores.
 const SCHEDULERS_LIMITED: Version = Version::new(1, 10, 0);
 /// The first version with `raft_logstore`.
@@ -46,10 +58,7 @@ impl AdoptionChanges<'_> {
     /// Changes all settings that would prevent the agent from starting or joining the cluster.
     pub(super) fn replace_unusable(&mut self, site: AgentInCluster<'_>) {
         for setting in &self.adopted.settings {
-            let left_out = LEFT_OUT.iter().find(|(key, _)| {
-                setting.key == *key || (key.ends_with('.') && setting.key.starts_with(key))
-            });
-            if let Some((_, why)) = left_out {
+            if let Some(why) = why_left_out(&setting.key) {
                 self.leave_out(&setting.key, why);
             }
         }
@@ -163,8 +172,7 @@ impl AdoptionChanges<'_> {
         }
         let schedulers = self.theirs("server.num_schedulers").and_then(number);
         if schedulers > Some(1.0) && *self.version >= SCHEDULERS_LIMITED {
-            let why = "Nomad does not start if this machine has fewer cores; by default it uses one for each";
-            self.leave_out("server.num_schedulers", why);
+            self.leave_out("server.num_schedulers", FEWER_CORES);
         }
         let mut keys = self.adopted.settings.iter().map(|setting| &setting.key);
         let logstore = keys.any(|key| key.starts_with("server.raft_logstore."));
@@ -187,10 +195,7 @@ impl AdoptionChanges<'_> {
             ("client.reserved.disk", CLIENT_DISK_MB),
         ] {
             if self.theirs(key).and_then(number) > Some(f64::from(ours) / 2.0) {
-                self.leave_out(
-                    key,
-                    "too little would be left for jobs, because clients are smaller here",
-                );
+                self.leave_out(key, SMALLER_CLIENTS);
             }
         }
     }
@@ -242,17 +247,22 @@ fn names_servers(key: &str) -> bool {
     key == "client.servers" || (is_read && key.ends_with("_join") && !key.ends_with("auto_join"))
 }
 
-/// Returns the names of an adopted agent's host volumes with their folders here. Nomad does not start
-/// if a folder does not exist.
+/// Returns the names of an adopted agent's host volumes with their folders here.
 pub(super) fn host_volumes(adopted: &Adopted) -> Vec<(&str, String)> {
-    let mut volumes = Vec::new();
-    for setting in &adopted.settings {
-        let label = setting.key.strip_prefix("client.host_volume.");
-        if let Some(name) = label.and_then(|rest| rest.strip_suffix(".path")) {
-            volumes.push((name, format!("{DATA_DIR}/volumes/{name}")));
-        }
-    }
-    volumes
+    let settings = adopted.settings.iter();
+    let names = settings.filter_map(|setting| volume_with_path(&setting.key));
+    names.map(|name| (name, volume_folder(name))).collect()
+}
+
+/// Returns the name of the host volume whose path a key sets.
+pub(super) fn volume_with_path(key: &str) -> Option<&str> {
+    key.strip_prefix("client.host_volume.")?
+        .strip_suffix(".path")
+}
+
+/// Returns the folder that a copy of a host volume has here. Nomad does not start if it does not exist.
+pub(crate) fn volume_folder(name: &str) -> String {
+    format!("{DATA_DIR}/volumes/{name}")
 }
 
 /// Returns whether an agent in a container can listen on an address and be reached there.
@@ -263,7 +273,7 @@ fn is_here(address: &str, host: &str) -> bool {
 }
 
 /// Returns a value as text without quotes, because files may contain numbers and booleans as strings.
-pub(super) fn plain(value: &Value) -> String {
+pub(crate) fn plain(value: &Value) -> String {
     match value {
         Value::String(text) => text.clone(),
         other => other.to_string(),

@@ -39,6 +39,13 @@ pub const SERF_PORT: u16 = 4648;
 #[doc(hidden)]
 pub const FIRST_CLOSED_PORT: u16 = 56000;
 
+/// The region of a cluster for which none is chosen.
+#[doc(hidden)]
+pub const DEFAULT_REGION: &str = "global";
+/// The datacenter of a cluster for which none is chosen.
+#[doc(hidden)]
+pub const DEFAULT_DATACENTER: &str = "dc1";
+
 /// Maximum number of clients: the addresses of all agents must fit into a /24.
 pub const CLIENTS_MAX: u16 = 200;
 
@@ -93,9 +100,9 @@ impl ClusterSpec {
             name: name.into(),
             servers: 3,
             clients: 3,
-            region: "global".to_owned(),
+            region: DEFAULT_REGION.to_owned(),
             further_regions: Vec::new(),
-            datacenter: "dc1".to_owned(),
+            datacenter: DEFAULT_DATACENTER.to_owned(),
             arch,
             agent_archs: BTreeMap::new(),
             set: BTreeMap::new(),

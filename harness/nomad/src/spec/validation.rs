@@ -23,9 +23,16 @@ impl ClusterSpec {
     /// # Errors
     /// All problems, in the order of the fields.
     pub fn validate(&self) -> Result<(), SpecError> {
+        self.validate_as(self.adoption.is_some())
+    }
+
+    /// Like [`Self::validate`]. A copy of another cluster may have any number of servers, because its scenarios can
+    /// show the consequences of a bad one.
+    #[doc(hidden)]
+    pub fn validate_as(&self, is_copy: bool) -> Result<(), SpecError> {
         let mut problems = Vec::new();
         self.check_name(&mut problems);
-        self.check_counts(&mut problems);
+        self.check_counts(is_copy, &mut problems);
         self.check_places(&mut problems);
         self.check_archs(&mut problems);
         if problems.is_empty() {
@@ -43,11 +50,9 @@ impl ClusterSpec {
         }
     }
 
-    fn check_counts(&self, problems: &mut Vec<SpecProblem>) {
-        // Adopted configurations may have any number of servers, because their scenarios can show the
-        // consequences of a bad one.
-        let adopted = self.adoption.is_some() && (1..=ADOPTED_SERVERS_MAX).contains(&self.servers);
-        if !matches!(self.servers, 1 | 3 | 5) && !adopted {
+    fn check_counts(&self, is_copy: bool, problems: &mut Vec<SpecProblem>) {
+        let is_copied = is_copy && (1..=ADOPTED_SERVERS_MAX).contains(&self.servers);
+        if !matches!(self.servers, 1 | 3 | 5) && !is_copied {
             problems.push(SpecProblem::Servers {
                 servers: self.servers,
             });

@@ -22,6 +22,7 @@ use futures::{FutureExt as _, StreamExt as _};
 use rehearse_nomad::client::Token;
 use rehearse_nomad::environment::Environment;
 use rehearse_nomad::spec::{ClusterSpec, Subnet};
+use rehearse_nomad::twin::Twin;
 use tokio::sync::{Notify, OnceCell};
 
 use super::as_written::{self, AdoptedMachines};
@@ -92,8 +93,7 @@ impl ClusterRequest {
         progress: &ProgressReporter,
         interrupt: &mut BoxFuture<'_, ()>,
     ) -> Result<LocalCluster, UpError> {
-        let (spec, options) = (&self.whole_spec(), &self.options);
-        spec.validate()?;
+        let (spec, options) = (&self.valid_spec()?, &self.options);
         let adapted;
         let mut spec = spec;
         if let Some(processes) = docker.processes() {
@@ -123,6 +123,7 @@ impl ClusterRequest {
             machines: self.machines.as_deref(),
             companions: &self.companions,
             snapshot: self.snapshot.as_deref(),
+            twin: self.twin.as_ref(),
             subnet: self.subnet,
             consul_tokens: OnceCell::new(),
             request: &self.engine,
@@ -160,6 +161,7 @@ struct Attempt<'a> {
     machines: Option<&'a dyn AdoptedMachines>,
     companions: &'a CompanionRequest,
     snapshot: Option<&'a Snapshot>,
+    twin: Option<&'a Twin>,
     subnet: Option<Subnet>,
     consul_tokens: OnceCell<()>,
     request: &'a EngineRequest,

@@ -5,6 +5,7 @@ use std::time::Instant;
 use futures::FutureExt as _;
 use rehearse_nomad::agent_config::ServerSecrets;
 use rehearse_nomad::client::Token;
+use rehearse_nomad::target::Target as _;
 
 use super::layout::Planned;
 use super::wait::Waited;
@@ -39,6 +40,7 @@ impl Attempt<'_> {
         if let Some(why) = refusal {
             cluster.record.no_containers = Some(why);
         }
+        Box::pin(self.finish_twin(&cluster)).await;
         Box::pin(self.wait_for_containers(&cluster)).await;
         cluster.finish_companions(self.companions).await?;
         Box::pin(cluster.try_new_versions(self.progress)).await?;
@@ -52,6 +54,18 @@ impl Attempt<'_> {
         self.folder.write(&cluster.record)?;
         self.mark().await?;
         Ok(cluster)
+    }
+
+    /// A snapshot has its own namespaces and configuration, so only the agents' settings are a twin's then.
+    async fn finish_twin(&self, cluster: &LocalCluster) {
+        let Some(twin) = self.twin.filter(|_| self.snapshot.is_none()) else {
+            return;
+        };
+
+        let api = cluster.api(&cluster.agents()[0].name);
+        for note in twin.finish(self.spec, &cluster.record.version, &api).await {
+            self.progress.note(note);
+        }
     }
 
     async fn start_regions(

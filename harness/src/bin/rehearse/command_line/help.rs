@@ -38,7 +38,7 @@ const HEADINGS: &[(&str, &str, &str)] = &[
     (
         "Cluster",
         "target servers clients",
-        "arch server-arch client-arch agent-arch region datacenter data-size subnet timeout set",
+        "like arch server-arch client-arch agent-arch region datacenter data-size subnet timeout set",
     ),
     (
         "Which Nomad runs",

@@ -117,6 +117,9 @@ fn cluster_count(text: &str) -> Result<u16, &'static str> {
 
 /// Runs the command.
 pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failure> {
+    if !context.invocation.has_effect("like") {
+        args.cluster.like = None;
+    }
     let live = args.target.is_some_and(Where::is_live);
     let dry_run = args.list || ((live || args.fleet.fleet) && !args.attach.yes);
     if !dry_run {
@@ -455,8 +458,10 @@ async fn prepare(
                     .await?
             }
             Some(dir)
-                if scenarios()
-                    .any(|scenario| runs::runs_on_configuration(scenario, snapshot.is_some())) =>
+                if args.cluster.like.is_none()
+                    && scenarios().any(|scenario| {
+                        runs::runs_on_configuration(scenario, snapshot.is_some())
+                    }) =>
             {
                 let dir = escape::shell(&dir.to_string_lossy());
                 output::message(&format!(

@@ -96,8 +96,13 @@ struct Up<'a> {
 }
 
 /// Runs the command.
-pub async fn run(args: UpArgs, context: &Context) -> Result<ExitCode, Failure> {
+pub async fn run(mut args: UpArgs, context: &Context) -> Result<ExitCode, Failure> {
     let start = Instant::now();
+    if !context.invocation.has_effect("like") {
+        args.cluster.like = None;
+    } else if args.cluster.like.is_some() {
+        args.from = None;
+    }
     let request = args.request(context)?;
     let terraform = args
         .from

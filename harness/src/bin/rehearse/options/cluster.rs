@@ -12,6 +12,7 @@ use rehearse_nomad::companion::Product;
 use rehearse_nomad::spec::{AgentName, Arch, ClusterSpec, DataSize, Pull, Role, Subnet};
 use rehearse_nomad::target::Target as _;
 use rehearse_nomad::time_scale::TimeScale;
+use rehearse_nomad::twin::OriginalCluster;
 use rehearse_scenario::scenario;
 
 use crate::command_line::effect::CommandInvocation;
@@ -20,6 +21,9 @@ use crate::live::Where;
 /// Options that describe a new cluster.
 #[derive(clap::Args)]
 pub struct ClusterArgs {
+    /// Make the cluster a twin of the one in this directory of `rehearse inventory`. Other options win.
+    #[arg(long, value_name = "DIR")]
+    pub like: Option<PathBuf>,
     /// Number of servers, in each region: 1, 3 or 5 [default: 3, or what your files need].
     #[arg(long)]
     servers: Option<u16>,
@@ -120,6 +124,17 @@ impl ClusterArgs {
 
     /// Converts the options to the description of a cluster. The caller gives it its name.
     pub fn request(&self) -> Result<ClusterRequest, Failure> {
+        let mut request = self.explicit_request()?;
+        if let Some(inventory) = &self.like {
+            let original = OriginalCluster::read(inventory).map_err(|error| {
+                Failure::input(error).hint("rehearse inventory --target nomad --report DIR")
+            })?;
+            request.make_like(original);
+        }
+        Ok(request)
+    }
+
+    fn explicit_request(&self) -> Result<ClusterRequest, Failure> {
         let mut binaries = BTreeMap::new();
         for text in &self.nomad_binary {
             let (arch, path) = parse_binary(text).map_err(Failure::input)?;
@@ -188,7 +203,7 @@ impl ClusterArgs {
         cluster: &LocalCluster,
         given: &CommandInvocation,
     ) -> Result<(), Failure> {
-        let (wanted, record) = (self.request()?, cluster.record());
+        let (wanted, record) = (self.explicit_request()?, cluster.record());
         let (spec, engine) = (&record.spec, &record.engine);
         let version = wanted.engine.named_version().await;
         let has_version = version.is_none_or(|version| version == record.version);

@@ -138,8 +138,10 @@ impl CommandInvocation {
 
     /// Returns the configuration that was chosen for `run`. One that is set for all commands was not.
     pub fn chosen_configuration(&self) -> Option<&Path> {
-        let is_elsewhere =
-            self.has("on fleet list") || self.is_live() || self.is("target", "process");
+        let is_elsewhere = self.has("on fleet list")
+            || self.is_live()
+            || self.is("target", "process")
+            || self.is_typed("like");
         let is_chosen = self.is_typed("from") || (self.has_from_in_block && !is_elsewhere);
         self.value("from")
             .filter(|_| is_chosen && !self.has("share"))
@@ -147,7 +149,8 @@ impl CommandInvocation {
     }
 
     fn has_configuration(&self) -> bool {
-        self.chosen_configuration().is_some() || (self.name == "up" && self.has("from"))
+        let is_preset = self.name == "up" && self.has("from") && !self.is_typed("like");
+        self.chosen_configuration().is_some() || is_preset
     }
 
     /// Returns the value of an option, if the command has it.

@@ -26,7 +26,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("soak", "shrink report timeout share"),
     ("conformance", "filter list on parallel patience timeout"),
     ("compare", "with html"),
-    ("inventory", "target report"),
+    ("inventory", "target report plain-values"),
     ("report serve", "port"),
     ("scenario check", "var"),
     ("scenario show", "source"),
@@ -45,6 +45,7 @@ const WITHOUT_RULE: &[(&str, &str)] = &[
     ("job test", PROGRAM),
     ("job test", COMPANIONS),
     ("job test", SHAPE),
+    ("job test", "like"),
     (
         "job test",
         "job-var job-var-file nomad-var client-files host-volume acl-policy fact real-only",

@@ -19,8 +19,8 @@ enum Form {
 #[rustfmt::skip]
 fn form(key: &str) -> Option<Form> {
     match key {
-        "against" | "agent_config" | "attach" | "file" | "from" | "job_var_file" | "jobs" | "license" | "new_version"
-        | "release_key" | "shrink" | "snapshot" | "ssh_config" | "var_file" | "with" | "with_var_file" => Some(Form::Path),
+        "against" | "agent_config" | "attach" | "file" | "from" | "job_var_file" | "jobs" | "license" | "like"
+        | "new_version" | "release_key" | "shrink" | "snapshot" | "ssh_config" | "var_file" | "with" | "with_var_file" => Some(Form::Path),
         "job" => Some(Form::Pattern),
         "acl_policy" | "boot_image" | "client_files" | "download" => Some(Form::Named),
         "consul_binary" | "nomad_binary" | "upgrade_to" | "vault_binary" => Some(Form::Program),

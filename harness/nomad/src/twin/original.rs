@@ -1,0 +1,392 @@
+//! A cluster as its inventory describes it.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::io::{self, Read as _};
+use std::path::Path;
+use std::sync::Arc;
+
+use semver::Version;
+use serde_json::Value;
+
+use super::file::{InventoryFile, NodeCapacity, Settings, StoredDetails};
+use super::objects::StoredObjects;
+use crate::escape;
+use crate::secrets::MASK;
+use crate::setting::{REDACTED, SettingPath, UNKNOWN, is_checksum};
+use crate::spec::{Arch, Role};
+
+const FILE: &str = "inventory.json";
+/// Several times the size of an inventory of 5,000 nodes that all differ.
+const FILE_BYTES_MAX: u64 = 256 << 20;
+
+/// Why an inventory cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum TwinError {
+    #[error("cannot read the inventory `{}`: {cause}", escape::line(.path))]
+    Unreadable { path: String, cause: io::Error },
+    /// The parser's own message may quote a value.
+    #[error(
+        "`{}` is not a file of `rehearse inventory` (see line {line}, column {column})",
+        escape::line(.path)
+    )]
+    Invalid {
+        path: String,
+        line: usize,
+        column: usize,
+    },
+    #[error("the inventory `{}` has no server", escape::line(.path))]
+    NoServer { path: String },
+}
+
+/// What an inventory has of a text that the user chose.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StoredText {
+    Plain(String),
+    /// See [`crate::setting::checksum`].
+    Checksum(u32),
+    Secret,
+}
+
+impl StoredText {
+    pub(super) fn of(value: &Value) -> Self {
+        let Some(text) = value.as_str() else {
+            return Self::Plain(value.to_string());
+        };
+        if is_checksum(text) {
+            let digits = text.rsplit(' ').next().unwrap_or_default();
+            u32::from_str_radix(digits, 16).map_or(Self::Secret, Self::Checksum)
+        } else if text == REDACTED || text == UNKNOWN || text.contains(MASK) {
+            Self::Secret
+        } else {
+            Self::Plain(text.to_owned())
+        }
+    }
+}
+
+/// The settings of one agent, by the keys of configuration files.
+#[derive(Clone, Debug)]
+pub(super) struct OriginalAgent {
+    /// The main settings. `None` if the agent did not respond.
+    pub main: Option<Arc<Settings>>,
+    /// The other settings, and its node. `None` for a simulated agent, and if the node was not read.
+    pub rest: Option<Arc<Settings>>,
+    pub capacity: Option<NodeCapacity>,
+    pub arch: Option<Arch>,
+}
+
+impl OriginalAgent {
+    fn parts(&self) -> impl Iterator<Item = &Settings> {
+        self.main.iter().chain(&self.rest).map(Arc::as_ref)
+    }
+
+    pub fn settings(&self) -> impl Iterator<Item = (&String, &Value)> {
+        self.parts().flatten()
+    }
+
+    pub fn get(&self, key: &str) -> Option<&Value> {
+        self.parts().find_map(|part| part.get(key))
+    }
+
+    fn text(&self, key: &str) -> Option<&str> {
+        self.get(key)?.as_str()
+    }
+
+    /// Returns the settings whose keys begin with a prefix, without that prefix.
+    fn below<'a>(&'a self, prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a Value)> {
+        self.parts().flat_map(move |part| {
+            let from_prefix = part.range(prefix.to_owned()..);
+            from_prefix.map_while(move |(key, value)| Some((key.strip_prefix(prefix)?, value)))
+        })
+    }
+
+    pub fn is_client(&self) -> bool {
+        self.get("client.enabled") == Some(&Value::Bool(true))
+    }
+
+    fn version(&self) -> Option<Version> {
+        parse_version(self.text("version")?)
+    }
+
+    fn host_volumes(&self) -> BTreeMap<String, bool> {
+        let mut volumes = BTreeMap::new();
+        for (prefix, suffix) in [
+            ("client.host_volume.", ".read_only"),
+            ("node.HostVolumes.", ".ReadOnly"),
+        ] {
+            for (key, is_read_only) in self.below(prefix) {
+                if let Some(name) = key.strip_suffix(suffix) {
+                    volumes.insert(name.to_owned(), *is_read_only == true);
+                }
+            }
+        }
+        volumes
+    }
+
+    fn healthy_drivers(&self) -> BTreeSet<String> {
+        let healthy = self
+            .below("node.Drivers.")
+            .filter(|(_, value)| **value == true);
+        healthy
+            .filter_map(|(key, _)| key.strip_suffix(".Healthy"))
+            .map(str::to_owned)
+            .collect()
+    }
+
+    fn attributes(&self) -> BTreeMap<String, String> {
+        let mut attributes = BTreeMap::new();
+        let of_drivers = self
+            .below("node.Drivers.")
+            .filter_map(|(key, value)| Some((key.split_once(".Attributes.")?.1, value)));
+        let version = self.get("version").map(|value| ("nomad.version", value));
+        for (key, value) in self
+            .below("node.Attributes.")
+            .chain(of_drivers)
+            .chain(version)
+        {
+            if let StoredText::Plain(text) = StoredText::of(value) {
+                attributes.insert(key.to_owned(), text);
+            }
+        }
+        if let Some(arch) = self.arch {
+            attributes.insert("cpu.arch".to_owned(), arch.to_string());
+        }
+        attributes
+    }
+
+    /// Returns what is left of a resource for jobs, according to the configuration.
+    fn unreserved(&self, total: &str, reserved: &str) -> Option<u64> {
+        let reserved = self.get(reserved).and_then(Value::as_u64).unwrap_or(0);
+        Some(self.get(total)?.as_u64()?.saturating_sub(reserved))
+    }
+}
+
+/// Nodes that are alike. A part that the inventory lacks is `None`.
+#[derive(Clone, Debug)]
+pub struct NodeGroup {
+    pub size: usize,
+    pub datacenter: String,
+    pub pool: String,
+    /// Empty if they have none.
+    pub class: String,
+    pub arch: Option<Arch>,
+    pub meta: Option<BTreeMap<String, StoredText>>,
+    /// Never complete: see [`Self::stores_attribute`].
+    pub attributes: BTreeMap<String, String>,
+    /// Whether each static or dynamic volume is read-only.
+    pub host_volumes: Option<BTreeMap<String, bool>>,
+    /// Those that are healthy.
+    pub drivers: Option<BTreeSet<String>>,
+    /// What the scheduler may use on each node.
+    pub cpu_mhz: Option<u64>,
+    pub memory_mb: Option<u64>,
+    pub(super) agent: OriginalAgent,
+}
+
+impl NodeGroup {
+    fn of(agent: OriginalAgent) -> Self {
+        let text = |key, default| agent.text(key).unwrap_or(default).to_owned();
+        let has_node = agent.rest.is_some();
+        let meta = agent
+            .below("client.meta.")
+            .map(|(key, value)| (key.to_owned(), StoredText::of(value)));
+        let meta = has_node.then(|| meta.collect());
+        let (cpu_mhz, memory_mb) = match agent.capacity {
+            Some(node) => (
+                Some(node.cpu_mhz.saturating_sub(node.reserved_cpu_mhz)),
+                Some(node.memory_mb.saturating_sub(node.reserved_memory_mb)),
+            ),
+            None => (
+                agent.unreserved("client.cpu_total_compute", "client.reserved.cpu"),
+                agent.unreserved("client.memory_total_mb", "client.reserved.memory"),
+            ),
+        };
+        Self {
+            size: 0,
+            datacenter: text("datacenter", "dc1"),
+            pool: text("client.node_pool", "default"),
+            class: text("client.node_class", ""),
+            arch: agent.arch,
+            meta,
+            attributes: agent.attributes(),
+            host_volumes: (has_node && agent.main.is_some()).then(|| agent.host_volumes()),
+            drivers: has_node.then(|| agent.healthy_drivers()),
+            cpu_mhz,
+            memory_mb,
+            agent,
+        }
+    }
+
+    /// Returns a value as the inventory has it, by its key in configuration files.
+    #[must_use]
+    pub fn setting(&self, key: &str) -> Option<&Value> {
+        self.agent.get(key)
+    }
+
+    /// Returns whether the nodes really lack an attribute that [`Self::attributes`] lacks.
+    #[must_use]
+    pub fn stores_attribute(&self, name: &str) -> bool {
+        let key = format!("node.Attributes.{name}");
+        self.agent.rest.is_some()
+            && self.agent.get(&key).is_none()
+            && SettingPath::parse(&key).is_stored()
+    }
+
+    /// Returns their datacenter, pool and class.
+    pub(super) fn placement(&self) -> [&str; 3] {
+        [&self.datacenter, &self.pool, &self.class]
+    }
+}
+
+/// The cluster of which a twin is made.
+#[derive(Debug)]
+pub struct OriginalCluster {
+    /// The inventory's directory, as the user has named it.
+    pub source: String,
+    /// That of the first server.
+    pub version: Option<Version>,
+    pub region: Option<String>,
+    pub servers: usize,
+    /// The largest group is first.
+    pub groups: Vec<NodeGroup>,
+    /// The number of clients that are in no group, because nothing is known of them.
+    pub unread_clients: usize,
+    pub down_clients: usize,
+    pub namespaces: Option<BTreeSet<String>>,
+    pub node_pools: Option<BTreeSet<String>>,
+    pub(super) server_agents: Vec<OriginalAgent>,
+    pub(super) objects: StoredObjects,
+    /// What the inventory lacks, e.g. `namespace`.
+    pub(super) unread_parts: Vec<String>,
+}
+
+impl OriginalCluster {
+    /// Reads the directory of an inventory, or its file.
+    pub fn read(path: &Path) -> Result<Self, TwinError> {
+        let source = path.display().to_string();
+        let file = if path.is_file() {
+            path.to_owned()
+        } else {
+            path.join(FILE)
+        };
+        let text = read_limited(&file).map_err(|cause| TwinError::Unreadable {
+            path: file.display().to_string(),
+            cause,
+        })?;
+        Self::parse(&source, &text)
+    }
+
+    pub fn parse(source: &str, json: &str) -> Result<Self, TwinError> {
+        let path = source.to_owned();
+        let file: InventoryFile =
+            serde_json::from_str(json).map_err(|error| TwinError::Invalid {
+                path: path.clone(),
+                line: error.line(),
+                column: error.column(),
+            })?;
+        let original = Self::of(source, file);
+        if original.servers == 0 {
+            return Err(TwinError::NoServer { path });
+        }
+        Ok(original)
+    }
+
+    fn of(source: &str, file: InventoryFile) -> Self {
+        let details = file.inventory.unwrap_or_else(|| StoredDetails {
+            not_read: ["autopilot", "namespace", "node_pool", "scheduler"]
+                .map(|part| (part.to_owned(), String::new()))
+                .into(),
+            ..StoredDetails::default()
+        });
+        let main = file.configuration.by_agent();
+        let rest = details.machines.by_agent();
+
+        let (mut servers, mut clients) = (Vec::new(), Vec::new());
+        for stored in &file.agents {
+            let agent = OriginalAgent {
+                main: main.get(&stored.name).cloned(),
+                rest: rest.get(&stored.name).cloned(),
+                capacity: details.capacity.get(&stored.name).copied(),
+                arch: stored.arch.as_str().and_then(|arch| arch.parse().ok()),
+            };
+            if stored.role == Role::Client || agent.is_client() || agent.capacity.is_some() {
+                clients.push(agent.clone());
+            }
+            if stored.role == Role::Server {
+                servers.push(agent);
+            }
+        }
+
+        // A local cluster may have several regions.
+        let region = servers.iter().find_map(|server| server.text("region"));
+        let region = region.map(str::to_owned);
+        let is_in_region = |agent: &OriginalAgent| {
+            agent.text("region").is_none() || agent.text("region") == region.as_deref()
+        };
+        servers.retain(is_in_region);
+        clients.retain(|client| region.is_none() || is_in_region(client));
+
+        let all_clients = clients.len();
+        clients.retain(|client| client.parts().next().is_some());
+        let objects = StoredObjects::new(details.cluster);
+        let names = |kind| (!details.not_read.contains_key(kind)).then(|| objects.names(kind));
+        let version = servers.iter().find_map(OriginalAgent::version);
+        Self {
+            source: source.to_owned(),
+            version: version.or_else(|| parse_version(&file.engine.version)),
+            region,
+            servers: servers.len(),
+            unread_clients: all_clients - clients.len(),
+            groups: group(clients),
+            down_clients: details.down.len(),
+            namespaces: names("namespace"),
+            node_pools: names("node_pool"),
+            server_agents: servers,
+            objects,
+            unread_parts: details.not_read.into_keys().collect(),
+        }
+    }
+
+    /// Returns whether the capabilities of a namespace let its jobs use a driver.
+    #[must_use]
+    pub fn allows_driver(&self, namespace: &str, driver: &str) -> bool {
+        self.objects.allows_driver(namespace, driver)
+    }
+}
+
+fn group(clients: Vec<OriginalAgent>) -> Vec<NodeGroup> {
+    let mut groups: Vec<NodeGroup> = Vec::new();
+    let mut positions = HashMap::new();
+    for client in clients {
+        // The inventory has already combined agents with equal settings.
+        let parts = [&client.main, &client.rest].map(|part| part.as_ref().map(Arc::as_ptr));
+        let kind = (parts, client.capacity, client.arch);
+        let position = *positions.entry(kind).or_insert(groups.len());
+        if position == groups.len() {
+            groups.push(NodeGroup::of(client));
+        }
+        groups[position].size += 1;
+    }
+    groups.sort_by_key(|group| std::cmp::Reverse(group.size));
+    groups
+}
+
+/// Leaves out `+ent`, because that build needs a licence.
+fn parse_version(text: &str) -> Option<Version> {
+    text.split('+').next()?.parse().ok()
+}
+
+fn read_limited(path: &Path) -> io::Result<String> {
+    let metadata = std::fs::metadata(path)?;
+    if !metadata.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    if metadata.len() > FILE_BYTES_MAX {
+        let limit = FILE_BYTES_MAX >> 20;
+        return Err(io::Error::other(format!("it is larger than {limit} MiB")));
+    }
+
+    let mut text = String::new();
+    let file = std::fs::File::open(path)?;
+    file.take(FILE_BYTES_MAX).read_to_string(&mut text)?;
+    Ok(text)
+}
