@@ -1,14 +1,16 @@
 //! Compares the configuration files of two clusters' agents key by key, with the positions of the values.
-//! Some values cannot be the same on both sides. They are listed with the reason, but are not drift.
+//! What the table of expected differences explains is listed with the reason, but is not drift.
 
 use std::collections::BTreeSet;
 
-use rehearse_hcl::duration;
+use rehearse_nomad::secrets::password_in;
 use rehearse_nomad::setting::SettingPath;
+use rehearse_nomad::setting::expected::ExpectedDifferenceScope;
 use rehearse_nomad::spec::Role;
 use serde::Serialize;
 use serde_json::Value as Json;
 
+use super::configured::{BLOCKS, Reading};
 use super::defaults::default_of;
 use super::windows;
 pub use super::windows::{Span, Window};
@@ -34,6 +36,11 @@ impl ComparedAgentConfig {
             Some(setting) => Some(setting.value.clone()),
             None => default_of(key),
         }
+    }
+
+    fn reading(&self, path: &SettingPath, key: &str) -> Reading {
+        self.value(key)
+            .map_or(Reading::Unset, |value| Reading::of(path, &value))
     }
 }
 
@@ -96,38 +103,66 @@ impl ConfigFileComparison {
     }
 }
 
-/// Returns why a key is always different on a cluster that was created on this machine.
-fn why_always_different(key: &str) -> Option<&'static str> {
-    Some(match key {
-        "data_dir" => "the data is in the container's volume",
-        "tls.ca_file" | "tls.cert_file" | "tls.key_file" => "each cluster has its own certificates",
-        "client.servers" => "clients find servers in their own network",
-        "limits.http_max_conns_per_client" => "here, all requests come from one address",
-        "client.network_interface" => "the container has only one",
-        "client.cpu_total_compute"
-        | "client.memory_total_mb"
-        | "client.disk_total_mb"
-        | "client.disk_free_mb" => "here, all clients have the same value",
-        _ if key.starts_with("advertise.") => "each cluster has its own addresses",
-        _ if key.starts_with("client.options.") => "there is no cloud here, and tasks use raw_exec",
-        _ if key.starts_with("consul.") => "there is no Consul here",
-        _ if key.contains("retry_join") || key.contains("start_join") => {
-            "servers are found in their own network"
-        }
-        _ => return None,
-    })
+/// Where the settings of a local cluster come from.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum LocalSettings {
+    /// `rehearse` has chosen them.
+    Presets,
+    /// `--from` has taken them from the user's files.
+    Adopted,
 }
 
-/// Compares the agents of two sides. Agents with the same name are compared with each other, otherwise those
-/// with the same position among the agents of their role. `declared` returns why a key of an agent cannot be
-/// the same.
+/// Returns why a setting of a local cluster is expected to differ from the user's files, whose values come second.
+fn why_expected(
+    path: &SettingPath,
+    readings: &[Reading; 2],
+    local: LocalSettings,
+) -> Option<&'static str> {
+    use ExpectedDifferenceScope as Scope;
+
+    let is_set_on_both = !readings.contains(&Reading::Unset);
+    if is_set_on_both && path.is_secret() {
+        return Some("secrets are not compared");
+    }
+    // A volume may have nothing but a path, which may differ.
+    if !is_set_on_both && path.is_in_any(BLOCKS) {
+        return None;
+    }
+
+    let expected = path.expected()?;
+    let has_presets = local == LocalSettings::Presets;
+    let applies = match expected.scope {
+        Scope::Always | Scope::Host => true,
+        Scope::Preset | Scope::Device => has_presets,
+        Scope::Measured | Scope::Target => has_presets && readings[1] == Reading::Unset,
+        _ => false,
+    };
+    applies.then_some(expected.why)
+}
+
+/// Compares the agents of a local cluster with those of a configuration. Agents with the same name are compared with
+/// each other, otherwise those with the same position among the agents of their role. `declared` returns why a key of
+/// an agent cannot be the same.
 #[must_use]
 pub fn compare(
     here: &[ComparedAgentConfig],
     there: &[ComparedAgentConfig],
     declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
 ) -> ConfigFileComparison {
-    let mut outcome = compare_settings(here, there, declared);
+    compare_local(here, LocalSettings::Presets, there, declared)
+}
+
+/// Like [`compare`], for any local cluster.
+#[doc(hidden)]
+#[must_use]
+pub fn compare_local(
+    here: &[ComparedAgentConfig],
+    local: LocalSettings,
+    there: &[ComparedAgentConfig],
+    declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
+) -> ConfigFileComparison {
+    let mut outcome = compare_settings(here, local, there, declared);
     outcome.windows = windows::predict(here, there);
     for role in [Role::Server, Role::Client] {
         let [count_here, count_there] =
@@ -151,13 +186,14 @@ pub fn compare(
 /// Compares only the settings of corresponding agents.
 fn compare_settings(
     here: &[ComparedAgentConfig],
+    local: LocalSettings,
     there: &[ComparedAgentConfig],
     declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
 ) -> ConfigFileComparison {
     let mut outcome = ConfigFileComparison::default();
     for agent in here {
         match counterpart(agent, here, there) {
-            Some(counterpart) => compare_agent(agent, counterpart, declared, &mut outcome),
+            Some(counterpart) => compare_agent(agent, local, counterpart, declared, &mut outcome),
             None => outcome.not_compared.push(format!(
                 "`{}`: no such {} exists there",
                 agent.name, agent.role
@@ -215,6 +251,7 @@ fn namesake<'a>(
 
 fn compare_agent(
     agent: &ComparedAgentConfig,
+    local: LocalSettings,
     counterpart: &ComparedAgentConfig,
     declared: &dyn Fn(&ComparedAgentConfig, &str) -> Option<String>,
     outcome: &mut ConfigFileComparison,
@@ -226,22 +263,15 @@ fn compare_agent(
         if key == "name" {
             continue;
         }
-        let values = [agent.value(key), counterpart.value(key)];
-        let same = match &values {
-            // Each cluster has its own gossip key, but it is drift if only one side has any.
-            [Some(own), Some(other)] => key == "server.encrypt" || are_equivalent(own, other),
-            [own, other] => own == other,
-        };
-        if same {
+        let path = SettingPath::parse(key);
+        let readings = [agent, counterpart].map(|side| side.reading(&path, key));
+        // Each cluster has its own gossip key, but it is drift if only one side has any.
+        let have_gossip_keys = key == "server.encrypt" && !readings.contains(&Reading::Unset);
+        if have_gossip_keys || readings[0] == readings[1] {
             outcome.alike += 1;
             continue;
         }
-        let reason = match values {
-            [Some(_), Some(_)] if SettingPath::parse(key).is_secret() => {
-                Some("secrets are not compared")
-            }
-            _ => why_always_different(key),
-        };
+        let reason = why_expected(&path, &readings, local);
         let difference = ConfigDifference {
             key: key.to_owned(),
             agents: vec![agent.name.clone()],
@@ -258,7 +288,8 @@ fn sourced_value(agent: &ComparedAgentConfig, key: &str) -> SourcedValue {
     let shown = agent.value(key).map(|value| {
         let text = value.to_string();
         // Join addresses can contain credentials of a cloud account.
-        if SettingPath::parse(key).is_secret() || text.contains("secret_access_key") {
+        let has_login = text.contains("secret_access_key") || password_in(&text).is_some();
+        if has_login || SettingPath::parse(key).is_secret() {
             "set".to_owned()
         } else {
             text
@@ -280,32 +311,6 @@ fn add_difference(difference: ConfigDifference, into: &mut Vec<ConfigDifference>
     match known {
         Some(known) => known.agents.extend(difference.agents),
         None => into.push(difference),
-    }
-}
-
-/// Returns whether Nomad reads both values in the same way. It also accepts numbers and booleans as texts,
-/// and durations in any unit.
-fn are_equivalent(first: &Json, other: &Json) -> bool {
-    if let (Some(first), Some(other)) = (as_nanos(first), as_nanos(other)) {
-        return first == other;
-    }
-    first == other || (plain_text(first).is_some() && plain_text(first) == plain_text(other))
-}
-
-fn as_nanos(value: &Json) -> Option<i64> {
-    duration::parse(value.as_str()?).ok()
-}
-
-/// Returns a single value as text that is the same with and without quotes.
-fn plain_text(value: &Json) -> Option<String> {
-    match value {
-        Json::Number(number) => number.as_f64().map(|number| number.to_string()),
-        Json::Bool(value) => Some(value.to_string()),
-        Json::String(text) => match text.parse::<f64>() {
-            Ok(number) => Some(number.to_string()),
-            Err(_) => Some(text.clone()),
-        },
-        _ => None,
     }
 }
 
@@ -395,6 +400,67 @@ mod tests {
             outcome.differences[0].declared.as_deref(),
             Some("asked for")
         );
+    }
+
+    /// Returns whether a key is drift on a cluster with presets, and on one of `--from`. Null is not set.
+    fn is_drift(key: &str, here: Json, there: Json) -> [bool; 2] {
+        let [here, there] = [here, there].map(|value| match value {
+            Json::Null => [agent("a", &[])],
+            value => [agent("a", &[(key, value)])],
+        });
+        [LocalSettings::Presets, LocalSettings::Adopted].map(|local| {
+            let outcome = compare_local(&here, local, &there, &nothing_declared);
+            let text = super::super::drifts::to_text(&outcome);
+            assert!(!text.contains("hunter2"), "{text}");
+            outcome.drifts().next().is_some()
+        })
+    }
+
+    #[test]
+    fn the_table_of_expected_differences_decides() {
+        for (key, here, there) in [
+            ("consul.server_service_name", json!("nomad"), json!("other")),
+            ("consul.token", Json::Null, json!("hunter2")),
+            ("client.options.user.denylist", Json::Null, json!("root")),
+            (
+                "client.options.driver.allowlist",
+                json!("raw_exec"),
+                json!("docker"),
+            ),
+            ("client.memory_total_mb", json!(4096), json!(1024)),
+            (
+                "client.meta.proxy",
+                json!("a"),
+                json!("http://me:hunter2@proxy"),
+            ),
+            ("client.host_volume.data.path", Json::Null, json!("/data")),
+            ("plugin.own.args", json!(["a", "b"]), json!(["b", "a"])),
+        ] {
+            assert_eq!(is_drift(key, here, there), [true; 2], "{key}");
+        }
+        for (key, here, there) in [
+            ("consul.auto_advertise", json!(false), json!(true)),
+            ("client.memory_total_mb", json!(4096), Json::Null),
+            ("client.network_interface", json!("eth0"), json!("ens5")),
+            ("disable_update_check", json!(true), Json::Null),
+        ] {
+            assert_eq!(is_drift(key, here, there), [false, true], "{key}");
+        }
+        for (key, here, there) in [
+            ("consul.address", Json::Null, json!("consul:8500")),
+            ("consul.token", json!("a"), json!("hunter2")),
+            ("client.alloc_mounts_dir", json!("/a"), Json::Null),
+            ("client.host_volume.data.path", json!("/a"), json!("/data")),
+            (
+                "server.enabled_schedulers",
+                json!(["batch", "service"]),
+                json!(["service", "batch"]),
+            ),
+            ("server.heartbeat_grace", json!("60s"), json!("1m")),
+            ("server.max_heartbeats_per_second", Json::Null, json!("50")),
+        ] {
+            assert_eq!(is_drift(key, here, there), [false; 2], "{key}");
+        }
     }
 
     #[test]

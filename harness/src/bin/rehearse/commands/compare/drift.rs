@@ -13,7 +13,7 @@ use rehearse_plan::aws::{AwsCluster, MergedAgentConfig};
 use rehearse_plan::lint;
 use rehearse_scenario::compare::config::{
     self, ComparedAgentConfig, ComparedSetting, ConfigDifference, ConfigFileComparison,
-    SourcedValue,
+    LocalSettings, SourcedValue,
 };
 use rehearse_scenario::compare::drifts;
 use rehearse_scenario::runner;
@@ -73,7 +73,11 @@ pub async fn run(
         .and_then(|_| aws.keep_region_of_cluster(&spec.region));
     let here = agents_here(&cluster).await?;
     let (there, without_agent) = agents_on_aws(&aws);
-    let mut outcome = config::compare(&here, &there, &|agent, key| {
+    let local = match spec.adoption {
+        Some(_) => LocalSettings::Adopted,
+        None => LocalSettings::Presets,
+    };
+    let mut outcome = config::compare_local(&here, local, &there, &|agent, key| {
         known_reason(&cluster, agent, key)
     });
     outcome.not_compared.extend(without_agent);
