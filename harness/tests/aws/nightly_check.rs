@@ -13,6 +13,7 @@ crate::tests! {
     a_cluster_whose_nodes_nomad_has_forgotten_does_not_pass: [],
     a_node_that_is_down_counts_only_while_its_machine_runs: [],
     a_machine_must_get_an_agent_unless_it_boots_or_the_baseline_has_its_group_without_one: [],
+    the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one: [],
 }
 
 const BY_ADDRESS: &str = "--target=nomad";
@@ -134,6 +135,57 @@ async fn a_group_may_scale_but_one_of_its_nodes_must_take_work() {
         expect(&check.compare("baseline later").await, 0, &[]);
         expect(&check.compare("tonight later").await, 0, &[]);
     }
+}
+
+async fn the_printed_block_accepts_the_parts_that_were_not_read_and_no_new_one() {
+    let check = Check::of(BY_ADDRESS).await;
+    let deny = |agent, path| check.nomad.replace(agent, path, 403, Value::Null);
+    deny(1, "agent/self");
+    deny(0, "namespaces");
+    check.take("baseline").await;
+    expect(&check.tonight().await, 31, &["4 parts not read"]);
+    let own_key = "not_read.configuration.clients.batch.box-1=free";
+    let block = [own_key, "not_read.namespace=free"];
+    expect(
+        &check.compare("baseline tonight --details").await,
+        31,
+        &block,
+    );
+    let accepting =
+        |key| format!("baseline tonight --tolerance {key} --tolerance not_read.namespace=free");
+    let first_line = "no differences in the inventories, apart from 4 accepted\n";
+    expect(&check.compare(&accepting(own_key)).await, 0, &[first_line]);
+
+    deny(2, "agent/self");
+    check.take("tonight").await;
+    let new_gap = "not read: configuration of client-2: in `tonight`";
+    expect(&check.compare(&accepting(own_key)).await, 31, &[new_gap]);
+    let group_key = "not_read.configuration.clients.batch=free";
+    expect(
+        &check.compare("baseline tonight --details").await,
+        31,
+        &[group_key],
+    );
+    expect(
+        &check.compare(&accepting(group_key)).await,
+        0,
+        &[first_line],
+    );
+
+    deny(0, "node/pools");
+    check.take("tonight").await;
+    expect(
+        &check.compare(&accepting(group_key)).await,
+        31,
+        &["1 part not read"],
+    );
+    check.set_in_batch("Meta", &json!({ "env": "changed" }));
+    check.take("tonight").await;
+    expect(
+        &check.compare(&accepting(group_key)).await,
+        40,
+        &["drift: client.meta.env"],
+    );
 }
 
 async fn a_cluster_whose_nodes_nomad_has_forgotten_does_not_pass() {

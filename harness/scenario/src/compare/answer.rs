@@ -216,7 +216,8 @@ impl ComparisonOutcome {
 
     /// Returns the lines of the block for `rehearse.hcl` that accepts all differences that can be accepted.
     pub(super) fn accepting_block(&self) -> Vec<String> {
-        let keys = BTreeSet::from_iter(self.all(Kind::Drift).flat_map(|row| &row.keys));
+        let rows = self.all(Kind::Drift).chain(self.unread());
+        let keys = BTreeSet::from_iter(rows.flat_map(|row| &row.keys));
         if keys.is_empty() {
             return Vec::new();
         }

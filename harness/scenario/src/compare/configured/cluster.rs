@@ -328,6 +328,10 @@ impl<'a> ComparedCluster<'a> {
         }
     }
 
+    pub fn agent_named(&self, name: &str) -> Option<&ComparedAgent<'a>> {
+        self.agents.get(*self.indexes.get(name)?)
+    }
+
     pub fn text(&self, key: &str, agent: usize) -> Option<&str> {
         match self.settings.get(key)?.values.get(&agent)? {
             Reading::Unset => None,

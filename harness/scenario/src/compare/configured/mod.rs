@@ -10,6 +10,7 @@ mod judge;
 mod pair;
 mod peers;
 mod processes;
+mod unread;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! Compares two clusters in one pass over their settings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use rehearse_nomad::setting::expected::{ExpectedDifferenceScope, TABLE};
 
@@ -12,7 +12,6 @@ use crate::compare::outcome::{Area, Kind, Row};
 use crate::compare::tolerance::Acceptance;
 use crate::compare::windows;
 use crate::lists::{first_few, joined};
-use crate::report::{NotRead, ranges};
 
 pub(super) const NEVER_IN_REPORTS: &str = "the agents' IDs, addresses, paths and hardware";
 const BEYOND_MAIN_CONFIG: &str = "the scheduler, autopilot, drivers, namespaces and node pools";
@@ -42,7 +41,7 @@ impl Pair<'_> {
             .push(Row::new(kind, Area::Configuration, name).because(why));
     }
 
-    fn has_whole_inventories(&self) -> bool {
+    pub fn has_whole_inventories(&self) -> bool {
         self.clusters
             .iter()
             .all(|cluster| cluster.details.is_some())
@@ -64,7 +63,12 @@ impl Pair<'_> {
             "they are expected to differ, so reports do not contain them",
         );
         for (cluster, label) in self.clusters.iter().zip(self.labels) {
-            self.add_unread("configuration", &cluster.configuration.not_read, label);
+            self.add_unread_agents(
+                "configuration",
+                &cluster.configuration.not_read,
+                cluster,
+                label,
+            );
             match cluster.details {
                 None if cluster.report.engine.simulated => {
                     self.add(
@@ -80,9 +84,9 @@ impl Pair<'_> {
                 ),
                 Some(_) if !self.has_whole_inventories() => {}
                 Some(details) => {
-                    self.add_unread("node", &details.machines.not_read, label);
+                    self.add_unread_agents("node", &details.machines.not_read, cluster, label);
                     for (part, why) in &details.not_read {
-                        self.add(Kind::NotRead, part, format!("in {label}: {why}"));
+                        self.add_unread_part(part, why, label);
                     }
                     if !details.down.is_empty() {
                         let names = first_few(10, &details.down);
@@ -104,25 +108,6 @@ impl Pair<'_> {
                 self.add(Kind::NotComparable, entry.pattern, entry.why);
             }
         }
-    }
-
-    fn add_unread(&mut self, part: &str, unread: &[NotRead], label: &str) {
-        if unread.is_empty() {
-            return;
-        }
-        let kind = if self.has_whole_inventories() {
-            Kind::NotRead
-        } else {
-            Kind::NotRecorded
-        };
-        let reasons = first_few(
-            2,
-            BTreeSet::from_iter(unread.iter().map(|agent| &agent.why)),
-        );
-        self.rows.push(Row {
-            machines: Some(ranges(unread.iter().map(|agent| agent.agent.as_str()))),
-            ..Row::new(kind, Area::Configuration, part).because(format!("in {label}: {reasons}"))
-        });
     }
 
     fn compare_sizes(&mut self) {
