@@ -11,6 +11,10 @@ use super::verdict::Decision;
 use crate::plural::counted;
 use crate::report::Verdict;
 
+/// What readers may expect in an inventory, and do not get.
+const NEVER_COMPARED: &str = "ACL policies, roles and auth methods, certificates, registered jobs, variables, AMIs, \
+                              instance types, firewalls, unit files";
+
 /// How the verdicts of a scenario compare.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Agreement {
@@ -158,10 +162,8 @@ impl ComparisonOutcome {
             0 => "no run".to_owned(),
             count => format!("{} of runs", counted(count, "result")),
         };
-        format!(
-            "{runs}, {}. Nomad's API does not show firewalls or unit files",
-            counted(self.settings, "setting")
-        )
+        let settings = counted(self.settings, "setting");
+        format!("{runs}, {settings}. Never compared: {NEVER_COMPARED}")
     }
 
     /// Returns a short name for each side: its path without the parts that all paths begin or end with.

@@ -249,7 +249,7 @@ fn the_answer_comes_first_and_the_table_marks_the_differences() {
     both verdicts agree; 1 difference, plus 1 known one; 2 parts not read
     side 1: one (Nomad 1.8.3 (binary), amd64)
     side 2: two (Nomad 1.8.3 (binary), amd64)
-    compared: 12 results of runs, 0 settings. Nomad's API does not show firewalls or unit files
+    compared: 12 results of runs, 0 settings. Never compared: ACL policies, roles and auth methods, certificates, registered jobs, variables, AMIs, instance types, firewalls, unit files
     drift: a: leaderless_ms: 2000 in `one`, 9000 in `two`: a factor of 4.5 (tolerated: 2)
     not read: configuration and timers: in `one`: an earlier version of rehearse wrote the report
     not read: configuration and timers: in `two`: an earlier version of rehearse wrote the report
