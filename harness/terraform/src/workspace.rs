@@ -60,7 +60,7 @@ impl StateError {
     #[must_use]
     pub fn hint(&self) -> &'static str {
         match self {
-            Self::Elsewhere { .. } => "terraform output -json > cluster.json",
+            Self::Elsewhere { .. } => "terraform show -json | rehearse ... --attach -",
             Self::Name { .. } => "terraform workspace list",
             Self::None { .. } => "terraform workspace select NAME    # or: terraform apply",
         }
@@ -192,6 +192,7 @@ mod tests {
             error.to_string().ends_with("in the backend `s3`"),
             "{error}"
         );
+        assert!(error.hint().starts_with("terraform show -json"));
         write(
             &initialised,
             r#"{"version":3,"backend":{"type":"local","config":{"path":"here/a.tfstate","workspace_dir":null}}}"#,

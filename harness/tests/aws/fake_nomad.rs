@@ -35,6 +35,8 @@ pub struct World {
     pub machines: BTreeMap<usize, Machine>,
     /// Status and body, by agent and path.
     pub replaced: BTreeMap<(usize, &'static str), (u16, Value)>,
+    /// The status of only the next response, by agent and path.
+    pub failing_once: Vec<(usize, &'static str, u16)>,
     pub requests: Vec<Request>,
     pub aws_actions: Vec<String>,
 }
@@ -98,6 +100,11 @@ async fn respond(
         method,
         has_token,
     });
+    let mut failing = world.failing_once.iter();
+    if let Some(index) = failing.position(|failure| (failure.0, failure.1) == (agent, path)) {
+        let (_, _, status) = world.failing_once.remove(index);
+        return (StatusCode::from_u16(status).unwrap(), String::new());
+    }
     let (status, body) = match world.replaced.get(&(agent, path)) {
         Some(response) => response.clone(),
         None if path == "status/peers" => (200, json!(["127.0.0.1:4647"])),

@@ -10,6 +10,7 @@ crate::tests! {
     on_aws_it_only_describes_and_calls_only_the_attached_machines: [],
     what_is_not_read_is_counted_and_a_stranger_gets_no_token: [],
     without_the_lists_of_agents_or_beyond_the_limit_there_is_no_inventory: [],
+    a_request_that_fails_once_is_repeated: [],
     values_are_plain_only_on_request_and_secrets_never: [],
 }
 
@@ -129,6 +130,20 @@ async fn what_is_not_read_is_counted_and_a_stranger_gets_no_token() {
     for request in &nomad.world().requests {
         assert!(request.agent != 1 || !request.has_token);
     }
+}
+
+async fn a_request_that_fails_once_is_repeated() {
+    let nomad = FakeNomad::start(2).await;
+    nomad.world().failing_once = vec![
+        (0, "nodes", 500),
+        (0, "node/id-1", 502),
+        (0, "namespaces", 429),
+        (1, "status/peers", 503),
+        (1, "agent/self", 502),
+    ];
+    let outcome = inventory(&nomad, "--target=nomad").await;
+    outcome.expect(0, &["complete: 1 server and 1 client"]);
+    assert_eq!(nomad.world().failing_once, []);
 }
 
 async fn without_the_lists_of_agents_or_beyond_the_limit_there_is_no_inventory() {

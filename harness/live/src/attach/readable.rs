@@ -122,6 +122,7 @@ impl ReadableCluster {
         machines: Option<&[Ec2Instance]>,
         names: Names,
     ) -> Result<Self, AttachError> {
+        let api = api.with_retries();
         let mut live_agents = ask(&api, &mut keys, Intent::Read).await?;
         let all_down = live_agents.down.clone();
         if let Some(machines) = machines {

@@ -148,7 +148,7 @@ impl Route {
     pub(super) fn reader(&self) -> Result<ReadOnlyApi, String> {
         match &self.problem {
             Some(why) => Err(format!("its own API cannot be reached from here ({why})")),
-            None => Ok(self.api.read_only()),
+            None => Ok(self.api.read_only().with_retries()),
         }
     }
 
@@ -170,7 +170,10 @@ impl Route {
             && !(live_agents
                 .servers()
                 .any(|server| peers.contains(&server.address))
-                && self.is_own(&api.read_only()).await.map_err(why)?)
+                && self
+                    .is_own(&api.read_only().with_retries())
+                    .await
+                    .map_err(why)?)
         {
             return Err("another agent responds there".to_owned());
         }
@@ -187,7 +190,7 @@ impl Route {
         let mut first_error = None;
         for name in &self.names {
             let api = keys.api_at(name, place.clone())?;
-            let anonymous = api.without_token().stale().read_only();
+            let anonymous = api.without_token().stale().read_only().with_retries();
             match peers(&anonymous).await {
                 Ok(peers) => return Ok((api, peers)),
                 Err(error) => first_error = first_error.or(Some(error)),

@@ -90,7 +90,8 @@ impl AwsClient {
         key: &str,
         value: &str,
     ) -> Result<Vec<Ec2Instance>, AwsError> {
-        self.describe(filter(&format!("tag:{key}"), &[value])).await
+        self.describe_matching(&format!("tag:{key}"), &[value])
+            .await
     }
 
     /// Returns those of these instances that exist.
@@ -100,7 +101,7 @@ impl AwsClient {
     ) -> Result<Vec<Ec2Instance>, AwsError> {
         let mut found = Vec::new();
         for ids in ids.chunks(IDS_MAX) {
-            found.extend(self.describe(filter("instance-id", ids)).await?);
+            found.extend(self.describe_matching("instance-id", ids).await?);
         }
         Ok(found)
     }
@@ -173,6 +174,17 @@ impl AwsClient {
             }
         }
         Ok(())
+    }
+
+    /// Asks for pages, because a filtered call without them may time out in a large account.
+    async fn describe_matching(
+        &self,
+        name: &str,
+        values: &[&str],
+    ) -> Result<Vec<Ec2Instance>, AwsError> {
+        let mut parameters = filter(name, values);
+        parameters.push(("MaxResults".to_owned(), "1000".to_owned()));
+        self.describe(parameters).await
     }
 
     async fn describe(

@@ -107,7 +107,7 @@ async fn all_pages_of_instances_are_read_and_requests_are_signed() {
     let requests = &script.lock().unwrap().requests;
     assert_eq!(
         requests[0].1,
-        "Action=DescribeInstances&Version=2016-11-15&Filter.1.Name=tag%3Arehearse-cluster&Filter.1.Value.1=de%20mo"
+        "Action=DescribeInstances&Version=2016-11-15&Filter.1.Name=tag%3Arehearse-cluster&Filter.1.Value.1=de%20mo&MaxResults=1000"
     );
     assert!(requests[1].1.ends_with("&NextToken=more"));
     let signed = requests[0].0["authorization"].to_str().unwrap();
