@@ -301,11 +301,7 @@ async fn run_one(
     let mut with_jobs = Box::pin(with_jobs(options, &run.scenario, cluster, aimed)).await?;
     with_jobs.request.keeps_jobs = shares_jobs;
     let request = complete(with_jobs.request, options, cluster, history, &size, &run).await?;
-    if options.clusters.is_new() {
-        let mut secrets = run.scenario.secrets();
-        secrets.add_all(&request.secrets);
-        rehearse_cluster::local::store_secrets(cluster, &secrets).map_err(Failure::environment)?;
-    }
+    store_secrets(options, cluster, &run.scenario, &request)?;
     let report =
         stragglers::run(options, queue, &run, &with_jobs.scenario, cluster, request).await?;
     if let Some(supporting_jobs) = options.clusters.supporting_jobs()
@@ -338,6 +334,22 @@ async fn run_one(
         give_up_cluster(options, queue, slot).await?;
     }
     Ok(false)
+}
+
+/// Keeps the secrets of a run out of the logs that are saved from a new cluster.
+fn store_secrets(
+    options: &RunOptions<'_>,
+    cluster: &LocalCluster,
+    scenario: &Scenario,
+    request: &RunRequest,
+) -> Result<(), Failure> {
+    if !options.clusters.is_new() {
+        return Ok(());
+    }
+
+    let mut secrets = scenario.secrets();
+    secrets.add_all(&request.secrets);
+    rehearse_cluster::local::store_secrets(cluster, &secrets).map_err(Failure::environment)
 }
 
 /// Makes sure that no further scenario runs on a cluster, which could spoil its results.

@@ -139,7 +139,7 @@ impl JobsUnderTest {
             let names = left_out
                 .iter()
                 .map(|path| name_of(path, &copy).display().to_string());
-            let names = quoted(&Vec::from_iter(names));
+            let names = quoted(names);
             warnings.push(escape::line(&format!(
                 "warning: left out jobs that `--render` did not print: {names}"
             )));

@@ -125,8 +125,8 @@ async fn a_supporting_job_that_fails_is_not_blamed_on_the_others() {
     let exits = r#"["-c", "echo no password >&2; exit 3"]"#;
     let missing = ("/usr/local/bin/rehearse-agent", "/no/such/program");
     #[rustfmt::skip]
-    let cases: [(&[(&str, &str)], [&str; 2]); 3] = [
-        (&[SINGLE, BASH, (ARGS, exits)], ["a supporting job did not start", "no password"]),
+    let cases = [
+        (&[SINGLE, BASH, (ARGS, exits)][..], ["a supporting job did not start", "no password"]),
         (&[SINGLE, missing], ["a supporting job did not start", "gets no stand-in"]),
         (&[SINGLE, BASH, (ARGS, until_called)], ["`db` did not keep running", "Exit Code: 7"]),
     ];

@@ -174,18 +174,23 @@ pub async fn run(mut args: RunArgs, context: &Context) -> Result<ExitCode, Failu
     {
         jobs_under_test.check_for(&args.cluster.request()?).await?;
     }
-    if args.which.is_all() && jobs_under_test.is_some() {
+    if args.which.is_all() {
+        announce_all(scenarios.len(), jobs_under_test.is_some());
+    }
+    run_here(&args, runs, jobs_under_test.as_ref(), context).await
+}
+
+fn announce_all(scenarios: usize, has_jobs: bool) {
+    if has_jobs {
         output::message(
             "running all scenarios, of which some ignore your jobs; to test the jobs: rehearse job test DIR",
         );
-    } else if args.which.is_all() {
+    } else {
         output::message(&format!(
-            "running all {} scenarios; on simulated agents, this is several times faster with `--time-scale 10`; to run \
-             only one: rehearse run leader-failover",
-            scenarios.len()
+            "running all {scenarios} scenarios; on simulated agents, this is several times faster with `--time-scale 10`; to run \
+             only one: rehearse run leader-failover"
         ));
     }
-    run_here(&args, runs, jobs_under_test.as_ref(), context).await
 }
 
 fn read_jobs(
