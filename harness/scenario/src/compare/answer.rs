@@ -166,6 +166,19 @@ impl ComparisonOutcome {
         format!("{runs}, {settings}. Never compared: {NEVER_COMPARED}")
     }
 
+    /// Returns what a side ran on, and for an inventory, its cluster and its time.
+    pub(super) fn about_side(&self, side: usize) -> String {
+        let ground = &self.sides[side].ground;
+        let Some(origin) = self.inventories.iter().find(|origin| origin.side == side) else {
+            return ground.clone();
+        };
+        let up_to_seconds: String = origin.started_at.chars().take(19).collect();
+        format!(
+            "{ground}, cluster {}, read at {up_to_seconds}Z",
+            origin.cluster
+        )
+    }
+
     /// Returns a short name for each side: its path without the parts that all paths begin or end with.
     pub(super) fn labels(&self) -> Vec<String> {
         let paths = self.sides.iter().map(|side| Path::new(&side.name));

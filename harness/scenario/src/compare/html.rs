@@ -32,12 +32,17 @@ impl ComparisonOutcome {
             escaped(&self.extent()),
         );
         body.push_str("<dl class=\"facts\">\n");
-        for side in &self.sides {
-            let (name, ground) = (escaped(&side.name), escaped(&side.ground));
-            body.push_str(&format!("<div><dt>{name}</dt><dd>{ground}</dd></div>\n"));
+        for (index, side) in self.sides.iter().enumerate() {
+            let (name, about) = (escaped(&side.name), escaped(&self.about_side(index)));
+            body.push_str(&format!("<div><dt>{name}</dt><dd>{about}</dd></div>\n"));
         }
         body.push_str("</dl>\n</header>\n");
-        page("Comparison of runs", &(body + &self.sections()))
+        let title = if self.scenarios.is_empty() {
+            "Comparison of inventories"
+        } else {
+            "Comparison of runs"
+        };
+        page(title, &(body + &self.sections()))
     }
 
     /// Returns all of the page but its head.
@@ -51,15 +56,14 @@ impl ComparisonOutcome {
             let (title, text) = (escaped(&note.title), escaped_with_code(&note.text));
             body += &format!("<p class=\"banner\"><strong>{title}</strong> {text}</p>\n");
         }
-        for (title, rows) in [
-            ("Results", self.result_rows()),
-            ("What the timers predict", self.timer_rows()),
-        ] {
-            body += &section(
-                title,
-                &self.table("sides", &String::from_iter(rows.iter().map(table_row))),
-            );
-        }
+        body += &section("Results", &self.values(&self.result_rows()));
+        let timers = self.values(&self.timer_rows());
+        let have_equal_timers = self
+            .timers
+            .iter()
+            .all(|timer| timer.spans.windows(2).all(|pair| pair[0] == pair[1]));
+        let block = if have_equal_timers { folded } else { section };
+        body += &block("What the timers predict", &timers);
         let accepted = counted(self.all(Kind::Accepted).count(), "item");
         body += &folded(
             &format!("{accepted} accepted"),
@@ -70,6 +74,10 @@ impl ComparisonOutcome {
             &format!("{left_out} not compared"),
             &self.list(self.not_compared()),
         )
+    }
+
+    fn values(&self, rows: &[TableRow]) -> String {
+        self.table("sides", &String::from_iter(rows.iter().map(table_row)))
     }
 
     fn broken_rule_table(&self) -> String {

@@ -2,6 +2,7 @@
 
 use super::configured::TimerRow;
 use super::runs::{ScenarioRow, SideReport};
+use super::side::InventoryOrigin;
 use super::soaks::BrokenRule;
 use super::verdict::Gate;
 
@@ -9,6 +10,8 @@ use super::verdict::Gate;
 #[derive(Clone, Debug, Default)]
 pub struct ComparisonOutcome {
     pub(crate) sides: Vec<SideReport>,
+    /// For the sides that have an inventory file.
+    pub(super) inventories: Vec<InventoryOrigin>,
     pub(super) scenarios: Vec<ScenarioRow>,
     pub(super) timers: Vec<TimerRow>,
     /// Everything that is not known to be the same.

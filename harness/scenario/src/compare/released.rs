@@ -5,6 +5,7 @@
 
 use super::outcome::{Area, ComparisonOutcome, Kind, Note, OUTLIER, Row};
 use super::runs::{Comparison, SCHEMA};
+use super::side::InventoryOrigin;
 use super::soaks::BrokenRule;
 use super::{Drift, NotCompared};
 
@@ -73,10 +74,13 @@ impl serde::Serialize for ComparisonOutcome {
             comparison: Comparison,
             #[serde(skip_serializing_if = "Option::is_none")]
             broken_rules: &'o Option<Vec<BrokenRule>>,
+            #[serde(skip_serializing_if = "<[_]>::is_empty")]
+            inventories: &'o [InventoryOrigin],
         }
         let whole = Whole {
             comparison: self.into(),
             broken_rules: &self.broken_rules,
+            inventories: &self.inventories,
         };
         whole.serialize(serializer)
     }

@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::chance::{self, Samples};
 use super::configured::TimerRow;
 use super::outcome::{Area, ComparisonOutcome, Kind, Note, Row};
-use super::side::{ComparisonSide, Run, combined_verdict, is_live, median, was_busy};
+use super::side::{
+    ComparisonSide, InventoryOrigin, Run, combined_verdict, is_live, median, was_busy,
+};
 use super::table::is_conclusive;
 use super::tolerance::{Tolerance, Tolerances};
 use super::verdict::Gate;
@@ -111,6 +113,20 @@ fn side_report(side: &ComparisonSide) -> SideReport {
     }
 }
 
+fn inventory_origins(sides: &[ComparisonSide]) -> Vec<InventoryOrigin> {
+    let mut origins = Vec::new();
+    for (number, side) in sides.iter().enumerate() {
+        if let Some(run) = side.dry_run() {
+            origins.push(InventoryOrigin {
+                side: number,
+                cluster: run.report.cluster.clone(),
+                started_at: run.report.started_at.clone(),
+            });
+        }
+    }
+    origins
+}
+
 impl ComparisonOutcome {
     /// Compares each side with the first one.
     ///
@@ -125,6 +141,7 @@ impl ComparisonOutcome {
         names.retain(|name| !is_only_inventory && *name != crate::inventory::WITHOUT_RUN);
         let mut outcome = Self {
             sides: sides.iter().map(side_report).collect(),
+            inventories: inventory_origins(sides),
             gate,
             broken_rules: soaks::broken_rules(sides),
             tolerances: tolerances.added(),

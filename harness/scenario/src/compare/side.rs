@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use rehearse_nomad::finding::RunFinding;
 use rehearse_nomad::measure::quantile;
 use rehearse_nomad::timeline::{Timeline, TimelineEventKind};
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::inventory;
@@ -31,6 +32,15 @@ pub struct Run {
     pub(super) scheduler: SchedulerReport,
     /// Its timeline; `None` if there is no such file.
     pub timeline: Option<Timeline>,
+}
+
+/// Which cluster an inventory is of, and when it was taken.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct InventoryOrigin {
+    /// The number of its side, starting at 0.
+    pub side: usize,
+    pub cluster: String,
+    pub started_at: String,
 }
 
 /// A side cannot be read.

@@ -65,8 +65,9 @@ impl ComparisonOutcome {
 
     fn common_lines(&self) -> Vec<String> {
         let mut lines = vec![self.answer()];
-        for (number, side) in (1..).zip(&self.sides) {
-            lines.push(format!("side {number}: {} ({})", side.name, side.ground));
+        for (index, side) in self.sides.iter().enumerate() {
+            let about = self.about_side(index);
+            lines.push(format!("side {}: {} ({about})", index + 1, side.name));
         }
         lines.push(format!("compared: {}", self.extent()));
         lines.extend(
@@ -107,9 +108,11 @@ impl ComparisonOutcome {
         for note in self.all_notes() {
             text += &format!("\n> {}\n", markdown(&note.to_string()));
         }
-        let heads: Vec<String> = (self.sides.iter())
-            .map(|side| format!("{} ({})", markdown(&side.name), markdown(&side.ground)))
-            .collect();
+        let mut heads = Vec::new();
+        for (index, side) in self.sides.iter().enumerate() {
+            let about = markdown(&self.about_side(index));
+            heads.push(format!("{} ({about})", markdown(&side.name)));
+        }
         let rule = "|---".repeat(heads.len() + 1);
         text += &format!("\n| | {} |\n{rule}|\n", heads.join(" | "));
         let rows = self.result_rows().into_iter().chain(self.timer_rows());

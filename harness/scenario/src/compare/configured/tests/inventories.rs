@@ -791,6 +791,11 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             }
             if gate.is_none() {
                 let released = Comparison::from(&outcome);
+                // The released type has no field for them.
+                let outcome = ComparisonOutcome {
+                    inventories: Vec::new(),
+                    ..outcome
+                };
                 assert_eq!(
                     (released.exit_code(), crate::compare::to_text(&released)),
                     (code, outcome.to_text())
@@ -798,6 +803,24 @@ fn each_kind_of_row_agrees_with_each_gate_in_every_output() {
             }
         }
     }
+}
+
+#[test]
+fn every_output_says_which_cluster_an_inventory_is_of_and_when_it_was_taken() {
+    let mut runs = runs_with(Kind::LeftOut);
+    runs[1].report.cluster = "elsewhere".to_owned();
+    runs[1].report.started_at = "2026-03-04T05:06:07.123Z".to_owned();
+    let outcome = outcome(runs.each_ref(), &[], None);
+    let page = outcome.to_html();
+    for output in [&outcome.to_text(), &outcome.to_markdown(), &page] {
+        assert!(
+            output.contains("cluster elsewhere, read at 2026-03-04T05:06:07Z"),
+            "{output}"
+        );
+    }
+    assert_eq!(json!(outcome)["inventories"][1]["cluster"], "elsewhere");
+    assert!(page.contains("<title>Comparison of inventories"), "{page}");
+    assert!(page.contains("<summary>What the timers predict"), "{page}");
 }
 
 #[test]
