@@ -75,6 +75,9 @@ impl VersionComparison {
         if new.evidence >= Evidence::Fails && old.evidence < Evidence::Fails {
             return worse("only a substitute kept it from being tested".to_owned());
         }
+        if new.has_new_mistake(old) {
+            return worse("it did not have this mistake".to_owned());
+        }
 
         let has_passed_all_stages = [old, new]
             .iter()

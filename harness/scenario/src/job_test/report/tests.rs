@@ -100,6 +100,13 @@ fn runs(ending: &str) -> Vec<FullReport> {
                 vec![cause, RunFindingKind::Substitute.with(ending)],
             )
         }
+        // Alone, it ends the run before anything is observed.
+        "mistake" => {
+            return start(
+                Failed,
+                vec![RunFindingKind::Cause.with(error).at("web.hcl:3")],
+            );
+        }
         "busy" => start(Inconclusive, vec![cause]),
         "broken" | "broken template" => start(Failed, vec![cause]),
         "loses requests" | "loses data" => {
@@ -156,7 +163,9 @@ fn outcomes(old: Option<&str>, new: &str) -> JobOutcomes {
         outcomes.reject(&RunFindingKind::Problem.with("a typo").of_job("web"));
     }
     if let Some(mut start) = old.and_then(|old| runs(old).into_iter().next()) {
-        start.observed.get_mut("web").unwrap().is_baseline = true;
+        for observed in start.observed.values_mut() {
+            observed.is_baseline = true;
+        }
         outcomes.record_old_start(&start);
     }
     for run in runs(new) {
@@ -245,6 +254,10 @@ const CASES: &[(Option<&str>, &str, Expected)] = &[
     (Some("busy"), "secret", UNTESTED_CHANGE),
     (Some("rejected"), "rejected", STOPS_AS_BEFORE),
     (Some("broken"), "rejected", FAILED),
+    (Some("works"), "mistake", FAILED),
+    (Some("broken"), "mistake", FAILED),
+    (Some("mistake"), "mistake", STOPS_AS_BEFORE),
+    (Some("mistake"), "mistake: no node", FAILED),
     (Some("broken"), "works", PASSED),
     (Some("broken"), "broken", STOPS_AS_BEFORE),
     (Some("broken"), "broken: a typo", STOPS_AS_BEFORE),

@@ -106,6 +106,9 @@ impl Trial {
                 Some(_) if run.verdict == Verdict::Failed => Evidence::Fails,
                 Some(_) => Evidence::Inconclusive,
             };
+            if trial.evidence == Evidence::Fails && !run.observed.contains_key(job) {
+                trial.observed.symptoms = trial.mistakes_before_start();
+            }
             trial.has_started = trial.evidence == Evidence::Fails
                 && (!trial.is_down() || trial.observed.was_updated_and_healthy);
         }
@@ -113,6 +116,15 @@ impl Trial {
             trial.coverage.clone_from(&trial.observed.coverage);
         }
         Some(trial)
+    }
+
+    /// If all jobs have mistakes, their run ends before it observes anything.
+    fn mistakes_before_start(&self) -> BTreeSet<JobSymptom> {
+        let causes = self.all(RunFindingKind::Cause);
+        let mistakes = causes.chain(self.all(RunFindingKind::Problem));
+        mistakes
+            .map(|mistake| JobSymptom::Error(signature(&mistake.text)))
+            .collect()
     }
 
     /// Makes the trial of a start that of the old version. The assumptions of that run are about the new one.
@@ -211,6 +223,13 @@ impl Trial {
             }
             _ => false,
         }
+    }
+
+    /// Returns whether its file has a mistake that keeps it from being placed, and that the old one did not have.
+    pub(super) fn has_new_mistake(&self, old: &Self) -> bool {
+        let mut new = self.observed.symptoms.difference(&old.observed.symptoms);
+        old.evidence != Evidence::Rejected
+            && new.any(|symptom| matches!(symptom, JobSymptom::Error(_)))
     }
 
     /// Two failures of which nothing is known are not the same.
