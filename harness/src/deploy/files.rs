@@ -10,7 +10,7 @@ use rehearse_nomad::client::DEFAULT_NAMESPACE;
 use rehearse_nomad::companion::Product;
 use rehearse_nomad::listing::is_ignored;
 use rehearse_nomad::secrets::RunSecrets;
-use rehearse_nomad::spec::Role;
+use rehearse_nomad::spec::{DEFAULT_DATACENTER, Role};
 use rehearse_nomad::spelling::suggest;
 use rehearse_plan::job_check::JobSourceText;
 use rehearse_scenario::job::adapt::{self, ClusterFeatures, ClusterShape};
@@ -86,8 +86,12 @@ impl UserJobFiles {
     /// Adapts the specification of a cluster to the jobs, e.g. its datacenter. Options on the command line win.
     pub fn adapt_cluster(&self, request: &mut ClusterRequest) {
         let may_grow = request.fixed_count(Role::Client).is_none();
-        ClusterShape::of_files(self.jobs.iter().map(|job| &job.file))
-            .apply(&mut request.spec, may_grow);
+        let files = self.jobs.iter().map(|job| &job.file);
+        let shape = match &request.twin {
+            Some(twin) => ClusterShape::of_twin(files, twin, request.spec.clients),
+            None => ClusterShape::of_files(files),
+        };
+        shape.apply(&mut request.spec, may_grow);
         if !request.companions.secrets.is_empty() {
             let jobs = Vec::from_iter(self.jobs.iter().filter_map(|job| job.file.to_json()));
             adapt::place_secrets(&mut request.companions.secrets, &jobs);
@@ -138,6 +142,13 @@ impl UserJobFiles {
         production.has_client_count = request.fixed_count(Role::Client).is_some();
         production.has_client_arch = request.names_client_arch();
         production.agent_keys = request.agent_keys();
+        production
+            .agent_keys
+            .extend(request.spec.set.keys().cloned());
+        if request.spec.datacenter != DEFAULT_DATACENTER {
+            production.agent_keys.insert("datacenter".to_owned());
+        }
+        production.original = request.twin.as_ref().map(|twin| twin.original.clone());
         production.secrets = request.companions.secrets.clone();
         production.consul_keys = request.companions.keys.keys().cloned().collect();
         if self.jobs.is_empty() {

@@ -31,6 +31,9 @@ const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(60);
 /// The first Nomad whose templates can ask whether a variable exists.
 const TEMPLATE_CHANGES_SINCE: semver::Version = semver::Version::new(1, 7, 0);
 
+/// How many clients the scenarios of `app` need.
+const CLIENTS_FOR_FAULTS: usize = 3;
+
 /// Jobs that scenarios watch.
 #[derive(Default)]
 pub struct JobsUnderTest {
@@ -239,6 +242,24 @@ impl JobsUnderTest {
             results.drain(..count);
         }
         results.into_iter().collect()
+    }
+
+    /// Adapts a new cluster to the jobs. For `app`, a twin starts only the groups of clients that they can use.
+    pub(crate) fn adapt_cluster(&self, request: &mut ClusterRequest) {
+        if let Some(twin) = &mut request.twin
+            && self.mode.is_app()
+        {
+            // The runs for a change inject no faults into agents.
+            let is_change = self.since.is_some() || self.is_baseline;
+            let least = if is_change { 1 } else { CLIENTS_FOR_FAULTS };
+            let versions = self.files.jobs.iter().chain(self.other_versions());
+            for job in versions.filter_map(|job| job.file.to_json()) {
+                let production = &self.files.given.production;
+                production.ask_for_clients(&job, least, twin);
+            }
+            request.fit_to_twin();
+        }
+        self.files.adapt_cluster(request);
     }
 
     /// Returns why the default release is too old for a job that runs or is checked.

@@ -136,7 +136,10 @@ impl SupportingJobs {
             ));
         }
         self.to_start.files.add_companions(request);
-        self.to_start.files.check_for(request, &[]).await
+        self.to_start.files.check_for(request, &[]).await?;
+        // They never run in production.
+        self.to_start.files.given.production.original = None;
+        Ok(())
     }
 
     /// Adds their client to a new cluster, and lets their hostnames lead to it.

@@ -84,7 +84,7 @@ impl<'o> ClusterSlot<'o> {
         if let Some(jobs_under_test) = self.options.watched
             && (size.clients > 0 || size.is_adopted)
         {
-            jobs_under_test.files.adapt_cluster(&mut request);
+            jobs_under_test.adapt_cluster(&mut request);
         }
         if let Some(supporting_jobs) = &new.supporting_jobs {
             supporting_jobs.add_client(&mut request);

@@ -77,6 +77,7 @@ fn main() {
         applications::folders::tests(),
         applications::hints::tests(),
         applications::judged::tests(),
+        applications::like::tests(),
         applications::rendered::tests(),
         applications::results::tests(),
         applications::supporting::tests(),

@@ -4,6 +4,7 @@ pub mod changes;
 pub mod folders;
 pub mod hints;
 pub mod judged;
+pub mod like;
 mod mistakes;
 pub mod rendered;
 pub mod results;

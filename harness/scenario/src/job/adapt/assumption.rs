@@ -172,7 +172,7 @@ impl Assumption {
             .is_some_and(|fact| facts.contains(&fact))
     }
 
-    fn confirmation(&self) -> Option<String> {
+    pub(super) fn confirmation(&self) -> Option<String> {
         match (self, self.describe().1) {
             (Self::HostVolume(name), _) => Some(format!("volume={name}")),
             (_, Supply::Confirm(fact)) => Some(fact),

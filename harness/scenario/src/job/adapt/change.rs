@@ -50,6 +50,8 @@ pub struct ReplacedSettings {
 pub struct Changes {
     all: Vec<JobChange>,
     pub replaced: Vec<ReplacedSettings>,
+    /// What an inventory has answered, so that it need not be assumed.
+    pub(super) known: Vec<Assumption>,
 }
 
 impl Changes {
@@ -68,7 +70,20 @@ impl Changes {
         fact: Assumption,
         what: impl Into<String>,
     ) {
-        self.add(ChangeKind::Assumption(fact), setting_path, what, None);
+        let kind = if self.is_known(&fact) {
+            ChangeKind::Harmless
+        } else {
+            ChangeKind::Assumption(fact)
+        };
+        self.add(kind, setting_path, what, None);
+    }
+
+    pub(super) fn is_known(&self, fact: &Assumption) -> bool {
+        self.known.iter().any(|known| match (known, fact) {
+            // The amounts differ if some tasks never run at the same time.
+            (Assumption::Size(name, _), Assumption::Size(other, _)) => name == other,
+            _ => known == fact,
+        })
     }
 
     /// Adds an assumption because of which a setting does not run as it is written.
@@ -101,7 +116,8 @@ impl Changes {
         fact: Option<&Assumption>,
         what: &str,
     ) {
-        if self.replaced.iter().all(|other| other.scope != scope) {
+        let is_known = fact.is_some_and(|fact| self.is_known(fact));
+        if !is_known && self.replaced.iter().all(|other| other.scope != scope) {
             self.replaced.push(ReplacedSettings {
                 scope,
                 what: what.to_owned(),

@@ -63,8 +63,21 @@ pub(super) fn fit(
     }
 }
 
-fn fact(of: &Constraint) -> Assumption {
+pub(super) fn fact(of: &Constraint) -> Assumption {
     Assumption::Constraint([&of.l_target, &of.operand, &of.r_target].map(String::clone))
+}
+
+/// Returns what a constraint requires of each node by itself.
+pub(super) fn of_single_node(constraint: &Constraint) -> Option<Constraint> {
+    match constraint.operand.as_str() {
+        "distinct_hosts" => None,
+        // Nomad places nothing on clients without the property.
+        "distinct_property" => Some(Constraint {
+            operand: "is_set".to_owned(),
+            ..constraint.clone()
+        }),
+        _ => Some(constraint.clone()),
+    }
 }
 
 /// If a constraint names one machine of production, returns the client that takes its place.
@@ -103,14 +116,8 @@ fn stays(
         operand,
         r_target,
     } = constraint;
-    let needed = match operand.as_str() {
-        "distinct_hosts" => return true,
-        // Nomad places nothing on clients without the property.
-        "distinct_property" => Constraint {
-            operand: "is_set".to_owned(),
-            ..constraint.clone()
-        },
-        _ => constraint.clone(),
+    let Some(needed) = of_single_node(constraint) else {
+        return true;
     };
     let fact = fact(constraint);
     let setting = client_setting(constraint);

@@ -1,11 +1,13 @@
 //! Determines what a cluster offers to jobs by asking its servers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use rehearse_jobspec::types::{Constraint, Node};
 use rehearse_nomad::client::types::Node as ApiNode;
 use rehearse_nomad::client::{Api, ApiError};
 use rehearse_nomad::spec::ClusterSpec;
+use rehearse_nomad::twin::OriginalCluster;
 
 use super::NomadVariables;
 use super::json::{field_texts, text};
@@ -18,8 +20,8 @@ pub struct ClusterFeatures {
     pub(super) nodes: Vec<Node>,
     /// Its regions, beginning with that of the servers.
     pub(super) regions: Vec<String>,
-    /// Host volumes that exist on at least one client.
-    pub(super) volumes: BTreeSet<String>,
+    /// The names of the clients that have a host volume, by its name.
+    pub(super) volumes: BTreeMap<String, BTreeSet<String>>,
     /// Host volumes whose replacement has the same data on all clients.
     pub(super) shared_volumes: BTreeSet<String>,
     /// The groups that have one instance and no canary in some version, by the ID of their job and their name.
@@ -70,8 +72,10 @@ pub struct ProductionFacts {
     pub has_client_arch: bool,
     pub secrets: NomadVariables,
     pub consul_keys: Vec<String>,
-    /// The keys that the user has set for single agents.
+    /// The keys that the user has set for some or all agents.
     pub agent_keys: BTreeSet<String>,
+    /// The inventory of `--like`.
+    pub original: Option<Arc<OriginalCluster>>,
     /// The file, the namespace and the ID in that file of each job that runs here already, by its namespace and ID here.
     pub deployed: BTreeMap<[String; 2], [String; 3]>,
 }
@@ -89,14 +93,16 @@ impl ClusterFeatures {
     /// # Errors
     /// [`ApiError`].
     pub async fn look(api: &Api) -> Result<Self, ApiError> {
-        let (mut nodes, mut volumes) = (Vec::new(), BTreeSet::new());
+        let (mut nodes, mut volumes) = (Vec::new(), BTreeMap::<_, BTreeSet<_>>::new());
         for stub in api.nodes().await? {
             if stub.status != "ready" {
                 continue;
             }
             let whole = get(api, &format!("node/{}", stub.id)).await?;
-            let own = whole["HostVolumes"].as_object();
-            volumes.extend(own.into_iter().flat_map(|own| own.keys().cloned()));
+            for (name, _) in whole["HostVolumes"].as_object().into_iter().flatten() {
+                let clients = volumes.entry(name.clone()).or_default();
+                clients.insert(stub.name.clone());
+            }
             nodes.push(to_agent_node(api.node(&stub.id).await?));
         }
         let own = api.agent_self_whole().await?;
@@ -152,6 +158,11 @@ impl ClusterFeatures {
             .is_some_and(|spec| spec.adoption.is_some())
     }
 
+    /// Returns whether the cluster is like one whose inventory is known.
+    pub(super) fn is_twin(&self) -> bool {
+        self.production.original.is_some()
+    }
+
     /// Returns whether the user has chosen a setting of the agents, so that a job must agree with it.
     pub(super) fn is_given(&self, key: &str) -> bool {
         let Some(spec) = &self.spec else { return false };
@@ -175,6 +186,9 @@ impl ClusterFeatures {
 
     /// Returns whether production has just as many clients.
     pub(super) fn has_all_clients(&self) -> bool {
+        if self.is_twin() {
+            return false;
+        }
         // Otherwise, we have decided how many of them are of each kind.
         let kinds: BTreeSet<_> = self.agent_settings().collect();
         self.is_adopted() || self.production.has_client_count && kinds.len() < 2

@@ -6,7 +6,7 @@
 //!
 //! `substitute.rs` lists what a task gets in place of the real thing. For `--since`, `diff.rs` alone decides what has
 //! changed in a job, and `coverage.rs` what of that has run. So record each line that you drop, with `Changes::replace`
-//! or `Changes::leave_out`.
+//! or `Changes::leave_out`. With `--like`, `real_nodes.rs` first asks the inventory whether production would take the job.
 
 mod addresses;
 mod assumption;
@@ -31,6 +31,8 @@ mod profile;
 mod programs;
 pub(crate) mod provided;
 pub(crate) mod queries;
+mod real_nodes;
+mod requirement;
 mod services;
 mod shape;
 mod source_map;
@@ -270,6 +272,8 @@ fn canonical_json(job: &types::Job) -> Value {
 /// Adapts a job in the API's format to a cluster.
 fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> FittedJob {
     let (written, mut stand_ins) = (job.clone(), Vec::new());
+    real_nodes::check(&written, &features.production, &mut changes);
+    let features = &*volumes::of_twin(&written, features);
     containers::resolve_images(&mut job);
     queries::check_templates(&job, &mut changes);
     companions::assume_consul_token(&job, features, &mut changes);
@@ -286,7 +290,8 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
         services::fit(group, &replaced, features, &mut changes);
         tasks::pass_ports(group, &replaced, &mut changes);
         let host_volumes = volumes::fit(group, features, &mut changes);
-        places::fit_group(group, &written, &eligible, &mut changes);
+        let with_volumes = volumes::clients_of_twin(&host_volumes, &eligible);
+        places::fit_group(group, &written, &with_volumes, &mut changes);
         volumes::bind_to_clients(group, (&whole, &host_volumes), &eligible, &mut changes);
         let name = text(group, "Name");
         stand_ins.extend(replaced.iter().map(|task| format!("{name}.{task}")));
@@ -302,5 +307,7 @@ fn fit(mut job: Value, mut changes: Changes, features: &ClusterFeatures) -> Fitt
 
 #[cfg(test)]
 mod diff_tests;
+#[cfg(test)]
+mod real_nodes_tests;
 #[cfg(test)]
 mod tests;

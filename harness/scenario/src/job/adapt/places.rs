@@ -246,17 +246,15 @@ fn limit_count(
     features: &ClusterFeatures,
     changes: &mut Changes,
 ) {
-    let nodes = u64::try_from(features.nodes.len()).unwrap_or(u64::MAX);
+    let mut nodes = u64::try_from(features.nodes.len()).unwrap_or(u64::MAX);
     let name = text(group, "Name").to_owned();
     let wanted = group["Count"].as_u64().unwrap_or(1);
-    let mut constraints = list(written, "Constraints")
-        .iter()
-        .chain(list(group, "Constraints"));
-    let is_apart = constraints.any(|constraint| {
-        constraint["Operand"] == "distinct_hosts" && constraint["RTarget"] != "false"
-    });
+    let is_apart = has_distinct_hosts(written, group);
     if nodes == 0 || !is_apart && !has_static_port(group) {
         return;
+    }
+    if changes.is_known(&Assumption::Clients(wanted)) {
+        nodes -= keep_clients_for_canaries(group, wanted, nodes);
     }
     // A group can also get a static port by a change of its network.
     let is_written = is_apart
@@ -281,6 +279,32 @@ fn limit_count(
         (false, _) => {}
     }
     group["Count"] = json!(wanted.min(nodes));
+}
+
+/// Returns how many clients must stay free, because production has nodes for the canaries. Reduces those to half of the
+/// clients if not all instances fit here.
+fn keep_clients_for_canaries(group: &mut Value, count: u64, clients: u64) -> u64 {
+    let wanted = group["Update"]["Canary"].as_u64().unwrap_or(0);
+    if wanted == 0 || clients < 2 || count.saturating_add(wanted) <= clients {
+        return 0;
+    }
+    let kept = wanted.min(clients / 2);
+    group["Update"]["Canary"] = json!(kept);
+    kept
+}
+
+pub(super) fn canaries(job_or_group: &Value) -> usize {
+    let canaries = job_or_group["Update"]["Canary"].as_u64().unwrap_or(0);
+    usize::try_from(canaries).unwrap_or(usize::MAX)
+}
+
+pub(super) fn has_distinct_hosts(job: &Value, group: &Value) -> bool {
+    let mut constraints = list(job, "Constraints")
+        .iter()
+        .chain(list(group, "Constraints"));
+    constraints.any(|constraint| {
+        constraint["Operand"] == "distinct_hosts" && constraint["RTarget"] != "false"
+    })
 }
 
 pub(super) fn has_static_port(group: &Value) -> bool {

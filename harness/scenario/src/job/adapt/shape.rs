@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use rehearse_jobspec::jobspec::Values;
 use rehearse_jobspec::types::{Constraint, Job, Resources, TaskGroup};
 use rehearse_nomad::agent_config::{CLIENT_COMPUTE_MHZ, CLIENT_MEMORY_MB};
-use rehearse_nomad::spec::{AgentName, ClusterSpec, Role};
+use rehearse_nomad::spec::{AgentName, ClusterSpec, DEFAULT_DATACENTER, Role};
+use rehearse_nomad::twin::Twin;
 
 use super::ParsedJobFile;
 use super::places::{allows_datacenter, pool_or_default};
+use super::real_nodes::larger_clients;
 
-/// The default datacenter of a cluster.
-const DEFAULT_DATACENTER: &str = "dc1";
 /// The setting of a client's node pool.
 const NODE_POOL: &str = "client.node_pool";
 /// The highest number of clients that a cluster gets so that there are two for each kind of place.
-const MAX_CLIENTS: u16 = 6;
+pub(super) const MAX_CLIENTS: u16 = 6;
 
 /// Clients of one kind, on which some jobs want to run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,6 +55,20 @@ impl ClusterShape {
         Self {
             places: required_places(&jobs),
             settings: client_size(&jobs),
+        }
+    }
+
+    /// Returns the shape for a twin with this many clients. The inventory decides all but their size.
+    #[doc(hidden)]
+    pub fn of_twin<'f>(
+        files: impl Iterator<Item = &'f ParsedJobFile>,
+        twin: &Twin,
+        clients: u16,
+    ) -> Self {
+        let jobs = Vec::from_iter(files.filter_map(ParsedJobFile::job_despite_errors));
+        Self {
+            places: Vec::new(),
+            settings: larger_clients(&twin.clients(clients), needed_cpu_and_memory(&jobs)),
         }
     }
 
@@ -117,8 +131,7 @@ impl ClusterShape {
 /// Returns the settings for the processor and memory of clients. Each client has enough for all jobs. So any client
 /// can be lost or drained, and constraints can place all jobs on the same one.
 fn client_size(jobs: &[Job]) -> BTreeMap<String, String> {
-    let cpu = needed(jobs, |task| u64::try_from(task.cpu).ok());
-    let memory = needed(jobs, |task| u64::try_from(task.memory_mb).ok());
+    let [cpu, memory] = needed_cpu_and_memory(jobs);
     let mut settings = BTreeMap::new();
     if cpu > u64::from(CLIENT_COMPUTE_MHZ) {
         settings.insert("client.cpu_total_compute".to_owned(), cpu.to_string());
@@ -127,6 +140,13 @@ fn client_size(jobs: &[Job]) -> BTreeMap<String, String> {
         settings.insert("client.memory_total_mb".to_owned(), memory.to_string());
     }
     settings
+}
+
+fn needed_cpu_and_memory(jobs: &[Job]) -> [u64; 2] {
+    [
+        needed(jobs, |task| u64::try_from(task.cpu).ok()),
+        needed(jobs, |task| u64::try_from(task.memory_mb).ok()),
+    ]
 }
 
 /// Returns how much of a resource all instances reserve, or two of the largest one if that is more.

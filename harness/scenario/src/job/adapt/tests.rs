@@ -34,7 +34,7 @@ pub(super) fn features() -> ClusterFeatures {
     ClusterFeatures {
         nodes: (1..=3).map(node).collect(),
         regions: vec!["global".to_owned()],
-        volumes: BTreeSet::from(["shared".to_owned()]),
+        volumes: [("shared".to_owned(), ["client-1".to_owned()].into())].into(),
         missing: BTreeSet::from(["fake-service".to_owned()]),
         ..ClusterFeatures::default()
     }

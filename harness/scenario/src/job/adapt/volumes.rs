@@ -2,19 +2,63 @@
 //! one client, so it can only run there. A volume of a storage plugin is shared by the whole cluster, so that a task
 //! finds its data on any client.
 
+use std::borrow::Cow;
+
 use rehearse_tools::docker::{SHARED_VOLUME, SUBSTITUTE_VOLUME};
 use serde_json::{Value, json};
 
 use super::constraints::GROUP_WIDE;
 use super::folders::{is_copy, place_of_copy};
 use super::json::{count, field_texts, list, list_mut, push, text};
-use super::places::{candidates, has_static_port};
+use super::places::{canaries, candidates, has_static_port};
 use super::tasks::DOCKER;
-use super::{Assumption, Changes, ClusterFeatures, JobSettingPath};
+use super::{Assumption, Changes, ClusterFeatures, JobProfile, JobSettingPath};
 
 /// Returns whether a client has a group's volume.
 pub(super) fn exists_on_client(volume: &Value, features: &ClusterFeatures) -> bool {
-    text(volume, "Type") == "host" && features.volumes.contains(text(volume, "Source"))
+    text(volume, "Type") == "host" && features.volumes.contains_key(text(volume, "Source"))
+}
+
+/// The host volumes of a twin lack production's data, so a job gets the usual substitutes. Returns the cluster without
+/// its volumes, as if the user had named their clients.
+pub(super) fn of_twin<'f>(job: &Value, features: &'f ClusterFeatures) -> Cow<'f, ClusterFeatures> {
+    if !features.is_twin() {
+        return Cow::Borrowed(features);
+    }
+    let mut features = features.clone();
+    let used = JobProfile::of(job).volumes;
+    for (name, mut clients) in std::mem::take(&mut features.volumes) {
+        clients.retain(|client| features.nodes.iter().any(|node| node.name == *client));
+        if used.contains(&name) && !clients.is_empty() {
+            let named = features.production.volume_clients.entry(name);
+            named.or_insert_with(|| Vec::from_iter(clients));
+        }
+    }
+    Cow::Owned(features)
+}
+
+/// Returns a twin with only the clients that have all these volumes, if there are any.
+pub(super) fn clients_of_twin<'f>(
+    volumes: &[Value],
+    features: &'f ClusterFeatures,
+) -> Cow<'f, ClusterFeatures> {
+    if !features.is_twin() {
+        return Cow::Borrowed(features);
+    }
+    let mut with_volumes = features.clone();
+    for volume in volumes {
+        if let Some(named) = features
+            .production
+            .volume_clients
+            .get(text(volume, "Source"))
+        {
+            with_volumes.nodes.retain(|node| named.contains(&node.name));
+        }
+    }
+    if with_volumes.nodes.is_empty() {
+        return Cow::Borrowed(features);
+    }
+    Cow::Owned(with_volumes)
 }
 
 /// Removes the volumes of a group that no client has. Returns the host volumes among them.
@@ -93,7 +137,13 @@ fn note_missing(
         "sticky",
     ] {
         let what = format!("no client has the volume `{source}`, so Nomad does not claim it");
-        changes.leave_out(setting_path.join(setting), Some(&fact), &what);
+        // An inventory shows only that the volume exists.
+        let is_answered = setting == "type" || !changes.is_known(&fact);
+        changes.leave_out(
+            setting_path.join(setting),
+            is_answered.then_some(&fact),
+            &what,
+        );
     }
     if volume["Type"] != "host" {
         if volume["AccessMode"] == "single-node-writer" && count > 1 && volume["PerAlloc"] != true {
@@ -112,7 +162,7 @@ fn note_missing(
         if features.is_adopted() {
             let hint = rehearse_nomad::spelling::suggest(
                 &source,
-                features.volumes.iter().map(String::as_str),
+                features.volumes.keys().map(String::as_str),
             );
             changes.mistake(setting_path.join("source"), format!("none of your clients has the host volume `{source}`{hint}. If you create it later, add `--host-volume {source}=CLIENTS`"));
         } else {
@@ -166,7 +216,7 @@ fn group_key(job: &Value, group: &Value) -> [String; 2] {
 }
 
 fn has_canary(group: &Value) -> bool {
-    group["Update"]["Canary"].as_u64() > Some(0)
+    canaries(group) > 0
 }
 
 fn is_distinct(job_or_group: &Value) -> bool {

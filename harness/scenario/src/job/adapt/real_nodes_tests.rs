@@ -1,0 +1,308 @@
+//! Tests with the inventory of four nodes for services, one of which has volumes, and of a builder.
+
+use rehearse_nomad::spec::{Arch, ClusterSpec};
+use rehearse_nomad::twin::{OriginalCluster, Twin};
+
+use super::*;
+
+const JOB: &str = r#"job "app" {
+  datacenters = ["eu"]
+  # job
+  group "g" {
+    # group
+    task "t" {
+      driver = "raw_exec"
+      config {
+        command = "/bin/sleep"
+      }
+      # task
+    }
+  }
+}
+"#;
+const VOLUME: &str = "volume \"v\" {\n type = \"host\"\n source = \"packages\"\n}\n";
+const STATIC_PORT: &str = "network {\n port \"p\" { static = 2222 }\n}\n";
+const CANARY: &str = "update {\n canary = 1\n}\n";
+
+fn inventory() -> Value {
+    let names = [json!(["a", "b", "c"]), json!(["store"]), json!(["builder"])];
+    let main = [
+        json!({ "datacenter": "eu", "client.node_class": "app" }),
+        json!({
+            "datacenter": "eu",
+            "client.node_class": "app",
+            "client.host_volume.packages.read_only": false,
+            "client.host_volume.certs.read_only": true,
+        }),
+        json!({ "datacenter": "us", "client.node_class": "builder", "client.node_pool": "ci" }),
+    ];
+    let node = json!({
+        "node.Drivers.raw_exec.Healthy": true,
+        "node.Drivers.raw_exec.Attributes.driver.raw_exec": "true",
+        "node.Attributes.os.name": "debian",
+        "node.Meta.rack": "r1",
+        "node.Meta.role": "a value with checksum b348",
+    });
+    let size = json!({ "cpu_mhz": 9000, "memory_mb": 17000, "reserved_cpu_mhz": 0, "reserved_memory_mb": 1000 });
+
+    let mut file = json!({
+        "agents": [{ "name": "server", "role": "server" }],
+        "engine": { "version": "1.11.3" },
+        "inventory": {
+            "cluster": { "namespace.default": "present", "namespace.shop": "present" },
+            "not_read": {},
+        },
+    });
+    for (names, main) in names.iter().zip(main) {
+        json::push(
+            &mut file["configuration"]["agents"],
+            json!({ "names": names, "settings": main }),
+        );
+        json::push(
+            &mut file["inventory"]["machines"]["agents"],
+            json!({ "names": names, "settings": node }),
+        );
+        for name in names.as_array().unwrap() {
+            json::push(
+                &mut file["agents"],
+                json!({ "name": name, "role": "client" }),
+            );
+            file["inventory"]["capacity"][name.as_str().unwrap()] = size.clone();
+        }
+    }
+    file
+}
+
+fn twin(inventory: &Value) -> Twin {
+    Twin::of(OriginalCluster::parse("prod", &inventory.to_string()).unwrap())
+}
+
+/// Returns three clients in another datacenter, of which the second has the volume.
+fn cluster(inventory: &Value) -> ClusterFeatures {
+    let mut features = tests::features();
+    features.volumes = [("packages".to_owned(), ["client-2".to_owned()].into())].into();
+    features.production.original = Some(twin(inventory).original);
+    features
+}
+
+/// Returns the job with a text in place of a part of it.
+fn file(part: &str, text: &str) -> ParsedJobFile {
+    assert!(JOB.contains(part), "{part}");
+    ParsedJobFile::read(&JOB.replace(part, text), |_| Values::default())
+}
+
+fn fitted(part: &str, text: &str, features: &ClusterFeatures) -> FittedJob {
+    ParsedJob::of(file(part, text).to_json().unwrap()).fitted(features)
+}
+
+fn constraint(attribute: &str, operator: &str, value: &str) -> String {
+    let value = match value {
+        "" => String::new(),
+        value => format!("value = \"{value}\"\n"),
+    };
+    format!(
+        "constraint {{\n attribute = \"${{{attribute}}}\"\n operator = \"{operator}\"\n {value}}}\n"
+    )
+}
+
+fn memory(mib: u64) -> String {
+    format!("resources {{\n memory = {mib}\n}}\n")
+}
+
+/// Returns the job's task with 9000 MiB, and a second one like it.
+fn with_second_task(lifecycle: &str) -> String {
+    let memory = memory(9000);
+    format!(
+        "{memory}}}\ntask \"u\" {{\n driver = \"raw_exec\"\n config {{\n command = \"/bin/true\"\n}}\n{memory}{lifecycle}"
+    )
+}
+
+/// Returns the mistakes and the assumptions, each with its setting.
+fn objections(job: &FittedJob) -> Vec<String> {
+    let mut all = Vec::new();
+    for JobChange {
+        kind, spot, what, ..
+    } in job.changes.all()
+    {
+        match kind {
+            ChangeKind::Mistake => all.push(format!("{spot}: {what}")),
+            ChangeKind::Assumption(fact) => {
+                all.push(format!("{spot}: assumes that {}", fact.statement()))
+            }
+            _ => {}
+        }
+    }
+    all
+}
+
+#[track_caller]
+fn assert_only_objection(job: &FittedJob, parts: &[&str]) {
+    let all = objections(job);
+    let has_parts = |text: &String| parts.iter().all(|part| text.contains(part));
+    assert!(all.len() == 1 && has_parts(&all[0]), "{parts:?}: {all:#?}");
+}
+
+#[test]
+fn what_the_nodes_have_is_neither_assumed_nor_untested() {
+    let features = cluster(&inventory());
+    for (part, text) in [
+        ("# job", "namespace = \"shop\"".to_owned()),
+        ("[\"eu\"]", "[\"u*\"]\n node_pool = \"ci\"".to_owned()),
+        ("# job", constraint("node.class", "=", "app")),
+        ("# job", constraint("attr.os.name", "=", "debian")),
+        ("# job", constraint("attr.driver.raw_exec", "=", "1")),
+        ("# group", constraint("meta.rack", "regexp", "^r")),
+        ("# group", constraint("meta.role", "is_set", "")),
+        ("# group", format!("count = 4\n{STATIC_PORT}")),
+        ("# group", format!("{STATIC_PORT}{CANARY}")),
+        ("# task", memory(16000)),
+        (
+            "# task",
+            with_second_task("lifecycle {\n hook = \"prestart\"\n}\n"),
+        ),
+    ] {
+        let job = fitted(part, &text, &features);
+        assert_eq!(objections(&job), [""; 0], "{text}");
+        let untested = job.changes.replaced.iter().find(|line| line.fact.is_some());
+        assert_eq!(untested, None, "{text}");
+    }
+}
+
+#[test]
+fn a_job_that_no_node_takes_has_a_mistake_at_its_setting() {
+    let features = cluster(&inventory());
+    #[rustfmt::skip]
+    let cases: [(&str, String, &[&str]); 12] = [
+        ("\"eu\"", "\"ue\"".into(), &["datacenters: ", "its nodes have `eu`, `us`", "--fact datacenter=ue"]),
+        ("# job", "node_pool = \"ci\"".into(), &["node_pool: ", "with the datacenter `eu` have `default`"]),
+        ("# job", "namespace = \"shpo\"".into(), &["namespace: ", "only `default`, `shop`"]),
+        ("# job", constraint("node.class", "=", "builder"), &["constraint.attribute: ", "have `app`"]),
+        ("# group", constraint("meta.zone", "=", "a"), &["g.constraint.attribute: ", "have none"]),
+        ("\"raw_exec\"", "\"exec\"".into(), &["g.t.driver: ", "have `raw_exec`"]),
+        ("# group", VOLUME.replace("packages", "certs"), &["g.volume.v.source: ", "`certs` (read-only), `packages`"]),
+        ("# task", memory(16001), &["g.t.resources.memory: ", "at most 16000"]),
+        ("# task", with_second_task(""), &["resources.memory: ", "`memory = 18000`"]),
+        ("# group", format!("count = 5\n{STATIC_PORT}"), &["g.count: ", "room for 4", "static port 2222"]),
+        ("# group", format!("{VOLUME}{STATIC_PORT}{CANARY}"), &["g.update.canary: ", "`packages` have room for 1"]),
+        ("# group", "count = 300".into(), &["g.count: ", "room for 212", "--fact instances=300"]),
+    ];
+    for (part, text, expected) in cases {
+        let mut all = objections(&fitted(part, &text, &features));
+        all.retain(|objection| !objection.contains("as `exec` runs it"));
+        let has_parts = |text: &String| expected.iter().all(|part| text.contains(part));
+        assert!(all.len() == 1 && has_parts(&all[0]), "{text}: {all:#?}");
+    }
+}
+
+#[test]
+fn what_the_inventory_lacks_stays_an_assumption() {
+    let features = cluster(&inventory());
+    for attribute in [
+        "meta.role",
+        "attr.platform.aws.instance-type",
+        "node.unique.name",
+    ] {
+        let job = fitted("# job", &constraint(attribute, "=", "x"), &features);
+        assert_only_objection(&job, &["assumes that", attribute]);
+    }
+
+    let mut older = inventory();
+    json::remove_fields(&mut older["inventory"], &["capacity"]);
+    let job = fitted("# task", &memory(99000), &cluster(&older));
+    assert_only_objection(&job, &["assumes that", "memory = 99000"]);
+
+    let mut incomplete = inventory();
+    json::push(
+        &mut incomplete["agents"],
+        json!({ "name": "unread", "role": "client" }),
+    );
+    let job = fitted("\"eu\"", "\"asia\"", &cluster(&incomplete));
+    assert_only_objection(&job, &["assumes that", "`asia`"]);
+}
+
+#[test]
+fn the_users_options_win_over_the_inventory() {
+    let mistakes = |text: &str, change: fn(&mut ProductionFacts)| {
+        let mut features = cluster(&inventory());
+        change(&mut features.production);
+        let mut all = objections(&fitted("# group", text, &features));
+        all.retain(|objection| objection.contains("`prod`"));
+        all.len()
+    };
+    let class = constraint("node.class", "=", "gpu");
+    assert_eq!(mistakes(&class, |_| {}), 1);
+    assert_eq!(
+        mistakes(&class, |given| given.facts.push("node.class=gpu".into())),
+        0
+    );
+    assert_eq!(
+        mistakes(&class, |given| given
+            .agent_keys
+            .extend(["client.node_class".into()])),
+        0
+    );
+    assert_eq!(
+        mistakes("count = 300", |given| given
+            .facts
+            .push("instances=300".into())),
+        0
+    );
+    let name_clients = |given: &mut ProductionFacts| {
+        given
+            .volume_clients
+            .insert("new".into(), vec!["client-1".into()]);
+    };
+    assert_eq!(
+        mistakes(&VOLUME.replace("packages", "new"), name_clients),
+        0
+    );
+}
+
+#[test]
+fn a_group_runs_on_the_clients_that_have_its_volume() {
+    let job = fitted("# group", VOLUME, &cluster(&inventory()));
+    assert_eq!(objections(&job), [""; 0]);
+    let constraints = &job.job["TaskGroups"][0]["Constraints"];
+    assert_eq!(constraints[0]["RTarget"], "client-2");
+}
+
+#[test]
+fn a_canary_that_has_a_node_in_production_gets_a_client() {
+    let text = format!("count = 3\n{STATIC_PORT}{CANARY}");
+    let job = fitted("# group", &text, &cluster(&inventory()));
+    assert_eq!(objections(&job), [""; 0]);
+    assert_eq!(job.job["TaskGroups"][0]["Count"], 2);
+}
+
+#[test]
+fn a_twin_gets_the_clients_that_a_job_can_use_and_room_for_it() {
+    let production = cluster(&inventory()).production;
+    let twin_for = |file: &ParsedJobFile| {
+        let mut twin = twin(&inventory());
+        production.ask_for_clients(&file.to_json().unwrap(), 1, &mut twin);
+        twin
+    };
+    let classes = |part: &str, text: &str| {
+        let twin = twin_for(&file(part, text));
+        let clients = twin.clients(twin.client_count());
+        Vec::from_iter(clients.iter().map(|nodes| nodes.class.as_str())).join(" ")
+    };
+    assert_eq!(classes("# job", ""), "app app");
+    assert_eq!(
+        classes("[\"eu\"]", "[\"*\"]\n node_pool = \"ci\""),
+        "builder"
+    );
+    assert_eq!(
+        classes("# group", &format!("count = 3\n{STATIC_PORT}{CANARY}")),
+        "app app app app"
+    );
+
+    let large = file("# task", &memory(12000));
+    let mut spec = ClusterSpec::new("twin", Arch::Amd64);
+    ClusterShape::of_twin([&large].into_iter(), &twin_for(&large), 2).apply(&mut spec, true);
+    assert_eq!(
+        json!(spec.set),
+        json!({ "client.memory_total_mb": "24000" })
+    );
+    assert!(spec.agent_settings.is_empty());
+}

@@ -1,0 +1,65 @@
+//! `job test --like`: the inventory decides whether production would place a job.
+
+use serde_json::json;
+
+use super::assert_line;
+use super::folders::add;
+use super::mistakes::{Change, SINGLE};
+use super::results::{SIMULATED, commit, job_test};
+use crate::Sandbox;
+
+crate::tests! {
+    a_job_that_no_real_node_takes_fails_unless_it_did_before: [Agents],
+}
+
+const IN_EU: Change = ("update {", "datacenters = [\"eu\"]\n  update {");
+
+/// Writes the inventory of a large group in `us` and a small one in `eu`.
+fn write_inventory(sandbox: &Sandbox) {
+    let mut agents = vec![json!({ "name": "server", "role": "server" })];
+    agents.extend(["a", "b", "c"].map(|name| json!({ "name": name, "role": "client" })));
+    let inventory = json!({
+        "agents": agents,
+        "engine": { "version": "1.11.3" },
+        "configuration": { "agents": [
+            { "names": ["a", "b"], "settings": { "datacenter": "us" } },
+            { "names": ["c"], "settings": { "datacenter": "eu", "client.memory_total_mb": 1000 } },
+        ] },
+    });
+    let folder = sandbox.folder.path().join("prod");
+    std::fs::create_dir(&folder).unwrap();
+    std::fs::write(folder.join("inventory.json"), inventory.to_string()).unwrap();
+}
+
+async fn a_job_that_no_real_node_takes_fails_unless_it_did_before() {
+    let sandbox = Sandbox::without_docker().await;
+    write_inventory(&sandbox);
+    let options = [&SIMULATED[..], &["--like=prod", "--since=HEAD"]].concat();
+    let write_job = |resources: &str| {
+        let resources = format!("resources {{ {resources} }}");
+        add(&sandbox, "web", &[SINGLE, IN_EU, ("# more", &resources)]);
+    };
+    write_job("memory = 900");
+    commit(&sandbox);
+
+    write_job("memory = 1100");
+    let (code, text) = job_test(&sandbox, &options).await;
+    assert_eq!(code, 30, "{text}");
+    assert_line(
+        &text,
+        &[
+            "failed: ",
+            "`memory = 1100`",
+            "`eu` have at most 1000",
+            "web.nomad:33",
+        ],
+    );
+    assert_line(&text, &["no client for", "us/default"]);
+    assert!(!text.contains("assum"), "{text}");
+
+    commit(&sandbox);
+    write_job("memory = 1200");
+    let (code, text) = job_test(&sandbox, &options).await;
+    assert_eq!(code, 0, "{text}");
+    assert_line(&text, &["before the change: it stopped in the same way"]);
+}
